@@ -183,7 +183,7 @@ check_root() {
   fi
   if [ ${#agent[@]} -gt 0 ]; then
     tools=(corosync pacemakerd cibadmin crm_attribute crm_mon crm_node crm_resource crm_simulate stonith_admin sbd fence_o2lab fence_o2sbd o2member
-      mount.o2member umount.ocfs2 systemctl)
+      mount.o2member umount.ocfs2 systemctl dlm_controld dlm_tool mkfs.gfs2 fsck.gfs2)
     found=$(in_root "$root/usr/sbin/o2member" --help 2>&1) ||
       die "o2member as built here does not run in Debian $release: leave RELEASE out, or build on a Debian not newer than that: $found"
   fi
