@@ -3,10 +3,12 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "base/shell_words.h"
 
 namespace o2lab {
 
@@ -78,7 +80,8 @@ fs::path folder_for_new_cases(const fs::path& repository) {
 }
 
 std::string typed_program() {
-  return is_installed() ? "o2lab" : "build/o2lab";
+  const char* told = std::getenv(kCalledAs);
+  return shell_line({told != nullptr && told[0] != '\0' ? told : program_invocation_name});
 }
 
 std::string command_for_kernel(const std::string& kernel) {

@@ -23,8 +23,11 @@ fs::path own_cases();
 std::vector<fs::path> case_folders(const fs::path& repository);
 /// The folder for new cases: cases/ of a checkout, or of the working directory.
 fs::path folder_for_new_cases(const fs::path& repository);
-/// What a user types to call this program, and to build a kernel or an image for nodes.
+/// This program as the user called it, quoted for a shell. Every command that it suggests begins with this.
 std::string typed_program();
+/// Whoever starts a copy of the program for the user puts the user's name for it into this variable.
+inline constexpr const char* kCalledAs = "O2LAB_CALLED_AS";
+/// What a user types to build a kernel or an image for nodes.
 std::string command_for_kernel(const std::string& kernel);
 std::string command_for_image(const std::string& image);
 /// The default folder for run directories. Installed: results/ of the working directory if that is there or
