@@ -18,18 +18,19 @@ trap 'on_exit $?' EXIT
 
 usage() {
   cat <<'TEXT'
-usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config | --prefixes | --modules]
+usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config | --prefixes | --modules | --whole | --files DIR PATH...]
 
   KERNEL      what to build: stock (Debian's ready-made kernel, with fs/ocfs2 built anew), lab, debug, or any other of --flavours;
               default: stock, and lab for a tree or tarball
   KERNEL_SRC  6.1, 6.12 (default) or 7.3 for Debian's kernel of that version, fetched into the cache; or a kernel tree or tarball, which is
               copied, never changed
-  SERIES      another series file, or a directory that holds one; none for the source as it is
+  SERIES      another series file, a directory that holds one, or patches as mail.sh reads them (mbox, folder of git format-patch);
+              none for the source as it is
   FIXES       none for the series without the patches of fixes/, which otherwise come first as far as they fit
   KERNEL_LINK another name than FLAVOUR for the link, to keep two builds of one flavour side by side
   SERIES_END  the series only up to the end of this part (a name of --parts, fixes for those alone, none for the source as it is); for --modules
   WITHOUT     numbers of fixes, blank-separated, that are left out; for --modules
-  PATCHES     files, blank-separated, that are applied after that; for --modules
+  PATCHES     files, blank-separated or one a line, that are applied after that; for --modules
   JOBS        parallel compilers (default: number of processors)
 
   --flavours  print what KERNEL may be
@@ -39,7 +40,9 @@ usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config
   --prefixes  also the modules of every prefix of the series, part by part (`# part NAME: TITLE` in the series file),
               all for one vmlinux; the link is build/kernel/FLAVOUR-prefixes
   --modules   only the modules, of the series up to SERIES_END with PATCHES on top, for the vmlinux of the whole series: seconds
-              after a change to fs/ocfs2; give the link a name by KERNEL_LINK
+              after a change to fs/ocfs2, fs/dlm or fs/gfs2; give the link a name by KERNEL_LINK
+  --whole     the same with a vmlinux of its own, so that PATCHES may change any file; not for stock
+  --files     build nothing: copy these files of the source into DIR, as --modules would compile them
 
 The result is build/kernel/FLAVOUR, a link into $XDG_CACHE_HOME/o2lab/kernel.
 Exit: 0 built or up to date, 2 bad usage or input, 3 the environment could not carry the build or a patch does not apply,
@@ -74,7 +77,11 @@ case ${1:-} in
     "${1#--}_print"
     exit 0
     ;;
-  --config | --prefixes | --modules) mode=${1#--} ;;
+  --config | --prefixes | --modules | --whole) mode=${1#--} ;;
+  --files)
+    (($# >= 2)) || die 2 "--files: into which directory?"
+    mode=files
+    ;;
   -h | --help)
     usage
     exit 0
@@ -89,6 +96,7 @@ known=$(flavour_names)
 [[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] ||
   die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }"
 [[ $mode-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock is configured by Debian"
+[[ $mode-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=stock has Debian's vmlinux: use KERNEL=lab"
 
 input_hash() {
   {
@@ -115,8 +123,12 @@ main() {
       prefixes_main
       return
       ;;
-    modules)
+    modules | whole)
       modules_main
+      return
+      ;;
+    files)
+      modules_files "${@:2}"
       return
       ;;
   esac
@@ -158,4 +170,4 @@ build() { # DIR
   fi
 }
 
-main
+main "$@"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
 # Tests of build.sh that build no kernel: a tree of four files stands in for one. Runs in seconds. The tests are in test/.
+# Usage: test.sh [PATTERN]: only the tests whose names match.
 set -euo pipefail
 
 unset CDPATH
@@ -23,6 +24,10 @@ failed=0
 . "$here/test/patches.sh"
 # shellcheck source=test/input.sh
 . "$here/test/input.sh"
+# shellcheck source=test/mail.sh
+. "$here/test/mail.sh"
+# shellcheck source=test/try.sh
+. "$here/test/try.sh"
 # shellcheck source=test/prefixes.sh
 . "$here/test/prefixes.sh"
 # shellcheck source=test/series.sh
@@ -34,6 +39,6 @@ failed=0
 # shellcheck source=test/posting.sh
 . "$here/test/posting.sh"
 
-for test in $(declare -F | awk '$3 ~ /^test_/ { print $3 }'); do "$test"; done
+for test in $(declare -F | awk -v only="${1:-}" '$3 ~ /^test_/ && $3 ~ only { print $3 }'); do "$test"; done
 printf '%d passed, %d failed\n' "$passed" "$failed"
 ((failed == 0))

@@ -2,6 +2,9 @@
 # shellcheck shell=bash
 # Messages, stages and the clock. Sourced by build.sh and test.sh.
 
+# The folders whose modules can be built without the rest of a kernel, as a regular expression.
+module_folders='fs/ocfs2|fs/dlm|fs/gfs2'
+
 # die CODE TEXT: one line on stderr, then exit. 2 bad usage or input, 3 environment.
 die() {
   local code=$1

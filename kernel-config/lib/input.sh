@@ -12,6 +12,12 @@ unix_text() { # FILE: prints it as UTF-8 with LF after every line
   fi | LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r*$//' -e "\$a\\"
 }
 
+# is_mail PATH: whether it is for mail.sh to read, and no list of patches.
+is_mail() {
+  if [[ $1 == - || -d $1 || -p $1 ]]; then return; fi
+  [[ -f $1 ]] && [[ $1 == *.gz || $(unix_text "$1" | grep -aciE '^(subject:|@@ -[0-9]|diff --git )') != 0 ]]
+}
+
 # git_style_patch FILE: prints it with the paths a/PATH and b/PATH, wherever the diff was made.
 git_style_patch() {
   unix_text "$1" | LC_ALL=C awk '

@@ -67,6 +67,7 @@ modules_only() { # PATCH...
   while IFS= read -r path; do
     case $path in
       fs/ocfs2/* | fs/configfs/*.c | Documentation/* | MAINTAINERS) ;;
+      fs/dlm/* | fs/gfs2/*) [[ $mode == modules ]] || die 2 "the series changes $path: running nodes swap the modules of fs/ocfs2 only" ;;
       *) die 2 "the series changes $path, which is not a module: prefixes share one vmlinux and swap modules only" ;;
     esac
   done < <(touched_paths "$@")

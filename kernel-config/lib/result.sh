@@ -18,6 +18,8 @@ result_make() { # DIR
 result_finish() { # DIR
   local part=$1.part
   printf "%s\n" "$release" >"$part/release"
+  # Of the files that this build had to compile.
+  { grep -F ': warning: ' "$work/log/compile.log" || true; } >"$part/warnings"
   result_json "$part" >"$part/build.json"
   rm -rf "$1"
   mv "$part" "$1"

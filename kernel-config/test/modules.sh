@@ -49,3 +49,30 @@ test_bad_modules() {
   expect_code 2
   expect_says 'PATCHES change kernel/core.c'
 }
+
+test_whole_and_files() {
+  fresh whole_and_files
+  three_patches
+  edited_copy
+  echo 'int more;' >>"$repo/new/kernel/core.c"
+  add_patch 'my core.patch'
+  sed -i '/core.patch$/d' "$repo/kernel-config/patches/series"
+  local own=(KERNEL_SRC="$tree" SERIES_END=00 PATCHES="$repo/kernel-config/patches/my core.patch"$'\n')
+  run_mode --whole KERNEL_LINK=x "${own[@]}"
+  expect_code 0
+  expect_same 'in its vmlinux' "$(nm "$(module_of x)/vmlinux.debug" | grep -cw more)" 1
+  env HOME="$repo/home" XDG_CACHE_HOME="$repo/cache" "${own[@]}" "$repo/kernel-config/build.sh" --files "$repo/files" kernel/{core,spare,no}.c
+  expect_same files "$(diff -r "$repo/files/kernel" "$repo/new/kernel" 2>&1)" ''
+}
+
+test_build_folder_within_a_tree() {
+  fresh build_folder_within_a_tree
+  mkdir "$tree/out"
+  touch "$tree"/out/{.config,vmlinux}
+  ln -s .. "$tree/out/source"
+  run KERNEL_SRC="$tree"
+  expect_same copied "$(find "$repo"/cache/o2lab/kernel/work/lab-tree-*/src -name out)" ''
+  echo other >"$tree/out/vmlinux"
+  run KERNEL_SRC="$tree"
+  expect_same 'built again' "$(count_of compile)" 0
+}

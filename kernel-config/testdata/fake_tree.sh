@@ -3,7 +3,7 @@
 # A tree that answers to the make targets build.sh uses, in milliseconds. Sourced by test.sh.
 
 fake_tree() { # DIR
-  mkdir -p "$1"/{Documentation/{ABI,filesystems},fs/{configfs,ocfs2},include/trace,kernel,scripts/kconfig,usr}
+  mkdir -p "$1"/{Documentation/{ABI,filesystems},fs/{configfs,dlm,gfs2,ocfs2},include/trace,kernel,scripts/kconfig,usr}
   touch "$1/MAINTAINERS" "$1/usr/gen_init_cpio.c"
   local i
   {

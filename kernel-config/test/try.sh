@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-2.0-only
+# shellcheck shell=bash
+# A posted series is fitted to a base as one (try.sh). Sourced by test.sh, after mail.sh.
+
+try_sh() { # COMMAND ARGUMENT, on the tree
+  code=0
+  out=$(env -u SERIES -u KERNEL -u KERNEL_SRC HOME="$repo/home" XDG_CACHE_HOME="$repo/cache" \
+    "$repo/kernel-config/try.sh" "$1" "$tree" "$repo/my try" "$2" 2>&1) || code=$?
+}
+
+expect_fit() { # JQ_FIELDS EXPECTED DIFF...
+  local diff files=()
+  for diff in "${@:3}"; do
+    files+=("$repo/${#files[@]}.diff")
+    printf '%s\n' "$diff" >"${files[-1]}"
+  done
+  read_mails "${files[@]}"
+  try_sh apply "$got"
+  expect_same "$1" "$(jq -r "[$1] | map(tostring) | join(\" \")" "$repo/my try/applied.json")" "$2"
+}
+
+revert_of() { diff_of "$1" | sed -E '/^-\//{s/^-/+/;h;d}; /^\+\//{s/^\+/-/;G}'; }
+
+test_try_fits() {
+  fresh try_fits
+  local how='.outcome, .offset, .fuzz, .loose_blanks'
+  expect_fit "$how, .made_for" 'applies 2 0 false super.c (abc1234)' "$(diff_of 5 | sed -e 's/-4,3 +4,3/-6,3 +6,3/' -e '1a index abc1234..def5678 100644')"
+  expect_fit "$how" 'applies 0 1 false' "$(diff_of 5 | sed 's/line 4/other/')"
+  expect_fit "$how" 'applies 0 0 true' "$(diff_of 5 | sed 's,// ,//    ,')"
+  expect_fit '.outcome, .patch, .reason' 'fails 2 fs/ocfs2/super.c hunk 1 (@@ -14,3 +14,3 @@) failed at line 14' "$(diff_of 5)" "$(diff_of 15 | sed 's/line 15/x/')"
+  expect_fit '.outcome, .outside' 'needs_whole ["kernel/core.c"]' "$(diff_of 5 | sed 's,fs/ocfs2/super,kernel/core,g')"
+  local text
+  text=$(diff_of 9 | sed 's,fs/ocfs2/super.c,Documentation/x.rst,g')
+  expect_fit .outcome no_change "$text"
+  expect_fit '.outcome, .left_out' 'applies ["Documentation/x.rst"]' "$text"$'\n'"$(diff_of 5 | sed 's/line 4/other/')" "$text" "$(diff_of 15)"
+  try_sh build 2
+  expect_code 0
+  expect_same 'the first two' "$(jq -c '[.patches[].name]' "$repo/build/kernel/${out##*built: }/build.json")" '["0001-0.diff"]'
+}
+
+test_try_series_as_one() {
+  fresh try_series_as_one
+  # Left out because it is in already, the revert would leave the patch that it takes back.
+  expect_fit '.outcome, .patch, .reason' 'fails 1 it is in this source already' "$(revert_of 5)" "$(diff_of 5)"
+  diff_of 5 | patch -s -p1 -d "$tree"
+  expect_fit .outcome no_change "$(revert_of 5)" "$(diff_of 5)"
+  expect_fit '.outcome, .patch' 'fails 2' "$(diff_of 15)" "$(diff_of 5)"
+  diff_of 15 | patch -s -p1 -d "$tree"
+  expect_fit .outcome in_already "$(diff_of 15)" "$(diff_of 5)"
+}

@@ -1,0 +1,203 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-only
+# The kernels of `o2lab try`: fits a series of mail.sh to a base, and builds the base with and without it.
+set -euo pipefail
+shopt -s nullglob inherit_errexit
+
+unset CDPATH
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=lib/common.sh
+. "$here/lib/common.sh"
+# shellcheck source=lib/series.sh
+. "$here/lib/series.sh"
+trap 'on_exit $?' EXIT
+export LC_ALL=C
+
+usage() {
+  cat <<'TEXT'
+usage: [WHOLE=yes] try.sh apply BASE DIR SERIES_DIR
+       [WHOLE=yes] try.sh build BASE DIR COUNT
+
+BASE is FLAVOUR or FLAVOUR@NAME as for variant.sh; or a version of Debian's kernel, a tree or a tarball, each as it is.
+apply  leaves in DIR: applied.json; and if the series applies, exact/ (each patch made anew for this base), new/ (the changed files)
+       and changes.diff (all changes, without context)
+build  builds the base with the first COUNT patches, and prints its name in build/kernel
+WHOLE  the patches may change any file: kernels get a vmlinux of their own, and lab takes the place of stock
+TEXT
+}
+
+not_compiled='(Documentation|tools|samples|LICENSES)/|(MAINTAINERS|CREDITS|[.]mailmap)$'
+
+# choose_base BASE: sets the variables of build.sh, and own_name if the base is a kernel that the lab knows by that name.
+choose_base() {
+  local built=${here%/*}/build/kernel/${1%%@*}/build.json
+  own_name=
+  unset SERIES_END WITHOUT
+  PATCHES=
+  if [[ $1 =~ ^(stock|lab|debug|kasan|gcov)(@([A-Za-z0-9._-]+))?$ ]]; then
+    KERNEL=${BASH_REMATCH[1]} own_name=$1
+    local variant=${BASH_REMATCH[3]}
+    if [[ $variant && -f $here/planted/$variant.patch ]]; then PATCHES=$here/planted/$variant.patch$'\n'; else export SERIES_END=$variant; fi
+    if [[ -f $built && -z ${KERNEL_SRC:-} ]]; then
+      KERNEL_SRC=$(jq -r '.source | if .kind == "debian" then .base else .path end' "$built")
+      local series
+      series=$(jq -r .series "$built")
+      # The same build may have been made in another checkout.
+      if [[ -z ${SERIES:-} && $series != */kernel-config/patches/series ]]; then SERIES=$series; fi
+    fi
+  elif [[ -e $1 ]]; then
+    KERNEL=lab KERNEL_SRC=$(realpath "$1") SERIES=none
+  elif [[ $1 =~ ^v?[0-9]+\.[0-9]+$ ]]; then
+    KERNEL=stock KERNEL_SRC=$1 SERIES=none
+  else
+    die 2 "--base $1: no kernel of the lab (stock@none, stock, debug@none, ...), no version (7.3), and no tree or tarball"
+  fi
+  if [[ ${WHOLE:-} == yes ]]; then
+    own_name=
+    if [[ $KERNEL == stock ]]; then KERNEL=lab; fi
+  fi
+  export KERNEL KERNEL_SRC SERIES PATCHES
+}
+
+compiled_part() { # PATCH
+  awk -v unwanted="^[ab]/($not_compiled)" '{ line[NR] = $0 }
+    END {
+      for (i = 1; i <= NR; i++) {
+        split(line[i], word, /[ \t]/)
+        if (line[i] ~ /^diff --git /) { path = word[4]; header = 1 }
+        if (line[i] ~ /^--- / && line[i + 1] ~ /^\+\+\+ / && line[i + 2] ~ /^@@ /) {
+          if (word[2] == "/dev/null") split(line[i + 1], word, /[ \t]/)
+          if (!header) path = word[2]
+          header = 0
+        }
+        if (path !~ unwanted) print line[i]
+      }
+    }' "$1"
+}
+
+difference() { # OLD_DIR NEW_DIR OPTION
+  local path old new
+  for path in "${paths[@]}"; do
+    old=("a/$path" "$1/$path") new=("b/$path" "$2/$path")
+    if [[ ! -f ${old[1]} ]]; then old=(/dev/null /dev/null); fi
+    if [[ ! -f ${new[1]} ]]; then new=(/dev/null /dev/null); fi
+    diff -ap "$3" --label "${old[0]}" --label "${new[0]}" "${old[1]}" "${new[1]}" || (($? == 1))
+  done
+}
+
+# fit PATCH FROM OPTION...: leaves in $dir/next what the patch makes of the folder FROM.
+fit() {
+  rm -rf "$dir/next"
+  cp -r "$2" "$dir/next"
+  patch -p1 -f -u --no-backup-if-mismatch -r - -d "$dir/next" -i "$1" "${@:3}" </dev/null >"$dir/patch.log" 2>&1
+}
+
+take_next() { # DIR
+  rm -rf "$1"
+  mv "$dir/next" "$1"
+}
+
+is_all_in() {
+  local i
+  cp -r "$dir/old" "$dir/back"
+  for ((i = ${#given[@]} - 1; i >= 0; i--)); do
+    if [[ ! -s ${given[i]} ]]; then continue; fi
+    fit "${given[i]}" "$dir/back" -R -l -F0 || return 1
+    take_next "$dir/back"
+  done
+}
+
+# other_file PATCH: the first file whose blob is not the one that the patch was made for, with that one's id.
+other_file() {
+  local path blob
+  while read -r path blob; do
+    if [[ -f $dir/new/$path && $(git hash-object --no-filters --stdin <"$dir/new/$path") != "$blob"* ]]; then
+      printf '%s (%s)' "${path##*/}" "$blob"
+      return
+    fi
+  done < <(awk '/^diff --git / { path = substr($3, 3) } /^index [0-9a-f]+\.\./ { sub(/\..*/, "", $2); print path, $2 }' "$1")
+}
+
+finish() { # OUTCOME [PATCH_NUMBER REASON]
+  jq -s --arg outcome "$1" --argjson patch "${2:-0}" --arg reason "${3:-}" --arg made_for "$made_for" --arg outside "$outside" \
+    --arg paths "$(printf '%s\n' "${paths[@]}")" --arg left_out "$left_out" '
+    def lines: split("\n") | map(select(. != ""));
+    {$outcome, $patch, $reason, $made_for, paths: ($paths | lines), outside: ($outside | lines), left_out: ($left_out | lines),
+     offset: (map(.offset) | max // 0), fuzz: (map(.fuzz) | max // 0), loose_blanks: any(.loose_blanks)}' "$dir/fits.json" >"$dir/applied.json"
+  rm -rf "$dir"/{next,back,given,fits.json,patch.log}
+  exit 0
+}
+
+# apply_one NUMBER: as exactly as it goes.
+apply_one() {
+  local patch=${given[$1 - 1]} options reason=
+  : "${made_for:=$(other_file "$patch")}"
+  for options in -F0 '-F0 -l' -R -F2 '-F2 -l'; do
+    # Before any fuzz, with which a patch that only adds lines would go in a second time.
+    if [[ $options == -R ]]; then
+      if fit "$patch" "$dir/new" -R -l -F0; then reason='it is in this source already' && break; fi
+      continue
+    fi
+    # shellcheck disable=SC2086
+    fit "$patch" "$dir/new" $options || continue
+    awk -v loose="$([[ $options == *-l ]] && echo true || echo false)" '
+      match($0, /offset -?[0-9]+/) { n = substr($0, RSTART + 7, RLENGTH - 7) + 0; if (n < 0) n = -n; if (n > offset) offset = n }
+      match($0, /fuzz [0-9]/) { n = substr($0, RSTART + 5, 1) + 0; if (n > fuzz) fuzz = n }
+      END { printf "{\"offset\": %d, \"fuzz\": %d, \"loose_blanks\": %s}\n", offset, fuzz, loose }' "$dir/patch.log" >>"$dir/fits.json"
+    difference "$dir/new" "$dir/next" -u >"$dir/exact/${patch##*/}"
+    take_next "$dir/new"
+    return
+  done
+  : "${reason:=$(describe_failure "$patch" "$dir/patch.log")}"
+  if is_all_in; then finish in_already; fi
+  finish fails "$1" "$reason"
+}
+
+apply() { # SERIES_DIR
+  local name whole=() number
+  given=() paths=() made_for=
+  rm -rf "$dir"/{old,new,exact,given}
+  mkdir -p "$dir/exact" "$dir/given"
+  : >"$dir/fits.json"
+  while IFS= read -r name; do
+    whole+=("$1/$name")
+    given+=("$dir/given/$(printf '%04d' "${#whole[@]}")-${name#[0-9][0-9][0-9][0-9]-}")
+    compiled_part "$1/$name" >"${given[-1]}"
+  done <"$1/series"
+  mapfile -t paths < <(touched_paths "${given[@]}")
+  left_out=$(touched_paths "${whole[@]}" | grep -E "^($not_compiled)") || true
+  outside=$(printf '%s\n' "${paths[@]}" | grep -vE "^($module_folders)/") || true
+  if ((!${#paths[@]})); then finish no_change; fi
+  if [[ -n $outside && ${WHOLE:-} != yes ]]; then finish needs_whole; fi
+  "$here/build.sh" --files "$dir/old" "${paths[@]}"
+  cp -r "$dir/old" "$dir/new"
+  for ((number = 1; number <= ${#given[@]}; number++)); do
+    if [[ -s ${given[number - 1]} ]]; then apply_one "$number"; else : >"$dir/exact/${given[number - 1]##*/}"; fi
+  done
+  difference "$dir/old" "$dir/new" -U0 >"$dir/changes.diff"
+  if [[ -s $dir/changes.diff ]]; then finish applies; else finish no_change; fi
+}
+
+build() { # COUNT
+  local exact=("$dir"/exact/*) patch mode=--modules link
+  exact=("${exact[@]:0:$1}")
+  for patch in "${exact[@]}"; do
+    if [[ -s $patch ]]; then PATCHES+=$patch$'\n'; fi
+  done
+  if [[ ${WHOLE:-} == yes ]]; then mode=--whole; fi
+  link=try-$({ printf '%s\n' "$base" "$mode" "${KERNEL_SRC:-}" "${SERIES:-}"; cat /dev/null "${exact[@]}"; } | hash_of)
+  if (($1 == 0)) && [[ -n $own_name ]]; then link=$own_name; fi
+  if [[ $link == "$KERNEL" ]]; then "$here/build.sh"; else KERNEL_LINK=$link "$here/build.sh" "$mode"; fi
+  printf 'built: %s\n' "$link"
+}
+
+if [[ ${1:-} == -h || ${1:-} == --help ]]; then
+  usage
+  exit 0
+fi
+[[ $# == 4 && $1 =~ ^(apply|build)$ ]] || die 2 "usage: try.sh apply|build BASE DIR ... (--help says more)"
+base=$2
+mkdir -p "$3"
+dir=$(realpath "$3")
+choose_base "$base"
+"$1" "$4"
