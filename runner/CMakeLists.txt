@@ -15,7 +15,7 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O0 -g1 -DNDEBUG")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g1")
 option(O2LAB_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 option(O2LAB_PCH "Precompile the headers that take longest (nlohmann/json, fmt, GoogleTest); off for tools that cannot read them, such as clang-tidy" ON)
-option(O2LAB_TOGETHER "Compile up to eight files of a folder as one; off for tools that look at single files" ON)
+option(O2LAB_TOGETHER "Compile the files of a folder as one; off for tools that look at single files" ON)
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor>
                     $<$<COMPILE_LANGUAGE:CXX>:-Woverloaded-virtual>)
 # A newer compiler than Debian 12 has may warn of more, which must not keep its user from building.
@@ -62,38 +62,47 @@ set_source_files_properties(
 # The test looks up its own lines by libdw, which finds none in what clang writes by default.
 set_source_files_properties(src/console/stack_lines_test.cc PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:Clang>:-gdwarf-4;-gdwarf-aranges>")
 
-# Such small files take longer to begin than to compile: eight of a folder in one take less than half. CMake's own UNITY_BUILD
-# writes absolute paths, which keep ccache from serving another checkout. A file with definitions or options of its own stays by itself.
+# Files that git shows as new or changed are compiled alone, unless they are many: an edit then costs seconds.
+execute_process(COMMAND git ls-files --modified --others --exclude-standard -- *.cc WORKING_DIRECTORY ${CHECKOUT}
+                OUTPUT_VARIABLE EDITED OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+string(REPLACE "\n" ";" EDITED "${EDITED}")
+list(LENGTH EDITED count)
+if(count GREATER 6)
+  set(EDITED "")
+endif()
+
+# Each unit costs seconds before its first line, so a folder is one unit, or one for each 40 files. CMake's own UNITY_BUILD writes
+# absolute paths, which keep ccache from serving another checkout. A file with definitions or options of its own stays by itself.
 # Tests and cases have namespaces of their own names, so that one in an unnamed namespace, as people write them, meets nobody.
 function(o2lab_together list)
   set(alone "")
-  set(batches "")
+  set(units "")
   foreach(source IN LISTS ${list})
     get_source_file_property(definitions ${source} COMPILE_DEFINITIONS)
     get_source_file_property(options ${source} COMPILE_OPTIONS)
-    if(NOT O2LAB_TOGETHER OR definitions OR options)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CHECKOUT} OUTPUT_VARIABLE path)
+    if(NOT O2LAB_TOGETHER OR definitions OR options OR path IN_LIST EDITED)
       list(APPEND alone ${source})
       continue()
     endif()
     cmake_path(GET source PARENT_PATH folder)
     cmake_path(GET folder FILENAME folder)
-    if(source MATCHES "/cases/bugs/")
+    if(path MATCHES "^cases/bugs/")
       set(folder bugs)
     endif()
     list(APPEND in_${folder} ${source})
     list(LENGTH in_${folder} count)
-    math(EXPR number "(${count} + 7) / 8")
-    set(batch ${list}_${folder}_${number})
-    list(APPEND batches ${batch})
-    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CHECKOUT})
-    string(APPEND text_${batch} "#include \"${source}\"\n")
+    math(EXPR number "(${count} + 39) / 40")
+    set(unit ${list}_${folder}_${number})
+    list(APPEND units ${unit})
+    string(APPEND text_${unit} "#include \"${path}\"\n")
   endforeach()
-  list(REMOVE_DUPLICATES batches)
-  foreach(batch IN LISTS batches)
-    file(CONFIGURE OUTPUT together/${batch}.cc CONTENT "${text_${batch}}")
+  list(REMOVE_DUPLICATES units)
+  foreach(unit IN LISTS units)
+    file(CONFIGURE OUTPUT together/${unit}.cc CONTENT "${text_${unit}}")
   endforeach()
-  list(TRANSFORM batches REPLACE "(.+)" "${CMAKE_BINARY_DIR}/together/\\1.cc")
-  set(${list} ${alone} ${batches} PARENT_SCOPE)
+  list(TRANSFORM units REPLACE "(.+)" "${CMAKE_BINARY_DIR}/together/\\1.cc")
+  set(${list} ${units} ${alone} PARENT_SCOPE)
 endfunction()
 # What goes by frame, disk request or console line: optimized.
 set(BUSY ${SOURCES})
@@ -130,11 +139,10 @@ add_dependencies(o2lab_test o2lab_filter o2lab_qemu_clock)
 
 # Most of the time of a cold build goes into reading these headers; every file that is not a test of its own uses most of them.
 if(O2LAB_PCH)
-  target_precompile_headers(o2lab_busy PRIVATE <fmt/format.h> <fmt/ranges.h> <nlohmann/json.hpp> <chrono> <filesystem> <functional> <map> <mutex>
-                            <regex> <string> <thread> <vector>)
-  target_precompile_headers(o2lab_core PRIVATE <nlohmann/json.hpp> <fmt/format.h> <fmt/ranges.h> <gtest/gtest.h> <CLI/CLI.hpp> <algorithm>
-                            <chrono> <filesystem> <fstream> <functional> <map> <memory> <mutex> <optional> <regex> <sstream> <string>
-                            <thread> <vector>)
+  target_precompile_headers(o2lab_busy PRIVATE <base/precompiled.h>)
+  target_precompile_headers(o2lab_core PRIVATE <base/precompiled.h> <gtest/gtest.h>)
+  file(SHA256 ${CMAKE_SOURCE_DIR}/src/base/precompiled.h text)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/precompiled.h)
   # clang writes paths of this checkout into them, so ccache takes these words for their content (CCACHE_PCH_EXTSUM).
   # CMake would also name the header by its absolute path, which keeps ccache from serving another checkout.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
@@ -143,7 +151,7 @@ if(O2LAB_PCH)
   foreach(target o2lab_busy o2lab_core)
     get_target_property(headers ${target} PRECOMPILE_HEADERS)
     file(CONFIGURE OUTPUT CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum
-         CONTENT "${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_BUILD_TYPE} ${O2LAB_SANITIZE} ${headers} ${fmt_VERSION} ${nlohmann_json_VERSION} ${CLI11_VERSION} ${GTest_VERSION}\n")
+         CONTENT "${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_BUILD_TYPE} ${O2LAB_SANITIZE} ${headers} ${text} ${fmt_VERSION} ${nlohmann_json_VERSION} ${GTest_VERSION}\n")
   endforeach()
   target_precompile_headers(o2lab_test REUSE_FROM o2lab_core)
   target_precompile_headers(o2lab REUSE_FROM o2lab_core)

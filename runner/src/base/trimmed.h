@@ -13,4 +13,9 @@ inline std::string trimmed(std::string_view text, std::string_view blanks = " \t
   return std::string(text.substr(from, text.find_last_not_of(blanks) - from + 1));
 }
 
+inline std::string without_line_end(std::string text) {
+  if (!text.empty() && text.back() == '\n') text.pop_back();
+  return text;
+}
+
 }  // namespace o2lab

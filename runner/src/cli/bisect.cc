@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "base/pattern.h"
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
 #include "cli/make_ready.h"

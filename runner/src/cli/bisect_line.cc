@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
-#include <regex>
 #include <sstream>
 
 #include "base/error.h"
+#include "base/pattern.h"
 #include "base/trimmed.h"
 #include "base/user_text.h"
 #include "run/series_build.h"
@@ -45,14 +45,13 @@ std::string bisect_link(const std::string& name) {
 }
 
 void remove_dead_links(const fs::path& builds) {
-  static const std::regex ours("bisect-([0-9]{1,9})-.*");
+  static const Pattern ours("bisect-([0-9]{1,9})-.*");
   std::error_code error;
   std::vector<fs::path> dead;
   for (fs::directory_iterator at(builds, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().native();
-    std::smatch found;
-    if (at->is_symlink(error) && std::regex_match(name, found, ours) && ::kill(std::stoi(found[1]), 0) != 0 &&
-        errno == ESRCH)
+    const auto found = ours.whole(name);
+    if (at->is_symlink(error) && found && ::kill(std::stoi(found->groups[1]), 0) != 0 && errno == ESRCH)
       dead.push_back(at->path());
   }
   for (const fs::path& link : dead) fs::remove(link, error);
@@ -99,8 +98,8 @@ void BisectLine::read_series(const fs::path& file) {
     constexpr std::string_view heading = "# part ";
     if (line.rfind(heading, 0) == 0)
       part = trimmed(line.substr(heading.size(), line.find(':') - heading.size()));
-    static const std::regex quilt_level(R"(\s+-p ?[0-9]+$)");
-    const std::string name = std::regex_replace(trimmed(line.substr(0, line.find('#'))), quilt_level, "");
+    static const Pattern quilt_level(R"(\s+-p ?[0-9]+$)");
+    const std::string name = quilt_level.replace_all(trimmed(line.substr(0, line.find('#'))), "");
     if (!name.empty()) patches_.push_back({fs::absolute(file.parent_path() / name), part});
   }
 }

@@ -6,12 +6,12 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/pattern.h"
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "cli/commands.h"
 #include "cli/last_durations.h"
 #include "cli/options.h"
-#include "run/gtest_bridge.h"
 
 namespace o2lab {
 

@@ -12,7 +12,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kCase = R"(// SPDX-License-Identifier: GPL-2.0-or-later
+constexpr const char* kNewCase = R"(// SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -30,7 +30,7 @@ LAB_CASE(Case, {0}, Nodes(2), Guards("what one node has written, the other reads
 }}  // namespace o2lab
 )";
 
-constexpr const char* kScript = R"(#!/bin/bash
+constexpr const char* kNewScript = R"(#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: what one node has written, the other reads
 # Nodes: 2
@@ -50,7 +50,7 @@ static int run_new_case(const Options& options) {
     fail(ErrorKind::input, "{}: is there already", file.native());
   fs::create_directories(dir, error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
-  write_file(file, fmt::format(fmt::runtime(options.as_script ? kScript : kCase), camel_case(name)),
+  write_file(file, fmt::format(fmt::runtime(options.as_script ? kNewScript : kNewCase), camel_case(name)),
              options.as_script ? 0755 : 0644);
   const fs::path guide = fs::weakly_canonical(options.run.repository / "cases/README.md");
   fmt::print("{}\nnext: {}{} run {}.{}\nmore: {}\n", file.native(),

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/other_host.h"
 
-#include <regex>
 #include <sstream>
 
 #include "base/error.h"
+#include "base/pattern.h"
 
 namespace o2lab {
 
@@ -36,22 +36,23 @@ void add_parameters(std::vector<std::string>& ssh, const std::string& query, con
 }  // namespace
 
 std::optional<OtherHost> other_host(const std::string& uri) {
-  static const std::regex any_host("[^:]*://[^/?].*");
-  if (!std::regex_match(uri, any_host)) return std::nullopt;
-  static const std::regex by_ssh(
+  static const Pattern any_host("[^:]*://[^/?].*");
+  if (!any_host.whole(uri)) return std::nullopt;
+  static const Pattern by_ssh(
       R"(qemu\+ssh://(?:([^@/?]+)@)?(?:\[([^\]]+)\]|([^-:/?][^:/?]*))(?::(\d+))?(/|/system|/session)?(?:\?(.*))?)");
-  std::smatch part;
-  if (!std::regex_match(uri, part, by_ssh))
+  const auto found = by_ssh.whole(uri);
+  if (!found)
     fail(ErrorKind::input,
          "--connect {}: another host is reached by ssh: qemu+ssh://[USER@]HOST[:PORT][/system|/session]",
          uri);
+  const std::vector<std::string>& part = found->groups;
   OtherHost out;
-  out.name = part[2].matched ? part[2] : part[3];
+  out.name = part[2] + part[3];
   out.ssh = kSsh;
-  if (part[1].matched) out.ssh.insert(out.ssh.end(), {"-l", part[1]});
-  if (part[4].matched) out.ssh.insert(out.ssh.end(), {"-p", part[4]});
+  if (!part[1].empty()) out.ssh.insert(out.ssh.end(), {"-l", part[1]});
+  if (!part[4].empty()) out.ssh.insert(out.ssh.end(), {"-p", part[4]});
   add_parameters(out.ssh, part[6], uri);
-  if (part[5].length() > 1) out.connect = "qemu://" + part[5].str();
+  if (part[5].length() > 1) out.connect = "qemu://" + part[5];
   return out;
 }
 

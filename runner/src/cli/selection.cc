@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "run/gtest_bridge.h"
+#include "base/pattern.h"
 #include "vm/accel.h"
 #include "vm/node_clock.h"
 

@@ -5,17 +5,13 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
+#include "base/trimmed.h"
 
 namespace o2lab {
 
 namespace {
 
 std::atomic<int> next_mark{1};
-
-std::string without_line_end(std::string text) {
-  if (!text.empty() && text.back() == '\n') text.pop_back();
-  return text;
-}
 
 std::string told(const Event& event) {
   const std::string kind = event.fields.value("class", "");

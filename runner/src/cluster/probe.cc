@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
+#include "base/trimmed.h"
 #include "cluster/config_calls.h"
 
 namespace o2lab {
@@ -30,11 +31,6 @@ ProbeEvent parse_line(const std::string& line) {
     fail(ErrorKind::check, "o2probe: what is \"{}\" among its events?", line);
   event.up = what == "up";
   return event;
-}
-
-std::string without_line_end(std::string text) {
-  if (!text.empty() && text.back() == '\n') text.pop_back();
-  return text;
 }
 
 }  // namespace

@@ -4,10 +4,10 @@
 #include <elfutils/libdwfl.h>
 
 #include <algorithm>
-#include <regex>
 #include <sstream>
 
 #include "base/error.h"
+#include "base/pattern.h"
 
 namespace o2lab {
 
@@ -113,24 +113,24 @@ std::optional<std::string> StackLines::line_of(const std::string& function, uint
 }
 
 std::string StackLines::decode(const std::string& text) {
-  static const std::regex place(
+  static const Pattern place(
       R"(([A-Za-z_][A-Za-z0-9_.]*)\+0x([0-9a-f]{1,16})/0x([0-9a-f]{1,16})(?: \[([A-Za-z0-9_]+)\])?)");
   std::istringstream in(text);
   std::string out;
   for (std::string line; std::getline(in, line);) {
-    std::smatch found;
     std::string rest = line;
     if (rest.find("+0x") == std::string::npos) {
       out += line + "\n";
       continue;
     }
     const bool is_exact = rest.find("RIP: ") != std::string::npos;
-    while (std::regex_search(rest, found, place)) {
-      const uint64_t offset = std::stoull(found[2].str(), nullptr, 16);
+    while (const auto match = place.first(rest)) {
+      const std::vector<std::string>& found = match->groups;
+      const uint64_t offset = std::stoull(found[2], nullptr, 16);
       const uint64_t call = is_exact || offset == 0 ? offset : offset - 1;
-      const auto where = line_of(found[1], call, std::stoull(found[3].str(), nullptr, 16), found[4]);
-      out += found.prefix().str() + found[0].str() + (where ? " (" + *where + ")" : "");
-      rest = found.suffix();
+      const auto where = line_of(found[1], call, std::stoull(found[3], nullptr, 16), found[4]);
+      out += match->before + found[0] + (where ? " (" + *where + ")" : "");
+      rest = match->after;
     }
     out += rest + "\n";
   }

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <regex>
 
+#include "base/pattern.h"
 #include "console/report_frames.h"
 #include "judge/older_results.h"
 
@@ -25,11 +25,11 @@ std::string failing_report(const CaseResult& result) {
 }  // namespace
 
 std::string mask_numbers(const std::string& text) {
-  static const std::regex figures(
+  static const Pattern figures(
       R"(0x[0-9a-f]+|\b[0-9a-f]{12,}\b|\b[0-9]+\.[0-9]+|\b[0-9]+(?= (?:s|ms|us)\b)|\b[0-9]{3,}\b)");
   std::string line = text.substr(0, text.find('\n'));
   line = line.substr(0, line.find("; last seen"));
-  return std::regex_replace(line, figures, "#");
+  return figures.replace_all(line, "#");
 }
 
 FailureSignature signature_of(const CaseResult& result) {
@@ -72,8 +72,8 @@ std::string ReportFingerprint::trace() const {
 
 ReportFingerprint fingerprint_of(const CaseKernelReport& report) {
   // Mask small numbers (nodes, pids, CPUs) as well: the same report may come from any of them.
-  static const std::regex number(R"(\b[0-9]+\b)");
-  return {std::regex_replace(mask_numbers(report.title), number, "#"),
+  static const Pattern number(R"(\b[0-9]+\b)");
+  return {number.replace_all(mask_numbers(report.title), "#"),
           telling_frames(report.text, ReportFingerprint::most_frames)};
 }
 

@@ -7,15 +7,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr size_t kIp = kEthernetHeader;
-constexpr uint32_t kTcpHeader = 20;
-constexpr uint8_t kTcp = 6;
-
 using Bytes = std::vector<std::byte>;
-
-uint8_t byte_at(Frame frame, size_t offset) {
-  return std::to_integer<uint8_t>(frame[offset]);
-}
 
 void put16(Bytes& bytes, size_t offset, uint32_t value) {
   bytes[offset] = static_cast<std::byte>(value >> 8 & 0xff);

@@ -5,14 +5,6 @@ namespace o2lab {
 
 namespace {
 
-constexpr size_t kIp = kEthernetHeader;
-constexpr size_t kTcpHeader = 20;
-constexpr uint8_t kTcp = 6;
-
-uint8_t byte_at(Frame frame, size_t offset) {
-  return std::to_integer<uint8_t>(frame[offset]);
-}
-
 uint16_t u16(Frame frame, size_t offset) {
   return static_cast<uint16_t>(byte_at(frame, offset) << 8 | byte_at(frame, offset + 1));
 }

@@ -7,6 +7,14 @@
 
 namespace o2lab {
 
+inline constexpr size_t kIp = kEthernetHeader;
+inline constexpr uint32_t kTcpHeader = 20;
+inline constexpr uint8_t kTcp = 6;
+
+inline uint8_t byte_at(Frame frame, size_t offset) {
+  return std::to_integer<uint8_t>(frame[offset]);
+}
+
 /// Offsets and fields of the headers in a frame with a TCP segment over IPv4 (RFC 791, RFC 9293).
 struct TcpSegment {
   size_t ip = kEthernetHeader;

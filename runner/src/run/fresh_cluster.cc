@@ -17,7 +17,7 @@ namespace {
 constexpr uint64_t kMostBytes = 16ULL << 30;
 constexpr uint64_t kLeastFree = 4ULL << 30;
 
-std::string text_of(const ClusterPlan& plan, const CaseSpec& spec) {
+std::string cluster_in_words(const ClusterPlan& plan, const CaseSpec& spec) {
   return fmt::format(
       "{} nodes of {}, {}{}, kernel {}", plan.nodes, plan.topology.name, name_of(spec.ready),
       spec.ready == Ready::booted ? "" : fmt::format(", {} mode", name_of(spec.heartbeat_mode)),
@@ -160,7 +160,7 @@ void FreshCluster::make(const CaseSpec& spec, const nlohmann::json& inputs,
   const size_t position = events.position();
   ClusterPlan plan = lab_.plan_of(spec, making.dir());
   plan.savable = true;
-  const std::string what = text_of(plan, spec);
+  const std::string what = cluster_in_words(plan, spec);
   live_.make(plan);
   try {
     live_.prepare(spec);

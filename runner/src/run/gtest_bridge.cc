@@ -2,7 +2,6 @@
 #include "run/gtest_bridge.h"
 
 #include <fmt/format.h>
-#include <fnmatch.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -119,10 +118,6 @@ class RoundListener : public testing::EmptyTestEventListener {
 };
 
 }  // namespace
-
-bool pattern_matches(const std::string& pattern, const std::string& name) {
-  return ::fnmatch(pattern.c_str(), name.c_str(), FNM_NOESCAPE) == 0;
-}
 
 bool run_by_gtest(CasePool& pool, const GtestRun& run) {
   testing::TestEventListeners& listeners = testing::UnitTest::GetInstance()->listeners();

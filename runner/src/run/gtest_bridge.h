@@ -30,7 +30,4 @@ struct GtestRun {
 /// testing::InitGoogleTest() first. Returns true if no case failed.
 bool run_by_gtest(CasePool& pool, const GtestRun& run);
 
-/// True if `name` matches a GoogleTest filter pattern (wildcards * and ?; here also [...]).
-bool pattern_matches(const std::string& pattern, const std::string& name);
-
 }  // namespace o2lab

@@ -23,7 +23,7 @@ Cause cause_named(const std::string& name) {
 
 /// How nodes that are off come back.
 std::string back_of(const std::vector<int>& nodes) {
-  return "back: o2lab fault " + text_of({.what = "power-on", .nodes = nodes});
+  return "back: o2lab fault " + text_of(FaultRequest{.what = "power-on", .nodes = nodes});
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/pattern.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
 #include "caseapi/case_spec.h"
@@ -74,13 +75,13 @@ void leave_out_named_fixes(Bug& bug) {
 
 std::optional<std::string> first_match(const std::string& text, const std::string& pattern) {
   if (pattern.empty()) return {};
-  const std::regex wanted(pattern);
+  const Pattern wanted(pattern);
   std::istringstream lines(text);
   // Skip long lines: no reported symptom is that long, and std::regex would overflow the stack.
   constexpr size_t longest = 2000;
   for (std::string line; std::getline(lines, line);) {
     if (!line.empty() && line.back() == '\r') line.pop_back();
-    if (line.size() <= longest && std::regex_search(line, wanted)) return line;
+    if (line.size() <= longest && wanted.first(line)) return line;
   }
   return {};
 }
@@ -89,10 +90,10 @@ std::optional<std::string> first_match(const std::string& text, const std::strin
 
 std::string pattern_error(const std::string& pattern) {
   try {
-    const std::regex tried(pattern);
+    const Pattern tried(pattern);
     return "";
-  } catch (const std::regex_error& error) {
-    return fmt::format("is no regular expression: {}", error.what());
+  } catch (const Error& error) {
+    return error.what();
   }
 }
 

@@ -7,9 +7,9 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/pattern.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
-#include "run/gtest_bridge.h"
 
 namespace o2lab {
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/gtest_bridge.h"
+#include "base/pattern.h"
 
 #include <gtest/gtest.h>
 
+#include "base/error.h"
+
 namespace o2lab {
-namespace gtest_bridge_test {
+namespace pattern_test {
 
 TEST(Pattern, MatchesAsGoogleTestFiltersDo) {
   EXPECT_TRUE(pattern_matches("Fencing.*", "Fencing.HungDisk"));
@@ -16,5 +18,16 @@ TEST(Pattern, MatchesAsGoogleTestFiltersDo) {
   EXPECT_FALSE(pattern_matches("", "Fencing.HungDisk"));
 }
 
-}  // namespace gtest_bridge_test
+TEST(Pattern, GivesGroupsAndWhatStandsAround) {
+  const Pattern pattern("([a-z]+)(-)?([0-9])");
+  EXPECT_FALSE(pattern.whole("<node1>"));
+  const auto found = pattern.first("<node1>");
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->groups, (std::vector<std::string>{"node1", "node", "", "1"}));
+  EXPECT_EQ(found->before + found->after, "<>");
+  EXPECT_EQ(pattern.replace_all("a1 b-2", "#"), "# #");
+  EXPECT_THROW(Pattern("("), Error);
+}
+
+}  // namespace pattern_test
 }  // namespace o2lab

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace o2lab {
+
+/// An ECMAScript regular expression. std::regex takes seconds to compile in each file that uses it, so only
+/// pattern.cc does.
+class Pattern {
+ public:
+  /// Throws an input error: "is no regular expression: …".
+  explicit Pattern(const std::string& expression);
+  ~Pattern();
+  Pattern(const Pattern&) = delete;
+  Pattern& operator=(const Pattern&) = delete;
+
+  struct Match {
+    std::vector<std::string> groups;  ///< the whole match, then each group; empty if it took no part
+    std::string before, after;
+  };
+  /// Matches all of the text.
+  std::optional<Match> whole(const std::string& text) const;
+  std::optional<Match> first(const std::string& text) const;
+  std::string replace_all(const std::string& text, const char* by) const;
+
+ private:
+  struct Compiled;
+  std::unique_ptr<const Compiled> compiled_;
+};
+
+/// True if `name` matches a GoogleTest filter pattern (wildcards * and ?; here also [...]).
+bool pattern_matches(const std::string& pattern, const std::string& name);
+
+}  // namespace o2lab
