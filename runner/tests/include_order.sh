@@ -11,10 +11,10 @@ cluster
 fault
 judge
 caseapi
-run
 suite
 trials
 report
+run
 bench
 cli'
 

@@ -9,15 +9,16 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/paths.h"
 #include "base/pattern.h"
+#include "base/shell_words.h"
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
 #include "cli/make_ready.h"
-#include "cli/run.h"
 #include "cli/selection.h"
-#include "cli/trial_lab.h"
-#include "run/kernel_choice.h"
+#include "run/ask.h"
+#include "run/lab_context.h"
 #include "trials/failure_rate.h"
 #include "trials/noisy_bisect.h"
 #include "trials/sought_failure.h"
@@ -39,13 +40,18 @@ const RegisteredCase& the_case(const std::string& name) {
 }
 
 /// NoisyBisect numbers the steps from the end that passes to the end that fails; BisectLine counts patches.
-class Bisection {
+class Bisection : public Question {
  public:
   Bisection(const Options& options, const StopFd& stop);
   int run();
 
+  void begin(Labs&) override {}
+  std::optional<Trial> next(const Trial*) override;
+  void take(const Trial& trial, CaseResult& result) override;
+  Answer answer(Labs& labs) override;
+
  private:
-  void ask();
+  void read_request();
   void lay_out();
   void weigh();
   bool tells(const BisectTrial& trial) const;
@@ -54,14 +60,12 @@ class Bisection {
   }
   std::optional<size_t> step_of(size_t patches) const;
   const BisectRequest& asked() const { return record_->asked(); }
-  bool build(size_t step);
-  void start_lab(const StepKernel& kernel);
-  bool trial(size_t step);
+  std::optional<size_t> next_built_step();
   enum class Holds { always, this_time };
   void cannot_tell(size_t step, const std::string& why, Holds holds = Holds::always);
   std::string standing() const;
   std::string answer_text(const NoisyBisect::Answer& answer) const;
-  int close(const NoisyBisect::Answer& answer);
+  Answer conclude(std::string& line);
 
   const Options& options_;
   const StopFd& stop_;
@@ -72,7 +76,7 @@ class Bisection {
   std::vector<size_t> line_steps_;  ///< number of patches at each step, fewest first
   std::optional<NoisyBisect> search_;
   std::optional<FailureSignature> sought_;
-  std::optional<TrialLab> lab_;
+  bool has_built_ = false;
   std::optional<size_t> at_;  ///< the step whose modules the nodes have
   /// Consecutive trials of a step that gave no result.
   struct Silent {
@@ -81,7 +85,6 @@ class Bisection {
   };
   std::map<size_t, Silent> silent_;
   std::set<size_t> lost_;  ///< steps (patch counts) to skip in this run, as trials had no verdict
-  std::string broken_;     ///< why the host cannot go on
 };
 
 Bisection::Bisection(const Options& options, const StopFd& stop) : options_(options), stop_(stop) {
@@ -89,7 +92,7 @@ Bisection::Bisection(const Options& options, const StopFd& stop) : options_(opti
     fail(ErrorKind::input, "o2lab bisect CASE: name one case");
 }
 
-void Bisection::ask() {
+void Bisection::read_request() {
   const BisectOptions& wanted = options_.bisect;
   run_dir_ = options_.run.results / new_run_id();
   if (!wanted.resume.empty()) record_ = BisectRecord::read(wanted.resume);
@@ -191,63 +194,54 @@ void Bisection::cannot_tell(size_t step, const std::string& why, Holds holds) {
   record_->save();
 }
 
-/// Trials of one step share nodes. The lab gets the details of each trial from trial().
-void Bisection::start_lab(const StepKernel& kernel) {
-  RunOptions options = options_.run;
-  options.run_id = run_dir_.filename().native();
-  options.flavour = kernel.build;
-  options.topology = asked().topology;
-  options.seed = asked().seed;
-  options.shrink = 0;
-  lab_.emplace(options, stop_, *case_,
-               [repository = options.repository](CaseExecutor& lab, const CaseJob& job, const JsonLines&) {
-                 const std::string build = job.details.at("build");
-                 const auto prefixes =
-                     load_prefixes(repository / "build/kernel" / build, "run o2lab bisect again");
-                 return lab.run(on_kernel(*job.wanted, build),
-                                {.repetition = job.details.at("number"),
-                                 .modules = &prefixes.at(job.details.at("prefix").get<size_t>()),
-                                 .as = job.details.at("as")});
-               });
-}
-
-/// Returns false if the step does not build, which is no result, or if interrupted.
-bool Bisection::build(size_t step) {
-  const size_t patches = patches_at(step);
-  if (!line_->is_built(patches)) fmt::print("o2lab: building {}\n", line_->name(patches));
-  std::fflush(stdout);
-  try {
-    line_->build(patches, lab_ ? nullptr : stdout);  // the first one may take many minutes
-  } catch (const Error& error) {
-    if (stop_.raised()) return false;
-    if (error.kind() != ErrorKind::kernel) throw;
-    cannot_tell(step, error.what());
-    return false;
+/// Builds the step that tells the most, going round those that do not build. Empty if the search is over.
+std::optional<size_t> Bisection::next_built_step() {
+  const std::set<size_t> ends = line_->part_ends();
+  // A step that is built costs only a trial. Others cost a build, too, and patches in the middle of a part
+  // may not build at all.
+  const auto cost = [&](size_t step) {
+    const size_t patches = patches_at(step);
+    return line_->is_built(patches) ? (at_ == step ? 1 : 1.2) : ends.count(patches) > 0 ? 3.0 : 4.0;
+  };
+  for (auto step = search_->next(cost); step && !stop_.raised(); step = search_->next(cost)) {
+    const size_t patches = patches_at(*step);
+    at_.reset();
+    if (!line_->is_built(patches)) fmt::print("o2lab: building {}\n", line_->name(patches));
+    std::fflush(stdout);
+    try {
+      line_->build(patches, has_built_ ? nullptr : stdout);  // the first one may take many minutes
+      has_built_ = true;
+      return at_ = step;
+    } catch (const Error& error) {
+      if (stop_.raised()) break;
+      if (error.kind() != ErrorKind::kernel) throw;
+      cannot_tell(*step, error.what());
+    }
   }
-  if (!lab_) start_lab(line_->build(patches, nullptr));
-  return true;
+  return std::nullopt;
 }
 
-/// Returns false if the run cannot go on.
-bool Bisection::trial(size_t step) {
-  const size_t patches = patches_at(step);
-  at_.reset();
-  if (!build(step)) return !stop_.raised();
-  at_ = step;
+/// Trials of one step share nodes.
+std::optional<Trial> Bisection::next(const Trial*) {
+  const std::optional<size_t> step = next_built_step();
+  if (!step) return std::nullopt;
+  const size_t patches = patches_at(*step);
   const StepKernel& kernel = line_->build(patches, nullptr);
   const size_t number = record_->trials().size();
-  const std::optional<CaseResult> ran =
-      lab_->next({{"build", kernel.build},
-                  {"prefix", kernel.prefix.number == 0 ? 0 : 1},
-                  {"number", number},
-                  {"as", fmt::format("{}/{}.{}", case_->spec.name, patches, number + 1)}});
-  if (!ran) return false;
-  CaseResult result = *ran;
+  return Trial{.test = case_->full_name(),
+               .repetition = static_cast<unsigned>(number),
+               .kernel = kernel.build,
+               .prefix = kernel.prefix.number == 0 ? 0 : 1,
+               .as = fmt::format("{}/{}.{}", case_->spec.name, patches, number + 1),
+               .side = static_cast<int>(*step)};
+}
+
+void Bisection::take(const Trial& trial, CaseResult& result) {
+  const auto step = static_cast<size_t>(trial.side);
+  const size_t patches = patches_at(step);
   result.name = case_->spec.name;
-  result.flavour = kernel.name;
-  lab_->pool().add(result);
-  write_case(result, run_dir_);
-  if (lab_->pool().interrupted() && !result.has_verdict()) return false;
+  result.flavour = line_->build(patches, nullptr).name;
+  if (stop_.raised() && !result.has_verdict()) return;
   BisectTrial seen{
       patches,    name_of(result.verdict),     result.verdict == Verdict::pass ? "" : result.reason(),
       result.dir, to_seconds(result.waited()), {}};
@@ -256,19 +250,18 @@ bool Bisection::trial(size_t step) {
   weigh();
   record_->save();
   const bool told = tells(seen);
-  record_->log(fmt::format("[{:>4}] {:<5} {:>7}  {}  {}", number + 1, seen.verdict, human(result.waited()),
-                           line_->name(patches),
+  record_->log(fmt::format("[{:>4}] {:<5} {:>7}  {}  {}", trial.repetition + 1, seen.verdict,
+                           human(result.waited()), line_->name(patches),
                            told           ? "(" + standing() + ")"
                            : seen.failure ? "another failure, which says nothing: " + seen.reason
                                           : seen.reason));
-  if (!lab_->can_go_on()) return false;
+  if (stop_.raised()) return;
   const NoisyBisect::Tally& tally = search_->tally(step);
   Silent& silent = silent_[step];
   silent = told ? Silent() : Silent{silent.trials + 1, silent.lost || !seen.failure};
   if (should_give_up(silent.trials, tally.passed + tally.failed > 0))
     cannot_tell(step, (seen.failure ? "it fails otherwise: " : "no verdict: ") + seen.reason,
                 silent.lost ? Holds::this_time : Holds::always);
-  return true;
 }
 
 std::string Bisection::standing() const {
@@ -317,39 +310,38 @@ std::string Bisection::answer_text(const NoisyBisect::Answer& answer) const {
                      trials);
 }
 
-int Bisection::close(const NoisyBisect::Answer& answer) {
-  const std::string text = answer_text(answer);
-  record_->log(asked().test + ": " + text);
-  if (answer.found != NoisyBisect::Found::nothing_yet) record_->answer(text);
+/// Logs and saves the answer so far, which is `line`.
+Question::Answer Bisection::conclude(std::string& line) {
+  using Found = NoisyBisect::Found;
+  const NoisyBisect::Answer found = search_->answer();
+  const std::string text = answer_text(found);
+  line = asked().test + ": " + text;
+  record_->log(line);
+  if (found.found != Found::nothing_yet) record_->answer(text);
+  Answer out{.code = found.found == Found::place ? 0 : found.found == Found::cannot_tell ? kCannotTell : 1};
+  if (found.found == Found::nothing_yet || !lost_.empty())
+    out.remark = fmt::format("to go on: {} bisect --resume {}", typed_program(), shell_line({run_dir_}));
   try {
     record_->save();
   } catch (const Error& error) {
-    if (broken_.empty()) broken_ = error.what();
+    fmt::print(stderr, "o2lab: {}\n", error.what());
+    out.code = 3;
   }
-  const int code = answer.found == NoisyBisect::Found::place         ? 0
-                   : answer.found == NoisyBisect::Found::cannot_tell ? kCannotTell
-                                                                     : 1;
-  const bool open = answer.found == NoisyBisect::Found::nothing_yet || !lost_.empty();
-  const std::string further =
-      open ? fmt::format("o2lab: to go on: o2lab bisect --resume {}\n", run_dir_.native()) : "";
-  if (!lab_) {  // already answered when resumed, or nothing could be tried
-    if (!broken_.empty()) fmt::print(stderr, "o2lab: {}\n", broken_);
-    fmt::print(stderr, "{}", further);
-    return stop_.raised() ? kInterrupted : broken_.empty() ? code : 3;
-  }
-  RunResult& result = lab_->pool().result();
+  return out;
+}
+
+Question::Answer Bisection::answer(Labs& labs) {
+  RunResult& result = labs.result();
+  Answer out = conclude(result.answers.emplace_back());
   result.kernel.flavour = asked().kernel;
-  result.answers.push_back(asked().test + ": " + text);
   result.statistics["sampling"] = "outcome";
   result.statistics["bisection"] = record_->json();
-  const int out = lab_->close(code, broken_);
-  fmt::print(stderr, "{}", further);
   return out;
 }
 
 int Bisection::run() {
   make_ready(options_, stop_);
-  ask();
+  read_request();
   require_image(options_.run, asked().topology, case_->spec);
   fs::create_directories(run_dir_);
   // Link the run now: the kernels are built before any node runs, and that may be interrupted, too.
@@ -359,21 +351,20 @@ int Bisection::run() {
                            line_->name(asked().high), 100 * asked().confidence, run_dir_.native()));
   lay_out();
   record_->save();
-  const std::set<size_t> ends = line_->part_ends();
-  // A step that is built costs only a trial. Others cost a build, too, and patches in the middle of a part
-  // may not build at all.
-  const auto cost = [&](size_t step) {
-    const size_t patches = patches_at(step);
-    return line_->is_built(patches) ? (at_ == step ? 1 : 1.2) : ends.count(patches) > 0 ? 3.0 : 4.0;
-  };
-  try {
-    while (const auto step = search_->next(cost))
-      if (stop_.raised() || !trial(*step)) break;
-  } catch (const Error& error) {
-    if (error.kind() == ErrorKind::input && !lab_) throw;
-    broken_ = error.what();  // a full disk, for example; keep the results so far
+  const std::optional<size_t> first = next_built_step();
+  if (!first) {  // already answered when resumed, or nothing could be tried
+    std::string line;
+    const Answer out = conclude(line);
+    if (!out.remark.empty()) fmt::print(stderr, "o2lab: {}\n", out.remark);
+    return stop_.raised() ? kInterrupted : out.code.value_or(1);
   }
-  return close(search_->answer());
+  RunOptions options = options_.run;
+  options.run_id = run_dir_.filename().native();
+  options.flavour = line_->build(patches_at(*first), nullptr).build;
+  options.topology = asked().topology;
+  options.seed = asked().seed;
+  options.shrink = 0;
+  return ask(*this, options, {}, stop_);
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "cli/commands.h"
-#include "cli/repeat_options.h"
 #include "trials/bug.h"
 
 namespace o2lab {
@@ -19,7 +18,7 @@ const CLI::Validator kPattern(
 
 }  // namespace
 
-void add_bisect_options(CLI::App& bisect, Options& options) {
+static void add_bisect_options(CLI::App& bisect, Options& options) {
   BisectOptions& own = options.bisect;
   bisect.add_option("CASE", options.patterns, "The case that fails")->expected(1);
   bisect.add_option(

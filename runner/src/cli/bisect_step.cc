@@ -7,11 +7,11 @@
 #include "base/error.h"
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
-#include "cli/run.h"
 #include "cli/selection.h"
-#include "cli/trial_lab.h"
+#include "report/json.h"
+#include "report/stored_runs.h"
 #include "report/text.h"
-#include "run/kernel_choice.h"
+#include "run/ask.h"
 #include "run/preflight.h"
 #include "run/series_build.h"
 #include "trials/bug.h"
@@ -77,6 +77,62 @@ std::string build(const Options& options, const std::string& flavour, const std:
   }
 }
 
+/// Runs the case until it shows the symptom, or has passed often enough.
+class GoodOrBad : public Question {
+ public:
+  GoodOrBad(std::string test, std::string kernel, const BisectOptions& options)
+      : test_(std::move(test)), kernel_(std::move(kernel)), options_(options) {}
+
+  void begin(Labs& labs) override {
+    run_dir_ = labs.run_dir();
+    Question::begin(labs);
+  }
+  std::optional<Trial> next(const Trial*) override {
+    if (code_) return std::nullopt;
+    return Trial{.test = test_, .repetition = begun_++, .kernel = kernel_, .boots = true};
+  }
+  void take(const Trial& trial, CaseResult& result) override {
+    if (result.verdict == Verdict::skip) return;  // interrupted
+    const auto line = symptom_in(options_.symptom, result, run_dir_);
+    const bool passed = result.verdict == Verdict::pass;
+    const bool another = result.verdict == Verdict::fail && !line;
+    fmt::print("o2lab: trial {}: {} after {}{}\n", trial.repetition + 1,
+               another ? "another failure, neither good nor bad," : name_of(result.verdict),
+               human(result.waited()),
+               line     ? ": " + one_line(*line)
+               : passed ? ""
+                        : ": " + result.reason());
+    passed_ += passed ? 1 : 0;
+    silent_ = passed ? 0 : silent_ + 1;
+    if (line)
+      code_ = kBad;
+    else if (should_give_up(silent_, passed_ > 0))
+      code_ = kCannotTell;
+    else if (passed_ >= passes_needed(options_.rate, options_.confidence))
+      code_ = kGood;
+  }
+  Answer answer(Labs& labs) override {
+    labs.result().statistics["sampling"] = "outcome";
+    Answer out{.code = code_.value_or(kAbort),
+               .files = {{kReproductionName, dump({{"case", test_}})}},
+               .summary = false};
+    if (code_ == kGood)
+      out.text =
+          fmt::format("o2lab: good: {} passes, which something that fails at {:.3g} % would hardly give\n",
+                      passed_, 100 * options_.rate);
+    return out;
+  }
+
+ private:
+  const std::string test_, kernel_;
+  const BisectOptions& options_;
+  fs::path run_dir_;
+  unsigned begun_ = 0;
+  int passed_ = 0;
+  int silent_ = 0;  ///< consecutive trials without a result
+  std::optional<int> code_;
+};
+
 int judge_commit(const Options& options, const StopFd& stop) {
   const RegisteredCase& one = the_case(options);
   // git asks about one commit at a time, so there is no failure of the bad end to compare with.
@@ -91,36 +147,9 @@ int judge_commit(const Options& options, const StopFd& stop) {
   RunOptions run_options = options.run;
   run_options.flavour = link;
   run_options.shrink = 0;
-  TrialLab lab(run_options, stop, one, [link](CaseExecutor& executor, const CaseJob& job, const JsonLines&) {
-    return executor.run(on_kernel_booted(*job.wanted, link), {.repetition = job.repetition});
-  });
-  print_start(lab.run_dir(), lab.pool().result());
-  const int needed = passes_needed(options.bisect.rate, options.bisect.confidence);
-  int passed = 0;
-  int silent = 0;  // consecutive trials without a result
-  for (unsigned trial = 0; passed < needed; ++trial) {
-    const std::optional<CaseResult> result = lab.next();
-    if (lab.pool().interrupted()) return kInterrupted;
-    if (!result) return kAbort;
-    write_case(*result, lab.run_dir());
-    const auto line = symptom_in(symptom, *result, lab.run_dir());
-    const bool another = result->verdict == Verdict::fail && !line;
-    fmt::print("o2lab: trial {}: {} after {}{}\n", trial + 1,
-               another ? "another failure, neither good nor bad," : name_of(result->verdict),
-               human(result->waited()),
-               line                               ? ": " + one_line(*line)
-               : result->verdict == Verdict::pass ? ""
-                                                  : ": " + result->reason());
-    std::fflush(stdout);
-    if (!lab.can_go_on()) return kAbort;
-    if (line) return kBad;
-    if (result->verdict == Verdict::pass) ++passed;
-    silent = result->verdict == Verdict::pass ? 0 : silent + 1;
-    if (should_give_up(silent, passed > 0)) return kCannotTell;
-  }
-  fmt::print("o2lab: good: {} passes, which something that fails at {:.3g} % would hardly give\n", passed,
-             100 * options.bisect.rate);
-  return kGood;
+  GoodOrBad question(one.full_name(), link, options.bisect);
+  const int code = ask(question, run_options, {}, stop);
+  return code == 3 ? kAbort : code;
 }
 
 }  // namespace

@@ -8,10 +8,10 @@
 #include "base/valid_text.h"
 #include "cli/commands.h"
 #include "cli/options.h"
-#include "cli/stored_runs.h"
 #include "report/history.h"
 #include "report/json.h"
 #include "report/run_events.h"
+#include "report/stored_runs.h"
 #include "trials/comparison.h"
 
 namespace o2lab {

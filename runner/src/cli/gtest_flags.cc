@@ -2,6 +2,7 @@
 #include "cli/gtest_flags.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -98,6 +99,13 @@ void refuse_gtest_choice(const char* command) {
                       : gtest_shard().total > 1          ? "GTEST_TOTAL_SHARDS"
                                                          : nullptr;
   if (given != nullptr) fail(ErrorKind::input, "{}: {} has no effect: name the cases", command, given);
+}
+
+bool wants_gtest_lines(const std::vector<std::string>& args) {
+  for (char** variable = environ; *variable != nullptr; ++variable)
+    if (std::string_view(*variable).starts_with("GTEST_")) return true;
+  return ::isatty(STDOUT_FILENO) != 1 ||
+         std::ranges::any_of(args, [](const std::string& arg) { return arg.starts_with("--gtest_"); });
 }
 
 }  // namespace o2lab

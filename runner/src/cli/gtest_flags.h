@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "judge/result.h"
 
@@ -19,5 +21,9 @@ Shard gtest_shard();
 /// Throws an input error if the user selected cases with GoogleTest flags or variables. `command` ignores
 /// them and would run other cases than intended.
 void refuse_gtest_choice(const char* command);
+
+/// False on a terminal, where GoogleTest's lines would hide the verdicts, unless `args` or the environment
+/// have one of its flags.
+bool wants_gtest_lines(const std::vector<std::string>& args);
 
 }  // namespace o2lab

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/history.h"
+#include "report/history.h"
 
 #include <fmt/format.h>
 
@@ -10,11 +10,8 @@
 #include "base/valid_text.h"
 #include "cli/commands.h"
 #include "cli/options.h"
-#include "cli/stored_runs.h"
-#include "report/history.h"
 #include "report/json.h"
-#include "report/legs.h"
-#include "report/progress.h"
+#include "report/stored_runs.h"
 #include "report/text.h"
 #include "trials/failure_rate.h"
 #include "trials/stored_case.h"
@@ -107,28 +104,6 @@ void print_one(const CaseKey& key, const std::vector<const StoredCase*>& all) {
 }
 
 }  // namespace
-
-Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
-              bool went_on) {
-  try {
-    // Merged runs and their parts belong to the user's history, wherever the parts are stored.
-    const bool merges = is_a_part(run_dir) || !parts_of(run).empty();
-    // Canonical, because "results/ID/" is its own parent path.
-    RunHistory history = merges ? RunHistory() : history_of(fs::weakly_canonical(run_dir).parent_path());
-    Past past = history.before(run);
-    // A run without any executed case, or without faults, says nothing about other runs.
-    const bool any_ran =
-        std::ranges::any_of(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
-    if (any_ran && run.command.find("--no-faults") == std::string::npos && no_ordinary_run(run_dir).empty() &&
-        !merges)
-      history.add(run, run_dir, parts,
-                  went_on ? std::vector<std::string>{run.id} : std::vector<std::string>{});
-    return past;
-  } catch (const std::exception& error) {
-    fmt::print(stderr, "o2lab: this run is not in the history: {}\n", error.what());
-    return {};
-  }
-}
 
 static int run_history(const Options& options) {
   RunHistory history = history_of(options.run.results);

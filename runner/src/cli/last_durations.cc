@@ -34,8 +34,8 @@ std::map<std::string, Duration> last_durations(const fs::path& results) {
   return out;
 }
 
-std::function<Duration(const RegisteredCase&)> expected_durations(const fs::path& results) {
-  return [last = last_durations(results)](const RegisteredCase& one) {
+std::function<Duration(const RegisteredCase&)> durations_by_name(std::map<std::string, Duration> durations) {
+  return [last = std::move(durations)](const RegisteredCase& one) {
     const auto known = last.find(one.full_name());
     return known == last.end() ? Duration::zero() : known->second;
   };

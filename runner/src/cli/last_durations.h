@@ -15,7 +15,7 @@ namespace o2lab {
 /// Reads only the last 40 runs and skips unreadable ones.
 std::map<std::string, Duration> last_durations(const fs::path& results);
 
-/// The same as a function for CasePool. It returns zero for a case that is in none of these runs.
-std::function<Duration(const RegisteredCase&)> expected_durations(const fs::path& results);
+/// Such durations as a function for Rounds. It returns zero for a case that is not among them.
+std::function<Duration(const RegisteredCase&)> durations_by_name(std::map<std::string, Duration> durations);
 
 }  // namespace o2lab

@@ -8,12 +8,12 @@
 
 #include "base/error.h"
 #include "cli/commands.h"
-#include "cli/stored_runs.h"
 #include "report/history.h"
 #include "report/json.h"
 #include "report/morning_html.h"
 #include "report/morning_json.h"
 #include "report/morning_text.h"
+#include "report/stored_runs.h"
 
 namespace o2lab {
 

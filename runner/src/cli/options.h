@@ -8,14 +8,11 @@
 
 #include "base/fd.h"
 #include "fault/fault_request.h"
+#include "run/ask.h"
 #include "run/run_options.h"
 #include "trials/bug.h"
 
 namespace o2lab {
-
-/// Return value of a supervised command that the user interrupted. The program then exits with 128 + the
-/// signal.
-constexpr int kInterrupted = 130;
 
 /// Options of `o2lab bisect`.
 struct BisectOptions {
@@ -89,8 +86,6 @@ struct Options {
   bool no_skips = false;  ///< run: a skipped case is a failure
 };
 
-/// `o2lab run --against`.
-int run_against(const Options& options, const StopFd& stop);
 /// `o2lab bisect --step`.
 int run_bisect_step(const Options& options, const StopFd& stop);
 int run_bisect(const Options& options, const StopFd& stop);

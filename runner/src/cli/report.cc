@@ -6,14 +6,13 @@
 
 #include "base/error.h"
 #include "cli/commands.h"
-#include "cli/history.h"
 #include "cli/options.h"
-#include "cli/stored_runs.h"
 #include "report/console_summary.h"
 #include "report/history.h"
 #include "report/html.h"
 #include "report/json.h"
 #include "report/run_events.h"
+#include "report/stored_runs.h"
 #include "report/summary_line.h"
 #include "report/write.h"
 

@@ -13,14 +13,11 @@
 #include "cli/options.h"
 #include "cli/repro_bundle.h"
 #include "cli/repro_each.h"
-#include "cli/run.h"
-#include "cli/stored_runs.h"
 #include "cluster/builds.h"
 #include "report/json.h"
+#include "report/stored_runs.h"
 #include "report/text.h"
-#include "run/case_pool.h"
-#include "run/case_worker.h"
-#include "run/kernel_choice.h"
+#include "run/ask.h"
 #include "run/series_build.h"
 #include "trials/repro_trial.h"
 
@@ -36,40 +33,36 @@ std::string link_of(const Bug& bug, const std::string& flavour, bool bad) {
   return fmt::format("{}-bug-{}-{}", flavour, bug.id, side(bad));
 }
 
-/// Reproduces one bug, from building its kernels to the answer. Each lab is a separate process: run_both()
-/// runs there, take() in the parent process.
-class Repro {
+/// Reproduces one bug, from building its kernels to the answer.
+class Repro : public Question {
  public:
-  Repro(const Options& options, const StopFd& stop, const Bug& bug, bool both);
+  Repro(const Options& options, const StopFd& stop, const Bug& bug, bool both)
+      : options_(options),
+        stop_(stop),
+        trial_(bug, both, options.bug_runs),
+        flavour_(options.bug_kernel.empty() ? bug.kernels.front() : options.bug_kernel),
+        most_(options.bug_runs > 0 ? options.bug_runs : 2 * bug.runs_needed()) {}
   /// Returns the exit code of BugTrial, kInterrupted, or 3 if the lab broke.
   int run();
   const BugTrial& trial() const { return trial_; }
 
+  std::optional<Trial> next(const Trial*) override;
+  void take(const Trial& trial, CaseResult& result) override;
+  Answer answer(Labs& labs) override;
+
  private:
   void build_kernels();
-  CaseResult run_both(CaseExecutor& lab, const CaseJob& job, const JsonLines& lines);
-  void take(bool bad, CaseResult result);
   nlohmann::json evidence(bool bad) const;
-  std::vector<std::string> write_reports(CasePool& pool);
 
   const Options& options_;
   const StopFd& stop_;
   BugTrial trial_;
-  std::string flavour_;
-  const RegisteredCase* case_ = nullptr;
+  const std::string flavour_;
+  const int most_;  ///< runs on each kernel
   fs::path run_dir_;
-  std::vector<CaseResult> results_;
   std::array<KernelBuild, 2> kernels_;  ///< the good and the bad one
-  std::array<StopFd, 2> enough_;        ///< stops further runs on the good and the bad kernel, in all labs
+  std::array<int, 2> begun_{};          ///< runs on each of them
 };
-
-Repro::Repro(const Options& options, const StopFd& stop, const Bug& bug, bool both)
-    : options_(options),
-      stop_(stop),
-      trial_(bug, both, options.bug_runs),
-      flavour_(options.bug_kernel.empty() ? bug.kernels.front() : options.bug_kernel) {
-  case_ = find_case(bug.case_name);
-}
 
 void Repro::build_kernels() {
   SeriesBuild build(options_.run.repository, "", stop_);
@@ -83,25 +76,23 @@ void Repro::build_kernels() {
   }
 }
 
-CaseResult Repro::run_both(CaseExecutor& lab, const CaseJob& job, const JsonLines& lines) {
-  CaseResult last;
-  // Alternate the order, so that other load on the host affects both kernels alike.
-  for (const bool bad : {job.repetition % 2 == 0, job.repetition % 2 != 0}) {
-    if (!trial_.needs(bad) || enough_[bad ? 1 : 0].raised() || !lab.can_go_on()) continue;
-    last =
-        lab.run(on_kernel(*job.wanted, link_of(trial_.bug(), flavour_, bad)), {.repetition = job.repetition});
-    last.name += fmt::format("/{}", side(bad));
-    trial_.take(bad, last, run_dir_);  // counts in this process only, to avoid needless runs
-    lines.send({{"cell", {{"bad", bad}, {"result", last}}}});
-  }
-  return last;
+std::optional<Trial> Repro::next(const Trial*) {
+  // The order alternates, so that other load on the host affects both kernels alike.
+  const bool bad_first = begun_[1] == begun_[0] ? begun_[1] % 2 == 0 : begun_[1] < begun_[0];
+  for (const bool bad : {bad_first, !bad_first})
+    if (int& begun = begun_[bad ? 1 : 0]; trial_.needs(bad) && begun < most_)
+      return Trial{.test = trial_.bug().case_name,
+                   .repetition = static_cast<unsigned>(begun++),
+                   .kernel = link_of(trial_.bug(), flavour_, bad),
+                   .side = bad ? 1 : 0};
+  return std::nullopt;
 }
 
-void Repro::take(bool bad, CaseResult result) {
+void Repro::take(const Trial& trial, CaseResult& result) {
+  const bool bad = trial.side != 0;
   const BugTally before = trial_.tally(bad);
+  result.name += fmt::format("/{}", side(bad));
   result = trial_.take(bad, std::move(result), run_dir_);
-  // Not if this kernel was given up: a run in progress may still give a result.
-  if (!trial_.needs(bad) && !trial_.given_up(bad)) enough_[bad ? 1 : 0].raise();
   const BugTally& now = trial_.tally(bad);
   fmt::print("[{:>4}] {:<9} {:>8}  {}\n", side(bad),
              now.shown > before.shown                     ? "shows"
@@ -109,9 +100,6 @@ void Repro::take(bool bad, CaseResult result) {
              : now.other_failures > before.other_failures ? "otherwise"
                                                           : "lost",
              human(result.waited()), result.messages.empty() ? "" : one_line(result.messages.front().text));
-  std::fflush(stdout);
-  write_case(result, run_dir_);
-  results_.push_back(std::move(result));
 }
 
 /// What `make posting` quotes: the runs on one kernel, and what that was built from. Null if it did not run.
@@ -128,16 +116,17 @@ nlohmann::json Repro::evidence(bool bad) const {
           {"other_failures", tally.other_failures}};
 }
 
-std::vector<std::string> Repro::write_reports(CasePool& pool) {
-  write_file(run_dir_ / kReproductionName,
-             dump({{"bug", trial_.bug().id}, {"bad", evidence(true)}, {"good", evidence(false)}}));
-  if (trial_.sampling() == Sampling::outcome) pool.result().statistics["sampling"] = "outcome";
-  for (CaseResult& result : results_) pool.add(std::move(result));
+Question::Answer Repro::answer(Labs& labs) {
+  if (trial_.sampling() == Sampling::outcome) labs.result().statistics["sampling"] = "outcome";
   const Bug& bug = trial_.bug();
-  return write_pool_reports(
-      pool, run_dir_,
-      fmt::format("<section><h2>{}</h2><p>{}</p><p>{}</p></section>", html(bug.title),
-                  html(fmt::format("{}", fmt::join(bug.source, ", "))), html(trial_.verdict())));
+  return {
+      .code = trial_.exit_code(),
+      .files = {{kReproductionName,
+                 dump({{"bug", bug.id}, {"bad", evidence(true)}, {"good", evidence(false)}})}},
+      .section = fmt::format("<section><h2>{}</h2><p>{}</p><p>{}</p></section>", html(bug.title),
+                             html(fmt::format("{}", fmt::join(bug.source, ", "))), html(trial_.verdict())),
+      .summary = false,
+      .text = fmt::format("run   {}\n{}\n", (run_dir_ / "index.html").native(), trial_.verdict())};
 }
 
 int Repro::run() {
@@ -151,44 +140,7 @@ int Repro::run() {
   run_options.flavour = link_of(bug, flavour_, true);
   run_options.bundles = 1;  // enough, as the bug's kernels are built in seconds
   run_dir_ = run_options.results / run_options.run_id;
-
-  CasePool::Options pool_options;
-  pool_options.repeat = options_.bug_runs > 0 ? options_.bug_runs : 2 * bug.runs_needed();
-  pool_options.jobs = std::min(options_.jobs, pool_options.repeat);
-  pool_options.longest = (trial_.both() ? 2 : 1) * kLongestCase;  // run_both() runs both kernels
-  pool_options.answered = [this](const RegisteredCase&) { return trial_.answered(); };
-  pool_options.expected = [](const RegisteredCase&) { return Duration::zero(); };
-  pool_options.lab = [&](int number, int fd) {
-    return serve_cases(run_options, stop_, number, fd,
-                       [this](CaseExecutor& lab, const CaseJob& job, const JsonLines& lines) {
-                         return run_both(lab, job, lines);
-                       });
-  };
-  pool_options.cell = [&](const RegisteredCase&, const nlohmann::json& cell) {
-    take(cell.at("bad").get<bool>(), cell.at("result").get<CaseResult>());
-  };
-  pool_options.judge = [this](CaseResult& result, unsigned) {
-    // If a lab died, its result arrives only here.
-    if (result.verdict == Verdict::error && result.full_name() == case_->full_name())
-      take(trial_.needs(true), result);
-  };
-  const int rounds = pool_options.repeat;
-  CasePool pool(std::move(pool_options), stop_);
-  print_start(run_dir_, pool.result());
-  std::fflush(stdout);
-  pool.begin({case_});
-  for (int round = 0; round < rounds && pool.next(*case_); ++round) {
-  }
-  pool.finish();
-  pool.result().cases.clear();
-  const std::vector<std::string> unwritten = write_reports(pool);
-  fmt::print("run   {}\n{}\n", (run_dir_ / "index.html").native(), trial_.verdict());
-  std::fflush(stdout);
-  for (const std::string& line : unwritten) fmt::print(stderr, "o2lab: {}\n", line);
-  if (pool.interrupted()) return kInterrupted;
-  if (!pool.broken().empty()) fmt::print(stderr, "o2lab: {}\n", pool.broken());
-  if (!pool.broken().empty() || !unwritten.empty()) return 3;
-  return trial_.exit_code();
+  return ask(*this, run_options, {.labs = options_.jobs}, stop_);
 }
 
 /// Lists all bugs. An incomplete one does not hide the others.

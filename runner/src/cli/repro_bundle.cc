@@ -12,14 +12,12 @@
 #include "base/process.h"
 #include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"
-#include "cli/run.h"
 #include "cli/schedule_file.h"
-#include "cli/stored_runs.h"
-#include "cli/trial_lab.h"
 #include "judge/failure_signature.h"
 #include "report/json.h"
+#include "report/stored_runs.h"
+#include "run/ask.h"
 #include "run/bundle.h"
-#include "run/kernel_choice.h"
 #include "run/preflight.h"
 #include "trials/repro_trial.h"
 
@@ -29,7 +27,7 @@ namespace {
 
 constexpr const char* kProgram = "bin/o2lab";
 
-/// "repro" of MANIFEST.json, as run/case_executor.cc wrote it.
+/// "repro" of MANIFEST.json, as run/lab_process.cc wrote it.
 struct BundledCase {
   std::string name;
   std::string kernel;
@@ -80,33 +78,31 @@ RunOptions options_for(const RunOptions& given, const BundledCase& wanted, const
   return out;
 }
 
-/// Runs the case on the kernel of the bundle, where it failed, whatever kernel the case asks for.
-int run_here(const RegisteredCase& one, const BundledCase& wanted, const fs::path& root,
-             const Options& options, const StopFd& stop) {
-  require_host(options.run.results);
-  TrialLab lab(options_for(options.run, wanted, root), stop, one,
-               [kernel = wanted.kernel](CaseExecutor& executor, const CaseJob& job, const JsonLines&) {
-                 return executor.run(on_kernel(*job.wanted, kernel), {.repetition = job.repetition});
-               });
-  write_file(lab.run_dir() / kReproductionName, dump({{"case", wanted.name}, {"failure", wanted.failure}}));
-  print_start(lab.run_dir(), lab.pool().result());
-  std::fflush(stdout);
-  ReproTrial trial(wanted.name, wanted.failure);
-  for (int run = 0; run < options.repeat && !trial.ended(); ++run) {
-    const std::optional<CaseResult> result = lab.next();
-    if (!result) break;
-    trial.take(*result);
-    write_case(*result, lab.run_dir());
-    lab.pool().add(*result);
+/// Whether the case fails again as it did, on the kernel of the bundle, whatever kernel the case asks for.
+class SameFailure : public Question {
+ public:
+  SameFailure(const BundledCase& wanted, int most)
+      : wanted_(wanted), most_(static_cast<unsigned>(most)), tally_(wanted.name, wanted.failure) {}
+
+  std::optional<Trial> next(const Trial*) override {
+    if (begun_ == most_ || tally_.ended()) return std::nullopt;
+    return Trial{.test = wanted_.name, .repetition = begun_++, .kernel = wanted_.kernel};
   }
-  lab.pool().result().statistics["sampling"] = "outcome";
-  const int code = lab.close({});
-  if (code == kInterrupted) return code;
-  fmt::print("{}\n", trial.verdict());
-  const int verdict = trial.exit_code();
-  // If the host could not carry the run, there is no result, unless the failure was reproduced.
-  return verdict != 0 && code == 3 ? 3 : verdict;
-}
+  void take(const Trial&, CaseResult& result) override { tally_.take(result); }
+  Answer answer(Labs& labs) override {
+    labs.result().statistics["sampling"] = "outcome";
+    return {.code = tally_.exit_code(),
+            .stands = tally_.exit_code() == 0,
+            .files = {{kReproductionName, dump({{"case", wanted_.name}, {"failure", wanted_.failure}})}},
+            .text = labs.interrupted() ? "" : tally_.verdict() + "\n"};
+  }
+
+ private:
+  const BundledCase& wanted_;
+  const unsigned most_;
+  unsigned begun_ = 0;
+  ReproTrial tally_;
+};
 
 /// Returns why the bundle lacks its own program; empty if it has one.
 std::string lacks_program(const nlohmann::json& manifest) {
@@ -158,8 +154,7 @@ int repro_bundle(const fs::path& bundle, const Options& options, const StopFd& s
   const std::string why = lacks_program(manifest);
   if (why.empty() && !fs::equivalent("/proc/self/exe", root / kProgram, error))
     return run_by_its_own(root, options, stop);
-  const RegisteredCase* one = find_case(wanted.name);
-  if (one == nullptr)
+  if (find_case(wanted.name) == nullptr)
     fail(ErrorKind::input, "{}: this program has no case {}, and the bundle not its own program{}",
          bundle.native(), wanted.name, why.empty() ? "" : ": " + why);
   if (!why.empty())
@@ -167,7 +162,9 @@ int repro_bundle(const fs::path& bundle, const Options& options, const StopFd& s
                why);
   // Topologies and builds are then looked up in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
-  return run_here(*one, wanted, root, options, stop);
+  require_host(options.run.results);
+  SameFailure question(wanted, options.repeat);
+  return ask(question, options_for(options.run, wanted, root), {}, stop);
 }
 
 }  // namespace o2lab

@@ -10,7 +10,6 @@
 #include "caseapi/case_spec.h"
 #include "cli/gtest_flags.h"
 #include "cli/inputs.h"
-#include "cli/run.h"
 #include "cli/selection.h"
 #include "report/clock_offset.h"
 
@@ -20,13 +19,6 @@ namespace {
 
 /// Number of starts after which a case that never ends is given up, as it may crash the host each time.
 constexpr int kMostBeginnings = 3;
-
-std::vector<const RegisteredCase*> wanted_cases(const Options& options) {
-  std::vector<const RegisteredCase*> out;
-  for (const RegisteredCase& one : all_cases())
-    if (is_wanted(options, one)) out.push_back(&one);
-  return out;
-}
 
 std::vector<std::string> names_of(const std::vector<const RegisteredCase*>& cases) {
   std::vector<std::string> out;
@@ -114,7 +106,7 @@ RunRequest asked_of(const Options& options) {
 }
 
 ResumeState load_resume_state(const Options& options) {
-  ResumeState out{RunProgress::read(options.resume), {}, true};
+  ResumeState out{RunProgress::read(options.resume), {}};
   const RunRequest& was = out.progress.asked();
   const RunRequest is = asked_of(options);
   for (const auto& [here, there, what] : {std::tuple(&was.cases, &is.cases, "is no longer there"),
@@ -130,15 +122,17 @@ ResumeState load_resume_state(const Options& options) {
   for (CaseResult one : run.cases) {
     if (!one.has_verdict()) continue;
     shift(one, to_now);
-    const auto repetition = static_cast<unsigned>(one.seed - run.seed);
-    out.kept.add(std::move(one), repetition);
+    out.kept.push_back(std::move(one));
   }
   for (const RegisteredCase* one : wanted_cases(options)) {
     const int times = out.progress.aborted_attempts(one->full_name());
     unsigned next = 0;
-    while (out.kept.has(one->full_name(), next)) ++next;
+    const auto is_next = [&](const CaseResult& kept) {
+      return kept.seed == run.seed + next && kept.full_name() == one->full_name();
+    };
+    while (std::ranges::any_of(out.kept, is_next)) ++next;
     if (times >= kMostBeginnings && next < static_cast<unsigned>(options.repeat))
-      out.kept.add(given_up(*one, times, run.seed + next), next);
+      out.kept.push_back(given_up(*one, times, run.seed + next));
   }
   return out;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/fd.h"
+#include "cli/options.h"
 #include "report/progress.h"
 
 namespace o2lab {
@@ -27,5 +28,19 @@ std::optional<Resumed> resumed_run(const std::vector<std::string>& args);
 inline constexpr const char* kTypedVariable = "O2LAB_TYPED";
 /// Returns the command from that variable; empty if it is not set.
 std::optional<TypedCommand> typed_on_other_host();
+
+/// Returns the request for a run, which --resume needs later. Throws as load_kernel() does.
+RunRequest asked_of(const Options& options);
+
+/// Progress of an interrupted run, and its results that still count: their cases do not run again.
+struct ResumeState {
+  RunProgress progress;
+  std::vector<CaseResult> kept;
+};
+/// Loads the results from earlier starts of the run. Throws an input error if the cases, the kernels or the
+/// image have changed.
+ResumeState load_resume_state(const Options& options);
+/// Converts `result`, which includes the kept results, to the ID, start time and clock of the resumed run.
+void merge_into_resumed(const RunProgress& progress, RunResult& result);
 
 }  // namespace o2lab

@@ -4,7 +4,11 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/pattern.h"
+#include "caseapi/servers.h"
+#include "cli/inputs.h"
+#include "run/kernel_choice.h"
 #include "vm/accel.h"
 #include "vm/node_clock.h"
 
@@ -25,6 +29,50 @@ bool is_wanted(const Options& options, const RegisteredCase& one) {
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return pattern_matches(pattern, name);
          });
+}
+
+std::vector<const RegisteredCase*> wanted_cases(const Options& options) {
+  std::vector<const RegisteredCase*> out;
+  for (const RegisteredCase& one : all_cases())
+    if (is_wanted(options, one)) out.push_back(&one);
+  return out;
+}
+
+std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec) {
+  const std::string image = spec.topology.empty() ? "default" : find_topology(spec.topology).image;
+  if (find_topology(topology_in(spec, run_options.topology)).image != image)
+    return fmt::format("needs nodes with the {} image: topology {} has others", image, run_options.topology);
+  // The default image must exist: without it there is no run.
+  if (image == "default" || image_is_built(run_options.repository, image)) return {};
+  return fmt::format("needs the {} image: {}", image, command_for_image(image));
+}
+
+void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec) {
+  run_options.topology = topology;
+  load_image(run_options.repository, "default");
+  if (std::string why = lacks_image(run_options, spec); !why.empty()) fail(ErrorKind::environment, "{}", why);
+}
+
+std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
+  const fs::path& repository = run_options.repository;
+  if (std::string why = lacks_servers(spec); !why.empty()) return why;
+  if (spec.repro_only)
+    return fmt::format("needs a kernel with its own patches: {} repro {}", typed_program(),
+                       fs::path(spec.file).parent_path().filename().native());
+  const std::string& flavour = flavour_in(spec, run_options.flavour);
+  // The run's own kernel must exist: without it there is no run.
+  const auto is_there = [&](const std::string& one) {
+    return one == run_options.flavour || kernel_is_built(repository, one);
+  };
+  // Check this first: if the series is missing, no other kernel would help.
+  if (is_there(flavour)) {
+    const KernelBuild kernel = load_kernel(repository, flavour);
+    for (const std::string& part : {tested_part(kernel, spec), spec.from_part})
+      if (std::string why = lacks_part(kernel, part); !why.empty()) return why;
+  }
+  for (const std::string& one : flavours_of(run_options, spec))
+    if (!is_there(one)) return fmt::format("needs the {} kernel: {}", one, command_for_kernel(one));
+  return lacks_image(run_options, spec);
 }
 
 std::string default_topology(const Options& options) {

@@ -14,6 +14,15 @@ void refuse_unknown(const std::vector<std::string>& patterns);
 /// True if the case should run. A case that is named in full always runs, others only if they are in the
 /// selection.
 bool is_wanted(const Options& options, const RegisteredCase& one);
+std::vector<const RegisteredCase*> wanted_cases(const Options& options);
+
+/// Returns why a case that needs another image than the default one cannot run; empty if it can.
+std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec);
+/// Throws an environment error if there is no image for the nodes of this case. Otherwise the user would
+/// learn this only after the kernel was built.
+void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec);
+/// Returns why `o2lab run` cannot run a case here (its kernel is not built, …); empty if it can.
+std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec);
 
 /// The topology that `o2lab run` and `o2lab bisect` use when none is given; empty: what each case asks for,
 /// with short timeouts. Where the clock of the lab is fast, nodes have the kernel's own timeouts.

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <deque>
 #include <nlohmann/json.hpp>
 #include <set>
 
@@ -14,14 +15,13 @@
 #include "cli/last_durations.h"
 #include "cli/make_ready.h"
 #include "cli/options.h"
-#include "cli/run.h"
 #include "cli/selection.h"
 #include "cluster/builds.h"
 #include "report/matrix_svg.h"
 #include "report/summary_line.h"
-#include "run/case_pool.h"
-#include "run/case_worker.h"
+#include "run/ask.h"
 #include "run/kernel_choice.h"
+#include "run/rounds.h"
 #include "run/series_build.h"
 #include "trials/matrix.h"
 
@@ -29,43 +29,43 @@ namespace o2lab {
 
 namespace {
 
-/// Runs cases at every prefix of the series. Each lab is a separate process, forked after the matrix is set
-/// up: run_row() runs there, and take() collects the cells in the parent process.
-class Series {
+/// Runs cases at every prefix of the series. A lab runs a row from its first cell to its last, on the same
+/// nodes.
+class Series : public Question {
  public:
   Series(const Options& options, const StopFd& stop)
       : options_(options), stop_(stop), say_(options.json ? stderr : stdout) {}
 
   int run();
 
+  void begin(Labs& labs) override;
+  std::optional<Trial> next(const Trial* last) override;
+  void take(const Trial& trial, CaseResult& result) override;
+  Answer answer(Labs& labs) override;
+
  private:
-  /// A row of the matrix, with its results so far.
   struct Row {
     const RegisteredCase* registered = nullptr;
-    CaseSpec spec;                    ///< with the kernel flavour of the run filled in
-    std::vector<CaseResult> results;  ///< of the cells that ran, judged as tests of the series
+    CaseSpec spec;                 ///< with the kernel flavour of the run filled in
+    std::deque<size_t> left = {};  ///< prefixes that have not begun
+    bool paused = false;           ///< it has begun, and no lab runs it now
   };
 
   void choose_cases();
   void check_parts(const std::vector<SeriesPart>& parts) const;
-  void load(const std::set<std::string>& flavours);
-  size_t index_of(const RegisteredCase& one) const;
+  void load();
+  size_t index_of(const std::string& test) const;
   /// Returns why a cell does not run; empty if it does.
   std::string left_out(const MatrixRow& row, size_t prefix) const;
-  size_t cells_wanted(const MatrixRow& row) const;
-  CaseResult run_row(CaseExecutor& lab, const RegisteredCase& one, const JsonLines& lines) const;
-  void take(size_t row, size_t prefix, CaseResult result);
-  void close_row(size_t row, const std::optional<CaseResult>& last, const std::string& stop_reason);
-  std::vector<std::string> write_reports(CasePool& pool) const;
-  int verdict(CasePool& pool, const std::vector<std::string>& unwritten) const;
+  Trial next_cell(size_t at);
 
   const Options& options_;
   const StopFd& stop_;
   std::FILE* say_;  ///< with --json nothing but the matrix goes to stdout
-  fs::path run_dir_;
-  std::vector<Row> rows_;                                      ///< same order as in matrix_
-  std::map<std::string, std::vector<ModulePrefix>> prefixes_;  ///< by flavour
+  std::set<std::string> flavours_;
+  std::vector<Row> rows_;  ///< same order as in matrix_
   Matrix matrix_;
+  std::optional<Rounds> order_;  ///< of the rows
 };
 
 void Series::choose_cases() {
@@ -73,9 +73,10 @@ void Series::choose_cases() {
   for (const RegisteredCase& one : all_cases()) {
     // A case that sets the kernels of its nodes says nothing about other kernels.
     if (!is_wanted(options_, one) || !one.spec.kernels.empty()) continue;
-    rows_.push_back({&one, one.spec, {}});
+    rows_.push_back({&one, one.spec});
     const std::string flavour = flavour_in(one.spec, options_.run.flavour);
     rows_.back().spec.flavour = flavour;
+    flavours_.insert(flavour);
     matrix_.rows.push_back({one.full_name(), flavour, one.spec.part, one.spec.from_part, {}});
   }
 }
@@ -88,33 +89,38 @@ void Series::check_parts(const std::vector<SeriesPart>& parts) const {
       fail(ErrorKind::input, "--at {}: the series has no such part: use {}", at, fmt::join(names, ", "));
 }
 
-void Series::load(const std::set<std::string>& flavours) {
-  for (const std::string& flavour : flavours) {
+void Series::load() {
+  for (const std::string& flavour : flavours_) {
     const fs::path dir = options_.run.repository / "build/kernel" / prefixes_build(flavour);
-    std::vector<ModulePrefix> prefixes =
+    const std::vector<ModulePrefix> prefixes =
         load_prefixes(dir, "run `kernel-config/build.sh --prefixes` with KERNEL=" + flavour);
     if (matrix_.prefixes.empty()) matrix_.prefixes = prefixes;
     if (prefixes.size() != matrix_.prefixes.size())
       fail(ErrorKind::environment, "{}: {} prefixes, the other kernels have {}: was the series changed?",
            dir.native(), prefixes.size(), matrix_.prefixes.size());
-    prefixes_[flavour] = std::move(prefixes);
   }
+  Rounds::Cases with_cells;
   for (size_t at = 0; at < rows_.size(); ++at) {
     const CaseSpec& spec = rows_[at].spec;
-    const std::string build = prefixes_build(spec.flavour);
+    MatrixRow& row = matrix_.rows[at];
     if (!spec.mended_in.empty())
-      matrix_.rows[at].part = tested_part(load_kernel(options_.run.repository, build), spec);
-  }
-  for (MatrixRow& row : matrix_.rows) {
+      row.part = tested_part(load_kernel(options_.run.repository, prefixes_build(spec.flavour)), spec);
     row.cells.resize(matrix_.prefixes.size());
-    for (size_t i = 0; i < row.cells.size(); ++i) row.cells[i].reason = left_out(row, i);
+    for (size_t i = 0; i < row.cells.size(); ++i) {
+      row.cells[i].reason = left_out(row, i);
+      if (row.cells[i].reason.empty()) rows_[at].left.push_back(i);
+    }
+    if (!rows_[at].left.empty()) with_cells.push_back(rows_[at].registered);
   }
+  const auto expected =
+      [this, of_one = durations_by_name(last_durations(options_.run.results))](const RegisteredCase& one) {
+        return of_one(one) * std::ssize(rows_[index_of(one.full_name())].left);
+      };
+  order_.emplace(with_cells, Rounds::Options{.labs = options_.jobs, .expected = expected});
 }
 
-size_t Series::index_of(const RegisteredCase& one) const {
-  const auto found =
-      std::find_if(rows_.begin(), rows_.end(), [&](const Row& row) { return row.registered == &one; });
-  return static_cast<size_t>(found - rows_.begin());
+size_t Series::index_of(const std::string& test) const {
+  return static_cast<size_t>(std::ranges::find(matrix_.rows, test, &MatrixRow::name) - matrix_.rows.begin());
 }
 
 std::string Series::left_out(const MatrixRow& row, size_t prefix) const {
@@ -127,39 +133,44 @@ std::string Series::left_out(const MatrixRow& row, size_t prefix) const {
   return {};
 }
 
-size_t Series::cells_wanted(const MatrixRow& row) const {
-  size_t n = 0;
-  for (size_t i = 0; i < row.cells.size(); ++i) n += left_out(row, i).empty() ? 1 : 0;
-  return n;
+void Series::begin(Labs& labs) {
+  fmt::print(say_, "o2lab: {}, kernel {} {}, {}\n", labs.run_dir().native(), fmt::join(flavours_, " and "),
+             labs.result().kernel.version, labs.result().accel);
+  for (const ModulePrefix& prefix : matrix_.prefixes)
+    fmt::print(say_, "  {:>6}  {}\n", prefix.part, prefix.title);
 }
 
-CaseResult Series::run_row(CaseExecutor& lab, const RegisteredCase& one, const JsonLines& lines) const {
-  const size_t at = index_of(one);
-  const std::string flavour = rows_[at].spec.flavour;
-  RegisteredCase here = one;
-  here.spec.flavour = prefixes_build(flavour);
-  CaseResult result;
-  for (size_t i = 0; i < matrix_.prefixes.size(); ++i) {
-    if (!left_out(matrix_.rows[at], i).empty()) continue;
-    if (!lab.can_go_on()) break;
-    if (options_.fresh) lab.end_kept_nodes();
-    result = lab.run(here, {.modules = &prefixes_.at(flavour).at(i),
-                            .as = one.spec.name + "/" + matrix_.prefixes[i].part,
-                            .known_red = wanted(matrix_, matrix_.rows[at], i) == Wanted::red});
-    result.flavour = flavour;
-    lines.send({{"cell", {{"prefix", i}, {"result", result}}}});
-  }
-  // The next case gets its own nodes, so these are no longer needed.
-  lab.end_kept_nodes();
-  result.failure = FailureClass::none;
-  result.verdict = Verdict::pass;
-  return result;
+Trial Series::next_cell(size_t at) {
+  Row& row = rows_[at];
+  const size_t prefix = row.left.front();
+  row.left.pop_front();
+  row.paused = false;
+  return {.test = matrix_.rows[at].name,
+          .kernel = prefixes_build(row.spec.flavour),
+          .prefix = static_cast<int>(prefix),
+          .boots = options_.fresh,
+          .as = row.spec.name + "/" + matrix_.prefixes[prefix].part,
+          .known_red = wanted(matrix_, matrix_.rows[at], prefix) == Wanted::red};
 }
 
-void Series::take(size_t at, size_t prefix, CaseResult result) {
+std::optional<Trial> Series::next(const Trial* last) {
+  if (last != nullptr && rows_[index_of(last->test)].paused) return next_cell(index_of(last->test));
+  for (size_t at = 0; at < rows_.size(); ++at)
+    if (rows_[at].paused) return next_cell(at);  // its lab has died
+  const std::optional<Rounds::Turn> turn = order_->next();
+  if (!turn) return std::nullopt;
+  return next_cell(index_of(turn->one->full_name()));
+}
+
+void Series::take(const Trial& trial, CaseResult& result) {
+  const size_t at = index_of(trial.test);
+  const auto prefix = static_cast<size_t>(trial.prefix);
+  rows_[at].paused = !rows_[at].left.empty();
+  if (!rows_[at].paused) order_->ended(trial.test, 0, result.waited());
   MatrixRow& row = matrix_.rows[at];
+  result.flavour = row.flavour;
   row.cells[prefix] = cell_of(result);
-  const CaseResult test = judge_cell(matrix_, row, prefix, std::move(result));
+  result = judge_cell(matrix_, row, prefix, std::move(result));
   const std::string wrong = problem(matrix_, row, prefix);
   const MatrixCell& cell = row.cells[prefix];
   fmt::print(say_, "[{:>6}] {:<4} {:>8}  {}{}\n", matrix_.prefixes[prefix].part, name_of(cell.state),
@@ -168,104 +179,46 @@ void Series::take(size_t at, size_t prefix, CaseResult result) {
              : cell.state == MatrixCell::State::skip ? "  " + cell.reason
              : cell.state == MatrixCell::State::fail ? "  red, as it should be before part " + row.part
                                                      : "");
-  std::fflush(say_);
-  write_case(test, run_dir_);
-  rows_[at].results.push_back(test);
 }
 
-/// Completes a row: cells that the lab has not sent by now will not come.
-void Series::close_row(size_t at, const std::optional<CaseResult>& last, const std::string& stop_reason) {
-  MatrixRow& row = matrix_.rows[at];
-  bool lost = last && last->verdict == Verdict::error;
-  if (lost) rows_[at].results.push_back(*last);
-  for (MatrixCell& cell : row.cells) {
-    if (!cell.reason.empty() || cell.state == MatrixCell::State::pass) continue;
-    cell.reason = last && last->verdict == Verdict::error ? last->reason() : stop_reason;
-    // The lab died in the first missing cell; later ones had not started.
-    if (lost) cell.state = MatrixCell::State::fail;
-    if (lost) cell.has_verdict = false;
-    lost = false;
-  }
-}
-
-std::vector<std::string> Series::write_reports(CasePool& pool) const {
-  std::vector<std::string> wrong = write_pool_reports(pool, run_dir_, matrix_html(matrix_));
-  try {
-    write_file(run_dir_ / "matrix.json", json_text(matrix_json(matrix_), 2) + "\n");
-  } catch (const Error& error) {
-    wrong.emplace_back(error.what());
-  }
-  return wrong;
-}
-
-int Series::verdict(CasePool& pool, const std::vector<std::string>& unwritten) const {
-  for (const std::string& line : unwritten) fmt::print(stderr, "o2lab: {}\n", line);
-  if (pool.interrupted()) return kInterrupted;
-  if (!pool.broken().empty()) fmt::print(stderr, "o2lab: {}\n", pool.broken());
-  if (!pool.broken().empty() || !unwritten.empty()) return 3;
-  const Counts counts = count(pool.result().cases);
-  if (!problems(matrix_).empty() || counts.failed > 0) return 1;
-  return counts.passed == 0 ? 4 : 0;
+Question::Answer Series::answer(Labs& labs) {
+  for (MatrixRow& row : matrix_.rows)
+    for (MatrixCell& cell : row.cells)
+      if (cell.state == MatrixCell::State::skip && cell.reason.empty()) cell.reason = labs.stopped();
+  std::vector<CaseResult>& results = labs.result().cases;
+  std::ranges::stable_sort(results, {}, [this](const CaseResult& one) {
+    return index_of(one.suite + "." + one.name.substr(0, one.name.rfind('/')));
+  });
+  const Counts counts = count(results);
+  const std::string json = json_text(matrix_json(matrix_), 2) + "\n";
+  if (options_.json) fmt::print("{}", json);
+  const bool wrong = !problems(matrix_).empty() || counts.failed > 0;
+  return {.code = wrong                ? 1
+                  : counts.passed == 0 ? 4
+                                       : 0,
+          .files = {{"matrix.json", json}},
+          .section = matrix_html(matrix_),
+          .summary = false,
+          .text = fmt::format("\n{}run       {}\n{}\n", matrix_text(matrix_),
+                              (labs.run_dir() / "index.html").native(), summary_line(counts)),
+          .out = say_};
 }
 
 int Series::run() {
   choose_cases();
-  std::set<std::string> flavours;
-  for (const Row& row : rows_) flavours.insert(row.spec.flavour);
   SeriesBuild build(options_.run.repository, options_.series, stop_);
   check_parts(build.parts());
   make_ready(options_, stop_);
   const TimePoint started = Clock::now();
-  for (const std::string& flavour : flavours) build.build(flavour, say_);
-  load(flavours);
+  for (const std::string& flavour : flavours_) build.build(flavour, say_);
+  load();
   fmt::print(say_, "o2lab: modules of {} prefixes for {} in {}\n", matrix_.prefixes.size(),
-             fmt::join(flavours, ", "), human(Clock::now() - started));
-
+             fmt::join(flavours_, ", "), human(Clock::now() - started));
   RunOptions run_options = options_.run;
-  run_options.run_id = new_run_id();
   run_options.shrink = 0;
   run_options.flavour =
-      prefixes_build(flavours.count(options_.run.flavour) > 0 ? options_.run.flavour : *flavours.begin());
-  run_dir_ = run_options.results / run_options.run_id;
-  CasePool::Options pool_options;
-  pool_options.jobs = options_.jobs;
-  pool_options.longest =
-      kLongestCase * static_cast<int>(matrix_.prefixes.size());  // run_row() runs all prefixes
-  pool_options.expected = [this,
-                           of_one = expected_durations(run_options.results)](const RegisteredCase& one) {
-    return of_one(one) * static_cast<Duration::rep>(cells_wanted(matrix_.rows[index_of(one)]));
-  };
-  pool_options.lab = [&](int number, int fd) {
-    return serve_cases(run_options, stop_, number, fd,
-                       [this](CaseExecutor& lab, const CaseJob& job, const JsonLines& lines) {
-                         return run_row(lab, *job.wanted, lines);
-                       });
-  };
-  pool_options.cell = [&](const RegisteredCase& one, const nlohmann::json& cell) {
-    take(index_of(one), cell.at("prefix").get<size_t>(), cell.at("result").get<CaseResult>());
-  };
-  CasePool pool(std::move(pool_options), stop_);
-  fmt::print(say_, "o2lab: {}, kernel {} {}, {}\n", run_dir_.native(), fmt::join(flavours, " and "),
-             pool.result().kernel.version, pool.result().accel);
-  for (const ModulePrefix& prefix : matrix_.prefixes)
-    fmt::print(say_, "  {:>6}  {}\n", prefix.part, prefix.title);
-  std::fflush(say_);
-  std::vector<const RegisteredCase*> round;
-  for (size_t i = 0; i < rows_.size(); ++i)
-    if (cells_wanted(matrix_.rows[i]) > 0) round.push_back(rows_[i].registered);
-  pool.begin(round);
-  for (const RegisteredCase* one : round) {
-    const auto last = pool.next(*one);
-    close_row(index_of(*one), last, pool.stop_reason());
-  }
-  pool.finish();
-  for (Row& row : rows_)
-    for (CaseResult& result : row.results) pool.add(std::move(result));
-  const std::vector<std::string> unwritten = write_reports(pool);
-  if (options_.json) fmt::print("{}\n", json_text(matrix_json(matrix_), 2));
-  fmt::print(say_, "\n{}run       {}\n{}\n", matrix_text(matrix_), (run_dir_ / "index.html").native(),
-             summary_line(count(pool.result().cases)));
-  return verdict(pool, unwritten);
+      prefixes_build(flavours_.contains(options_.run.flavour) ? options_.run.flavour : *flavours_.begin());
+  return ask(*this, run_options, {.labs = options_.jobs}, stop_);
 }
 
 }  // namespace

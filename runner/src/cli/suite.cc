@@ -7,7 +7,7 @@
 #include "cli/other_host.h"
 #include "cluster/builds.h"
 #include "run/remote_command.h"
-#include "suite/suite_case.h"
+#include "run/suite_case.h"
 
 namespace o2lab {
 

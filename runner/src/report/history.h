@@ -14,7 +14,7 @@
 namespace o2lab {
 
 /// Database of all runs, in an SQLite file that several processes may write to at once. Each user has one,
-/// and so has each other folder used with --results (cli/stored_runs.h).
+/// and so has each other folder used with --results (report/stored_runs.h).
 class RunHistory {
  public:
   /// $XDG_STATE_HOME/o2lab/history.db.

@@ -91,4 +91,9 @@ bool Admission::fits(const std::vector<const RegisteredCase*>& running, const Re
   return sum.memory <= host_.memory && sum.vcpus <= host_.vcpus;
 }
 
+std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_this_host(
+    const RunOptions& options) {
+  return std::bind_front(&Admission::fits, Admission::of_this_host(options.flavour, options.topology));
+}
+
 }  // namespace o2lab

@@ -9,6 +9,7 @@
 
 #include "caseapi/case_spec.h"
 #include "cluster/topology.h"
+#include "run/run_options.h"
 #include "vm/accel.h"
 
 namespace o2lab {
@@ -47,5 +48,9 @@ class Admission {
   Need need_;
   std::function<bool(const HostShare&)> busy_;
 };
+
+/// Admission::fits() of this host for a run with these options, for Rounds.
+std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_this_host(
+    const RunOptions& options);
 
 }  // namespace o2lab

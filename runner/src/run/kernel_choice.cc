@@ -20,16 +20,4 @@ std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec) {
   return !spec.mended_in.empty() && is_since(kernel, spec.mended_in) ? "" : spec.part;
 }
 
-RegisteredCase on_kernel(RegisteredCase one, const std::string& build) {
-  one.spec.flavour = build;
-  one.spec.also_on.clear();
-  return one;
-}
-
-RegisteredCase on_kernel_booted(const RegisteredCase& one, const std::string& kernel) {
-  RegisteredCase out = on_kernel(one, kernel);
-  out.spec.fresh = true;
-  return out;
-}
-
 }  // namespace o2lab

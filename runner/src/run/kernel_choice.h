@@ -24,12 +24,4 @@ std::string lacks(const fs::path& repository, const std::string& kernel, const C
 /// itself.
 std::string tested_part(const KernelBuild& kernel, const CaseSpec& spec);
 
-/// Returns the case changed to run only on this build, whatever kernel it asks for.
-RegisteredCase on_kernel(RegisteredCase one, const std::string& build);
-
-/// The same for a comparison of kernels: nodes boot for each trial. Trials from a checkpoint would not be
-/// independent, as all would start from the same random state of one kernel; and without a checkpoint, nodes
-/// boot anyway.
-RegisteredCase on_kernel_booted(const RegisteredCase& one, const std::string& kernel);
-
 }  // namespace o2lab

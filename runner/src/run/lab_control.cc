@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/valid_text.h"
-#include "run/case_worker.h"
+#include "run/json_lines.h"
 
 namespace o2lab {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/case_attempt.h"
+#include "run/attempt.h"
 
 #include <algorithm>
 #include <cctype>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/kernel_choice.h"
+#include "run/lab_process.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@ TEST(KernelArm, TrialsOnEitherKernelBeginAlike) {
   RegisteredCase one;
   one.spec.also_on = {"lab"};
   for (const char* kernel : {"lab", "lab@none"}) {
-    const RegisteredCase here = on_kernel_booted(one, kernel);
+    const RegisteredCase here = case_for(one, {.kernel = kernel, .boots = true});
     EXPECT_EQ(flavour_in(here.spec, "lab"), kernel);
     EXPECT_TRUE(here.spec.fresh) << kernel << ": a checkpoint of its own is no common beginning";
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "suite/suite_nodes.h"
+#include "run/suite_nodes.h"
 
 #include "base/archive.h"
 #include "base/error.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "suite/suite_case.h"
+#include "run/suite_case.h"
 
 #include <fmt/ranges.h>
 #include <unistd.h>
@@ -13,7 +13,7 @@
 #include "run/lab_record.h"
 #include "run/node_exec.h"
 #include "run/script_case.h"
-#include "suite/suite_nodes.h"
+#include "run/suite_nodes.h"
 #include "suite/suite_report.h"
 
 namespace o2lab {

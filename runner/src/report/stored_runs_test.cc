@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cli/stored_runs.h"
+#include "report/stored_runs.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,6 @@
 
 #include "base/error.h"
 #include "base/temporary_dir.h"
-#include "cli/history.h"
 #include "report/example_run.h"
 #include "report/json.h"
 

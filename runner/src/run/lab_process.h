@@ -8,18 +8,16 @@
 #include "run/case_bundle.h"
 #include "run/fresh_cluster.h"
 #include "run/swapped_cluster.h"
+#include "run/trial.h"
 
 namespace o2lab {
 
-/// Options for running a case.
-struct HowToRun {
-  unsigned repetition = 0;  ///< number of earlier runs of this case in the run; changes the seed
-  /// Modules to load into nodes that stay up for the next run of the same case; the kernel of the case must
-  /// be a build with these modules. Null: a fresh cluster with the modules of its kernel.
-  const ModulePrefix* modules = nullptr;
-  std::string as = {};     ///< name in the results; empty: that of the case
-  bool known_red = false;  ///< the case is expected to fail: save no state
-};
+/// Main function of the process of a lab: runs the trials that come over `fd` (run/json_lines.h) until the
+/// stream ends or `stop` is raised. Returns an exit code. `number`: RunOptions::lab.
+int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd);
+
+/// The case as this trial runs it: on its kernel, and on nodes that boot if it says so.
+RegisteredCase case_for(RegisteredCase one, const Trial& trial);
 
 /// One lab. Runs cases one after another, each to its verdict.
 class CaseExecutor {
@@ -28,10 +26,8 @@ class CaseExecutor {
   CaseExecutor(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make = {});
 
   /// Runs a case. Repeats it once if the lab itself failed, and on a slower lab clock if the clock may have
-  /// caused the failure. Never throws.
-  CaseResult run(const RegisteredCase& wanted, const HowToRun& how = {});
-  /// Powers off the nodes that were kept for other modules.
-  void end_kept_nodes();
+  /// caused the failure. Throws only if the modules of the trial are not built.
+  CaseResult run(const RegisteredCase& asked, const Trial& trial = {});
   /// Records a failed GoogleTest expectation of the running case.
   void expectation_failed(const std::string& text, const char* file, int line);
 
@@ -43,21 +39,21 @@ class CaseExecutor {
   void finish();
 
  private:
-  ClusterSource& source_for(const RegisteredCase& wanted, const HowToRun& how);
+  ClusterSource& source_for(const RegisteredCase& wanted);
   /// Creates a new folder for a case below cases/ of the run.
   fs::path new_case_dir(const std::string& name) const;
-  CaseResult attempt(const RegisteredCase& wanted, const HowToRun& how, const fs::path& case_dir,
+  CaseResult attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
                      const Schedule* replayed);
   /// Returns why the last attempt does not count and must be repeated; empty if it counts. If the lab clock
   /// may have caused the failure, the next attempt uses a slower one.
   std::string reason_to_retry(const CaseResult& result, bool first);
   /// Writes the fault schedule to the folder of the case. If the case failed, runs it again with fewer
   /// faults, also writes the smallest schedule that still fails, and names it in `result`.
-  void keep_schedule(const RegisteredCase& wanted, const HowToRun& how, const fs::path& case_dir,
+  void keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
                      const Schedule& schedule, CaseResult& result);
   /// Writes the bundle of a failed case. `from` and `to`: range of its events.
-  void leave_bundle(const RegisteredCase& wanted, const HowToRun& how, const fs::path& case_dir, size_t from,
-                    size_t to, CaseResult& result);
+  void leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from, size_t to,
+                    CaseResult& result);
 
   LabContext lab_;
   CaseEvidence evidence_;
@@ -65,9 +61,10 @@ class CaseExecutor {
   FreshCluster fresh_;
   SwappedCluster swapped_;
   CaseBundle bundle_;
-  size_t begun_ = 0;   ///< position of the last attempt's first event
-  Duration behind_{};  ///< CaseAttempt::behind() of the last attempt
-  Pace pace_;          ///< for the next attempt
+  std::optional<ModulePrefix> modules_;  ///< of the running trial; empty: those of its kernel
+  size_t begun_ = 0;                     ///< position of the last attempt's first event
+  Duration behind_{};                    ///< CaseAttempt::behind() of the last attempt
+  Pace pace_;                            ///< for the next attempt
 };
 
 }  // namespace o2lab

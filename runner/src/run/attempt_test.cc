@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/case_attempt.h"
+#include "run/attempt.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,11 +7,11 @@
 #include "base/paths.h"
 #include "base/temporary_dir.h"
 #include "caseapi/lab.h"
-#include "run/case_executor.h"
+#include "run/lab_process.h"
 #include "vm/fake_hypervisor.h"
 
 namespace o2lab {
-namespace case_attempt_test {
+namespace attempt_test {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -271,5 +271,5 @@ TEST(CaseExecutorTest, LabThatFailsIsTriedOnceMoreInAFolderOfItsOwn) {
   EXPECT_TRUE(executor.can_go_on());
 }
 
-}  // namespace case_attempt_test
+}  // namespace attempt_test
 }  // namespace o2lab

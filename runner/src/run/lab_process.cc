@@ -1,14 +1,101 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/case_executor.h"
+#include "run/lab_process.h"
+
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <array>
 
 #include "base/cpu_time.h"
+#include "base/every_second.h"
+#include "base/supervisor.h"
 #include "base/valid_text.h"
 #include "judge/clock_doubt.h"
 #include "judge/failure_signature.h"
-#include "run/case_attempt.h"
+#include "run/attempt.h"
+#include "run/json_lines.h"
 #include "run/smaller_schedule.h"
 
 namespace o2lab {
+
+namespace {
+
+/// Adds failures of GoogleTest's EXPECT_… and ASSERT_… to the record of the running case.
+class Expectations : public testing::EmptyTestEventListener {
+ public:
+  explicit Expectations(CaseExecutor& lab) : lab_(lab) {
+    testing::UnitTest::GetInstance()->listeners().Append(this);
+  }
+  ~Expectations() override { testing::UnitTest::GetInstance()->listeners().Release(this); }
+  Expectations(const Expectations&) = delete;
+  Expectations& operator=(const Expectations&) = delete;
+
+  void OnTestPartResult(const testing::TestPartResult& part) override {
+    if (part.failed()) lab_.expectation_failed(part.summary(), part.file_name(), part.line_number());
+  }
+
+ private:
+  CaseExecutor& lab_;
+};
+
+std::optional<Trial> next_trial(JsonLines& lines, int fd, const StopFd& stop) {
+  for (;;) {
+    if (const auto message = lines.next()) return message->at("trial").get<Trial>();
+    std::array<pollfd, 2> wake{{{fd, POLLIN, 0}, {stop.get(), POLLIN, 0}}};
+    ::poll(wake.data(), wake.size(), -1);
+    if (stop.raised() || !lines.fill()) return std::nullopt;
+  }
+}
+
+int serve(const RunOptions& options, const StopFd& stop, int number, int fd) {
+  JsonLines lines(fd);
+  try {
+    // Discard GoogleTest's report of a case: the parent process prints it from the result.
+    const UniqueFd nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+    ::dup2(nowhere.get(), STDOUT_FILENO);
+    RunOptions chosen = options;
+    chosen.lab = number;
+    chosen.on_stay = [&] { lines.send({{"stays", true}}); };
+    CaseExecutor lab(chosen, stop);
+    const Expectations expectations(lab);
+    lines.send({{"ready", lab.lab().result()}});
+    while (const std::optional<Trial> trial = next_trial(lines, fd, stop)) {
+      CaseResult result;
+      {
+        const EverySecond doing([&] { lines.send({{"doing", lab.doing()}}); });
+        result = lab.run(*find_case(trial->test), *trial);
+      }
+      lines.send({{"result", result}, {"broken", lab.lab().broken()}});
+    }
+    lab.finish();
+    nlohmann::json totals = lab.lab().result().host;
+    if (const std::string why = lab.lab().events().write_error(); !why.empty()) totals["unwritten"] = why;
+    lines.send({{"totals", totals}});
+    return 0;
+  } catch (const Error& error) {
+    lines.send({{"error", error.what()}, {"kind", error.kind()}});
+  } catch (const std::exception& error) {
+    lines.send({{"error", error.what()}, {"kind", ErrorKind::infra}});
+  }
+  return 3;
+}
+
+}  // namespace
+
+RegisteredCase case_for(RegisteredCase one, const Trial& trial) {
+  if (!trial.kernel.empty()) {
+    one.spec.flavour = trial.kernel;
+    one.spec.also_on.clear();
+  }
+  one.spec.fresh = one.spec.fresh || trial.boots;
+  return one;
+}
+
+int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd) {
+  return run_under_supervisor([&] { return serve(options, stop, number, fd); });
+}
 
 CaseExecutor::CaseExecutor(const RunOptions& options, const StopFd& stop,
                            const LabContext::MakeHypervisor& make)
@@ -28,12 +115,8 @@ std::string CaseExecutor::doing() {
   return step + (step.empty() || wait.empty() ? "" : ", ") + (wait.empty() ? "" : "waits " + wait);
 }
 
-void CaseExecutor::end_kept_nodes() {
-  swapped_.power_off();
-}
-
 void CaseExecutor::finish() {
-  end_kept_nodes();
+  swapped_.power_off();
   live_.drop();
   RunResult& result = lab_.result();
   result.duration = Clock::now() - result.started;
@@ -43,12 +126,12 @@ void CaseExecutor::finish() {
   lab_.events().add(0, "lab", "run_ended");
 }
 
-ClusterSource& CaseExecutor::source_for(const RegisteredCase& wanted, const HowToRun& how) {
-  if (how.modules != nullptr) {
-    swapped_.choose(wanted, *how.modules);
+ClusterSource& CaseExecutor::source_for(const RegisteredCase& wanted) {
+  if (modules_) {
+    swapped_.choose(wanted, *modules_);
     return swapped_;
   }
-  end_kept_nodes();
+  swapped_.power_off();
   return fresh_;
 }
 
@@ -61,46 +144,52 @@ fs::path CaseExecutor::new_case_dir(const std::string& name) const {
   return out;
 }
 
-CaseResult CaseExecutor::attempt(const RegisteredCase& wanted, const HowToRun& how, const fs::path& case_dir,
+CaseResult CaseExecutor::attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
                                  const Schedule* replayed) {
-  ClusterSource& source = source_for(wanted, how);
+  ClusterSource& source = source_for(wanted);
   if (!live_.is_up()) lab_.set_clock(pace_);
-  bundle_.begin(case_dir, source.log_dir(case_dir), !how.known_red);
+  bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
   CaseAttempt attempt(lab_, live_, evidence_, bundle_, source);
-  CaseResult result = attempt.run(wanted, case_dir, lab_.options().seed + how.repetition, replayed);
+  CaseResult result = attempt.run(wanted, case_dir, lab_.options().seed + trial.repetition, replayed);
   begun_ = attempt.begun();
   behind_ = attempt.behind();
-  if (!how.as.empty()) result.name = how.as;
+  if (!trial.as.empty()) result.name = trial.as;
   result.dir = fs::relative(case_dir, lab_.run_dir()).native();
   return result;
 }
 
-CaseResult CaseExecutor::run(const RegisteredCase& wanted, const HowToRun& how) {
+CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
   const RunOptions& options = lab_.options();
+  const RegisteredCase wanted = case_for(asked, trial);
+  modules_.reset();
+  if (trial.prefix >= 0)
+    modules_ = load_prefixes(options.repository / "build/kernel" / trial.kernel, "run the command again")
+                   .at(static_cast<size_t>(trial.prefix));
+  if (trial.boots) swapped_.power_off();
   CaseResult result;
   std::vector<std::string> thrown_away;
   fs::path case_dir;
   const AtWork at_work;
-  const HostClock::time_point asked = HostClock::now();
+  const HostClock::time_point began = HostClock::now();
   pace_ = wanted.spec.real_time ? Pace() : lab_.usual_pace();
   for (int number = 1;; ++number) {
-    case_dir = new_case_dir(how.as.empty() ? wanted.full_name() : wanted.spec.suite + "." + how.as);
-    result = attempt(wanted, how, case_dir, options.schedule ? &*options.schedule : nullptr);
+    case_dir = new_case_dir(trial.as.empty() ? wanted.full_name() : wanted.spec.suite + "." + trial.as);
+    result = attempt(wanted, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
     result.attempts = number;
     result.retry_reasons = thrown_away;
     const std::string why = reason_to_retry(result, number == 1);
     if (why.empty()) break;
     thrown_away.push_back(why);
-    end_kept_nodes();
+    swapped_.power_off();
   }
-  result.host_time = HostClock::now() - asked;
+  result.host_time = HostClock::now() - began;
   const size_t begun = begun_;
   const size_t ended = lab_.events().position();
   if (const auto schedule = evidence_.record.schedule())
-    keep_schedule(wanted, how, case_dir, *schedule, result);
-  const bool known = how.known_red || (options.as_expected && options.as_expected(result));
+    keep_schedule(wanted, trial, case_dir, *schedule, result);
+  const bool known = trial.known_red || (options.as_expected && options.as_expected(result));
   if (result.failed() && !lab_.interrupted() && !known)
-    leave_bundle(wanted, how, case_dir, begun, ended, result);
+    leave_bundle(wanted, case_dir, begun, ended, result);
   else
     bundle_.drop();
   return result;
@@ -117,19 +206,19 @@ std::string CaseExecutor::reason_to_retry(const CaseResult& result, bool first) 
   return first && result.failure == FailureClass::infra ? result.reason() : "";
 }
 
-void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const HowToRun& how, const fs::path& case_dir,
+void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
                                  const Schedule& schedule, CaseResult& result) {
   const RunOptions& options = lab_.options();
   write_file(case_dir / "schedule.json", json_text(to_json(schedule), 2) + "\n");
   result.artefacts.push_back({"faults", (fs::relative(case_dir, lab_.run_dir()) / "schedule.json").native()});
-  if (result.verdict != Verdict::fail || how.known_red || lab_.interrupted()) return;
+  if (result.verdict != Verdict::fail || trial.known_red || lab_.interrupted()) return;
   const FailureSignature first = signature_of(result);
   int tries = 0;
   const auto fails_again = [&](const Schedule& faults) {
     if (!can_go_on()) return false;
     const fs::path dir = fs::path(case_dir) += fmt::format(".smaller{}", ++tries);
     fs::create_directory(dir);
-    const CaseResult again = attempt(wanted, how, dir, &faults);
+    const CaseResult again = attempt(wanted, trial, dir, &faults);
     lab_.events().add(0, "case", "smaller_schedule",
                       {{"schedule", to_json(faults)},
                        {"verdict", name_of(again.verdict)},
@@ -145,13 +234,13 @@ void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const HowToRun& h
   const fs::path file = case_dir / "schedule-smallest.json";
   write_file(file, json_text(to_json(smallest), 2) + "\n");
   const std::string command =
-      command_of({wanted.full_name(), file, options.seed + how.repetition, options.flavour,
+      command_of({wanted.full_name(), file, options.seed + trial.repetition, options.flavour,
                   options.topology.empty() ? kShortTimeouts : options.topology});
   result.messages.push_back({text_of_smallest(schedule, smallest, repeatable, tries, command)});
 }
 
-void CaseExecutor::leave_bundle(const RegisteredCase& wanted, const HowToRun& how, const fs::path& case_dir,
-                                size_t from, size_t to, CaseResult& result) {
+void CaseExecutor::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from,
+                                size_t to, CaseResult& result) {
   const CaseSpec& spec = wanted.spec;
   const RunOptions& options = lab_.options();
   try {
@@ -162,9 +251,9 @@ void CaseExecutor::leave_bundle(const RegisteredCase& wanted, const HowToRun& ho
     source.kernel = &lab_.kernel(flavour_in(spec, options.flavour));
     // The build that the swapped modules come from can boot with them, so no other kernel is needed.
     std::optional<KernelBuild> of_modules;
-    if (how.modules != nullptr)
+    if (modules_)
       source.kernel = &of_modules.emplace(
-          read_kernel(how.modules->dir, how.modules->flavour + "@" + how.modules->part, "build it again"));
+          read_kernel(modules_->dir, modules_->flavour + "@" + modules_->part, "build it again"));
     for (const auto& [node, flavour] : result.kernels) source.kernels[node] = &lab_.kernel(flavour);
     source.images.push_back(&lab_.image("default"));
     if (topology.image != "default") source.images.push_back(&lab_.image(topology.image));

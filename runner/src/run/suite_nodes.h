@@ -4,7 +4,7 @@
 #include <string>
 
 #include "caseapi/lab.h"
-#include "suite/suite_case.h"
+#include "run/suite_case.h"
 
 namespace o2lab {
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "suite/suite_case.h"
+#include "run/suite_case.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
+#include "run/suite_nodes.h"
 #include "suite/suite_image.h"
-#include "suite/suite_nodes.h"
 
 namespace o2lab {
 namespace suite_case_test {

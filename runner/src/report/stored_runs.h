@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "report/extras.h"
 #include "report/history.h"
 
 namespace o2lab {
@@ -29,5 +30,11 @@ RunHistory history_with(const std::string& runs, const fs::path& results);
 std::string pattern_of(RunHistory& history, const std::string& runs);
 /// Returns the IDs of the stored runs that match; throws an input error if there are none.
 std::vector<std::string> known_runs(RunHistory& history, const std::string& pattern);
+
+/// Stores `run` in the history and returns what earlier runs say about its cases, for its report. `parts`:
+/// from split_events(). `went_on`: the run was resumed, so a part of it that is already stored is replaced.
+/// Errors of the history are printed to stderr and do not affect the run.
+Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
+              bool went_on = false);
 
 }  // namespace o2lab

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "run/ask.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "report/console_summary.h"
+#include "report/json.h"
+#include "report/run_events.h"
+#include "report/stored_runs.h"
+#include "report/summary_line.h"
+#include "report/write.h"
+#include "run/lab_process.h"
+#include "suite/test_result.h"
+
+namespace o2lab {
+
+namespace {
+
+struct EndedRun {
+  RunResult result;
+  fs::path dir;
+  bool resumed = false;  ///< the history may have earlier results of it
+  std::vector<Event> events = {};
+  std::vector<std::string> unwritten = {};  ///< what is missing in its directory, and why
+};
+
+/// A full disk is noticed here at the latest.
+void write_reports(EndedRun& run, const Question::Answer& answer) {
+  bool complete = true;
+  for (const auto& [name, text] : answer.files) {
+    try {
+      write_file(run.dir / name, text);
+    } catch (const Error& error) {
+      run.unwritten.emplace_back(error.what());
+      complete = false;
+    }
+  }
+  try {
+    ReportExtras extras;
+    extras.section = answer.section;
+    const std::vector<CaseEvents> parts = split_events(run.result, run.events);
+    // The files of an answer tell the history that this is no ordinary run.
+    if (complete) extras.past = remember(run.result, run.dir, parts, run.resumed);
+    write_run_reports(run.result, parts, run.dir, std::move(extras));
+  } catch (const std::exception& error) {
+    run.unwritten.emplace_back(error.what());
+  }
+}
+
+int code_by_verdicts(const RunResult& run) {
+  const Counts counts = count(run.cases);
+  if (counts.failed > 0) return 1;
+  // As GoogleTest documents: with more shards than cases, some shards are empty, which is no error.
+  if (run.cases.empty() && run.shard.total > 1) return 0;
+  return counts.passed + counts.expected == 0 ? 4 : 0;
+}
+
+/// Writes and prints the answer. Returns its exit code, or 3: verdicts do not count without a complete
+/// record.
+int publish(EndedRun& run, const Question::Answer& answer, const std::string& broken) {
+  run.result = with_tests(run.result, run.dir);
+  write_reports(run, answer);
+  if (answer.summary)
+    fmt::print(answer.out, "{}", console_summary(run.result, run.dir, ::isatty(::fileno(answer.out)) == 1));
+  fmt::print(answer.out, "{}", answer.text);
+  std::fflush(answer.out);
+  for (const std::string& line : run.unwritten) fmt::print(stderr, "o2lab: {}\n", line);
+  if (!broken.empty()) fmt::print(stderr, "o2lab: {}\n", broken);
+  if (!answer.remark.empty()) fmt::print(stderr, "o2lab: {}\n", answer.remark);
+  if (!answer.stands && (!broken.empty() || !run.unwritten.empty())) return 3;
+  return answer.code ? *answer.code : code_by_verdicts(run.result);
+}
+
+}  // namespace
+
+void Question::begin(Labs& labs) {
+  const RunResult& run = labs.result();
+  fmt::print("o2lab: {}, kernel {} {}, {}\n", labs.run_dir().native(), run.kernel.flavour, run.kernel.version,
+             run.accel);
+}
+
+void Question::work(Labs& labs) {
+  labs.work(*this);
+}
+
+int ask(Question& question, RunOptions options, Labs::Limits limits, const StopFd& stop) {
+  if (options.run_id.empty()) options.run_id = new_run_id();
+  if (options.keep) limits.longest = Duration::zero();
+  Labs labs([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
+            options.results / options.run_id, limits, stop);
+  question.begin(labs);
+  std::fflush(stdout);
+  question.work(labs);
+  const bool to_its_end = labs.stopped().empty();
+  labs.finish(question);
+  const Question::Answer answer = question.answer(labs);
+
+  RunProgress& journal = labs.journal();
+  EndedRun run{std::move(labs.result()), labs.run_dir(), journal.starts() > 1};
+  std::string why = join_events(run.dir, run.events, journal.starts() > 0 ? &journal : nullptr);
+  if (why.empty()) why = labs.unwritten();
+  if (!why.empty())
+    run.unwritten.push_back(fmt::format("{}: not complete: {}", (run.dir / "events.jsonl").native(), why));
+  const int code = publish(run, answer, labs.interrupted() ? "" : labs.broken());
+  if (to_its_end && code != 3) journal.end();  // 3: reports are incomplete, and --resume writes them
+  return labs.interrupted() ? kInterrupted : code;
+}
+
+int answer_again(const fs::path& run_dir) {
+  EndedRun run{read_results(run_dir), run_dir, true, read_events(run_dir)};
+  return publish(run, {}, "");
+}
+
+}  // namespace o2lab

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "run/labs.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <signal.h>
+
+#include <deque>
+
+#include "base/temporary_dir.h"
+#include "caseapi/case_spec.h"
+#include "run/json_lines.h"
+
+namespace o2lab {
+namespace labs_test {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::UnorderedElementsAre;
+
+// A lab that only sends answers.
+int fake_lab(int number, int fd, const StopFd& stop) {
+  JsonLines lines(fd);
+  lines.send({{"ready", RunResult{}}});
+  while (lines.fill())
+    while (const auto message = lines.next()) {
+      const auto trial = message->at("trial").get<Trial>();
+      CaseResult result = result_without_run(find_case(trial.test)->spec);
+      if (result.name == "Dies") ::raise(SIGKILL);
+      if (result.name == "Waits") {
+        pollfd raised{stop.get(), POLLIN, 0};
+        ::poll(&raised, 1, 20000);
+      }
+      result.seed = 100 + trial.repetition;
+      result.flavour = trial.kernel;
+      result.lab = number;
+      result.verdict = result.name == "Fails" ? Verdict::fail : Verdict::pass;
+      lines.send({{"result", result}, {"broken", result.name == "Breaks" ? "no space" : ""}});
+    }
+  lines.send({{"totals", {{"runner_cpu_s", "1.5"}, {"qemu_cpu_s", "2.5"}}}});
+  return 0;
+}
+
+class Listed : public Question {
+ public:
+  Listed(std::initializer_list<const char*> names) {
+    for (const char* name : names) left.push_back({.test = std::string("LabsTest.") + name});
+  }
+  std::optional<Trial> next(const Trial* last) override {
+    if (left.empty()) return std::nullopt;
+    lasts.push_back(last == nullptr ? "new" : last->test);
+    Trial out = left.front();
+    left.pop_front();
+    if (on_next) on_next();
+    return out;
+  }
+  void take(const Trial& trial, CaseResult& result) override {
+    heard.push_back(result.name);
+    if (on_take) on_take(trial, result);
+  }
+  Answer answer(Labs&) override { return {}; }
+
+  std::deque<Trial> left;
+  std::vector<std::string> heard, lasts;
+  std::function<void()> on_next;
+  std::function<void(const Trial&, CaseResult&)> on_take;
+};
+
+class LabsTest : public testing::Test {
+ protected:
+  static void SetUpTestSuite() {
+    for (const char* name : {"Passes", "Fails", "Dies", "Waits", "Breaks", "Other"}) {
+      CaseSpec spec;
+      spec.suite = "LabsTest";
+      spec.name = name;
+      register_case(spec, nullptr, {});
+    }
+  }
+  Labs& start(const Labs::Limits& limits) {
+    return labs_.emplace([this](int number, int fd) { return fake_lab(number, fd, stop_); }, dir_.path(),
+                         limits, stop_);
+  }
+  const std::vector<CaseResult>& run(Question& question, const Labs::Limits& limits = {}) {
+    start(limits).work(question);
+    labs_->finish(question);
+    return labs_->result().cases;
+  }
+
+  TemporaryDir dir_{testing::TempDir()};
+  StopFd stop_;
+  std::optional<Labs> labs_;
+};
+
+TEST_F(LabsTest, RunEveryTrialAndAddUpTheirCpuTime) {
+  Listed question{"Passes", "Fails", "Other"};
+  EXPECT_EQ(run(question, {.labs = 2}).size(), 3U);
+  EXPECT_THAT(question.heard, UnorderedElementsAre("Passes", "Fails", "Other"));
+  EXPECT_EQ(labs_->stopped(), "");
+  EXPECT_EQ(labs_->result().host.at("qemu_cpu_s"), "5.00");
+}
+
+TEST_F(LabsTest, NoMoreStartThanThereAreTrials) {
+  Listed question{"Passes"};
+  run(question, {.labs = 4});
+  EXPECT_EQ(labs_->result().host.at("qemu_cpu_s"), "2.50");
+}
+
+TEST_F(LabsTest, TheTrialGoesThereAndComesBackWithItsResult) {
+  Listed question{};
+  question.left.push_back({.test = "LabsTest.Passes", .repetition = 7, .kernel = "debug", .side = 3});
+  question.on_take = [](const Trial& trial, CaseResult& result) {
+    result.expected = std::to_string(trial.side);
+  };
+  const CaseResult result = run(question, {.first_lab = 5}).at(0);
+  EXPECT_EQ(result.seed, 107U);
+  EXPECT_EQ(result.flavour, "debug");
+  EXPECT_EQ(result.lab, 5);
+  EXPECT_EQ(result.expected, "3") << "as the question has changed it";
+  EXPECT_THAT(read_file(dir_.path() / result.folder() / "verdict.json"), HasSubstr("\"3\""));
+}
+
+TEST_F(LabsTest, TheQuestionLearnsWhatALabRanLast) {
+  Listed question{"Passes", "Dies", "Other"};
+  run(question);
+  EXPECT_THAT(question.lasts, ElementsAre("new", "LabsTest.Passes", "new"));
+}
+
+TEST_F(LabsTest, WorkPausesWhenThereIsEnoughAndWhatRunsStillEnds) {
+  Listed question{"Passes", "Other", "Fails"};
+  start({}).work(question, [&] { return !question.heard.empty(); });
+  labs_->finish(question);
+  EXPECT_THAT(question.heard, ElementsAre("Passes", "Other"));
+}
+
+TEST_F(LabsTest, OneThatDiesIsAnErrorOfThatTrialAndIsReplaced) {
+  Listed question{"Dies", "Passes"};
+  question.left.front().as = "Dies/05";
+  const auto& results = run(question);
+  ASSERT_THAT(question.heard, ElementsAre("Dies/05", "Passes"));
+  EXPECT_EQ(results[0].verdict, Verdict::error);
+  EXPECT_EQ(results[0].failure, FailureClass::infra);
+  EXPECT_THAT(results[0].messages.at(0).text, HasSubstr("signal 9"));
+  EXPECT_EQ(results[1].lab, 2);
+}
+
+TEST_F(LabsTest, ThoseThatAllDieEndTheRun) {
+  Listed question{};
+  question.left.assign(50, {.test = "LabsTest.Dies"});
+  EXPECT_EQ(run(question).size(), 9U);
+  EXPECT_THAT(labs_->broken(), HasSubstr("die one after another"));
+}
+
+TEST_F(LabsTest, NothingStartsAfterAFailureWhenToldSo) {
+  Listed question{"Fails", "Passes"};
+  run(question, {.stop_at_failure = true});
+  EXPECT_THAT(question.heard, ElementsAre("Fails"));
+  EXPECT_THAT(labs_->stopped(), HasSubstr("first failure"));
+}
+
+TEST_F(LabsTest, NothingStartsOnABrokenHost) {
+  Listed question{"Breaks", "Passes"};
+  EXPECT_EQ(run(question).size(), 1U);
+  EXPECT_EQ(labs_->stopped(), "the lab broke: no space");
+}
+
+TEST_F(LabsTest, AnErrorOfTheQuestionEndsTheRunAndKeepsTheResults) {
+  Listed question{"Passes", "Other"};
+  question.on_take = [](const Trial&, CaseResult&) { fail(ErrorKind::infra, "cannot save"); };
+  EXPECT_EQ(run(question).size(), 1U);
+  EXPECT_EQ(labs_->broken(), "cannot save");
+}
+
+TEST_F(LabsTest, AStopEndsWhatRunsAndStartsNothing) {
+  Listed question{"Waits", "Passes", "Other"};
+  question.on_next = [this] { stop_.raise(); };
+  const TimePoint began = Clock::now();
+  run(question);
+  EXPECT_THAT(question.heard, ElementsAre("Waits"));
+  EXPECT_LT(Clock::now() - began, 10s) << "the lab would wait for 20 s";
+  EXPECT_EQ(labs_->stopped(), "interrupted");
+}
+
+TEST_F(LabsTest, OneThatDoesNotComeBackIsEnded) {
+  Listed question{"Waits", "Passes"};
+  const auto& results = run(question, {.longest = 900ms});
+  ASSERT_EQ(results.size(), 2U);
+  EXPECT_EQ(results[0].failure, FailureClass::infra);
+  EXPECT_THAT(results[0].messages.at(0).text, HasSubstr("lab 1 did not come back from it"));
+  EXPECT_EQ(results[1].verdict, Verdict::pass);
+}
+
+TEST_F(LabsTest, TheJournalHasASkipOnlyWhileTheRunCanGoOn) {
+  Labs& labs = start({});
+  labs.journal() = RunProgress(dir_.path(), {}, labs.result());
+  for (const char* name : {"LabsTest.Passes", "LabsTest.Other"}) {
+    CaseResult skipped = result_without_run(find_case(name)->spec);
+    skipped.verdict = Verdict::skip;
+    labs.add(skipped);
+    stop_.raise();
+  }
+  const RunProgress journal = RunProgress::read(dir_.path());
+  ASSERT_EQ(journal.run().cases.size(), 1U);
+  EXPECT_EQ(journal.run().cases[0].name, "Passes");
+}
+
+TEST_F(LabsTest, WhatTheFirstCannotDoIsThrown) {
+  const auto refuses = [](int, int fd) {
+    JsonLines(fd).send({{"error", "no such topology"}, {"kind", ErrorKind::input}});
+    return 3;
+  };
+  try {
+    const Labs labs(refuses, dir_.path(), {}, stop_);
+    FAIL() << "it did not throw";
+  } catch (const Error& error) {
+    EXPECT_EQ(error.kind(), ErrorKind::input);
+    EXPECT_STREQ(error.what(), "no such topology");
+  }
+}
+
+}  // namespace labs_test
+}  // namespace o2lab
