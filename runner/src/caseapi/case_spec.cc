@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "cluster/stack.h"
+
 namespace o2lab {
 
 namespace {
@@ -41,22 +43,15 @@ std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topo
   return out;
 }
 
-const char* name_of(Ready ready) {
-  switch (ready) {
-    case Ready::booted:
-      return "booted";
-    case Ready::o2cb:
-      return "o2cb";
-    case Ready::heartbeat:
-      return "heartbeat";
-    case Ready::mounted:
-      return "mounted";
-    case Ready::pacemaker:
-      return "pacemaker";
-    case Ready::managed:
-      return "managed";
-  }
-  return "?";
+std::string stack_in(const CaseSpec& spec) {
+  if (!spec.stack.empty()) return spec.stack;
+  if (has_pacemaker(spec.ready)) return "pacemaker";
+  return spec.heartbeat_mode == HeartbeatMode::user ? "o2cb-user" : "o2cb";
+}
+
+bool begins_with_disk_heartbeat(const CaseSpec& spec) {
+  return stack_named(stack_in(spec)).o2cb == HeartbeatMode::disk &&
+         (spec.ready == Ready::heartbeat || spec.ready == Ready::mounted);
 }
 
 const std::vector<RegisteredCase>& all_cases() {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/ready.h"
 #include "cluster/topology.h"
 #include "judge/result.h"
 
@@ -21,24 +22,6 @@ enum class Selection {
   nightly,  ///< long cases, kernel-default timeouts
 };
 const char* name_of(Selection selection);
-
-/// State of the cluster when the body of a case starts.
-enum class Ready {
-  booted,     ///< nodes answer SSH, no cluster modules loaded
-  o2cb,       ///< cluster, nodes and timeouts in configfs, volumes formatted, no heartbeat
-  heartbeat,  ///< heartbeat runs on every node and volume, every node sees every other
-  mounted,    ///< every volume mounted on every node
-  pacemaker,  ///< as o2cb, plus corosync and Pacemaker on every node, with the lab's power switch for fencing
-              ///< and no other resource; needs a topology with the image stack
-  managed,    ///< as pacemaker, plus a clone of ocf:o2lab:o2member (Pacemaker::kVolume) that has mounted the
-              ///< first volume on every node
-};
-
-const char* name_of(Ready ready);
-/// Whether Pacemaker runs on the nodes in this state.
-inline bool has_pacemaker(Ready ready) {
-  return ready == Ready::pacemaker || ready == Ready::managed;
-}
 
 /// Everything that a case declares. The lab sets it up, so that case bodies need no set-up code.
 struct CaseSpec {
@@ -59,11 +42,13 @@ struct CaseSpec {
   std::string extra_cmdline;                      ///< appended to the kernel command line of every node
   FenceMethod fence_method = FenceMethod::reset;  ///< of every node
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;
-  bool umount = true;       ///< volumes must unmount and be clean (fsck.ocfs2 -fn) after the case
-  bool fresh = false;       ///< boot the nodes even if there is a checkpoint
-  bool takes_long = false;  ///< see TakesLong()
-  bool real_time = false;   ///< see RealTime()
-  bool repro_only = false;  ///< see ReproOnly()
+  std::string stack;                  ///< see stack_in()
+  std::string file_system = "ocfs2";  ///< of its volumes
+  bool umount = true;                 ///< volumes must unmount and be clean (fsck.ocfs2 -fn) after the case
+  bool fresh = false;                 ///< boot the nodes even if there is a checkpoint
+  bool takes_long = false;            ///< see TakesLong()
+  bool real_time = false;             ///< see RealTime()
+  bool repro_only = false;            ///< see ReproOnly()
   std::string
       part;  ///< part of the series that it tests: fails before it, passes from it on; empty: always passes
   std::string mended_in;  ///< first Linux version with the fix of `part`, "6.12"; empty: none
@@ -75,6 +60,12 @@ struct CaseSpec {
 inline const std::string& flavour_in(const CaseSpec& spec, const std::string& of_run) {
   return spec.flavour.empty() || spec.also_on.count(of_run) > 0 ? of_run : spec.flavour;
 }
+
+/// The cluster stack of this case: CaseSpec::stack, or the one that its mode and its state of readiness
+/// imply.
+std::string stack_in(const CaseSpec& spec);
+/// Whether disk heartbeat runs when the body of this case starts.
+bool begins_with_disk_heartbeat(const CaseSpec& spec);
 
 /// The topology of this case, by name or file. `of_run`: the topology given for the run, or empty. A case on
 /// a stack-… topology (nodes with the image `stack`) uses stack-`of_run` if lab/ has it.

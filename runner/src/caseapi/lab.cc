@@ -88,6 +88,7 @@ Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, Event
     : spec_(spec),
       cluster_(cluster),
       o2cb_(o2cb),
+      stack_(stack_of(cluster.topology()).make({cluster, hub, o2cb})),
       hub_(hub),
       events_(events),
       oracle_(oracle),
@@ -95,6 +96,13 @@ Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, Event
       no_faults_(no_faults),
       seed_(seed),
       replayed_(replayed) {}
+
+O2cb& Lab::o2cb() {
+  if (!has_o2cb())
+    fail(ErrorKind::input, "{}.{} uses o2cb, which the stack {} has not: use lab.stack() in it", spec_.suite,
+         spec_.name, topology().stack);
+  return o2cb_;
+}
 
 Schedule Lab::make_schedule(int rounds) {
   Schedule schedule = replayed_ != nullptr ? *replayed_ : o2lab::make_schedule(seed_, spec_.nodes, rounds);
@@ -156,13 +164,14 @@ WriteCache::Loss Lab::cut_power(double share) {
 }
 
 void Lab::restart(Node& node) {
+  stack_->wait_may_boot(node);
   cluster_.boot({&node});
-  o2cb_.configure({&node});
+  stack_->configure({&node});
 }
 
 void Lab::configure_rebooted(Node& node) {
   cluster_.wait_booted({&node});
-  o2cb_.configure({&node});
+  stack_->configure({&node});
 }
 
 void Lab::restart_upgraded(Node& node) {
@@ -172,8 +181,7 @@ void Lab::restart_upgraded(Node& node) {
 
 Undo Lab::hang_disk(Node& node, int volume) {
   if (no_faults_) return Undo(nullptr);
-  if (spec_.heartbeat_mode == HeartbeatMode::disk &&
-      (spec_.ready == Ready::heartbeat || spec_.ready == Ready::mounted)) {
+  if (begins_with_disk_heartbeat(spec_)) {
     wait_heartbeat_write(node, volume);
     oracle_.restart_window(node.number());
   }

@@ -15,6 +15,7 @@
 #include "cluster/heartbeat_block.h"
 #include "cluster/o2cb.h"
 #include "cluster/probe.h"
+#include "cluster/stack.h"
 #include "cluster/user_region.h"
 #include "cluster/workload.h"
 #include "fault/disk_fault.h"
@@ -72,7 +73,12 @@ class Lab {
   const CaseSpec& spec() const { return spec_; }
   const Topology& topology() const { return cluster_.topology(); }
   Cluster& cluster() { return cluster_; }
-  O2cb& o2cb() { return o2cb_; }
+  /// Mounts, members and time bounds, on any cluster stack.
+  ClusterStack& stack() const { return *stack_; }
+  /// For cases about o2cb itself. Throws input on a stack without it.
+  O2cb& o2cb();
+  bool has_o2cb() const { return stack_of(topology()).o2cb.has_value(); }
+  bool has_disk_heartbeat() const { return stack_of(topology()).o2cb == HeartbeatMode::disk; }
   WaitHub& hub() { return hub_; }
   EventLog& events() { return events_; }
   /// Seed of the run (`--seed`), for everything that a case does at random.
@@ -115,9 +121,9 @@ class Lab {
   /// probability for each such write; below 1, some are lost in part. The seed of the run decides. Returns
   /// what all disks together had to lose and have lost.
   WriteCache::Loss cut_power(double share = 1);
-  /// Powers a node on again, waits for SSH and configures o2cb.
+  /// Powers a node on again, waits for SSH and configures its stack. See ClusterStack::wait_may_boot().
   void restart(Node& node);
-  /// Waits for SSH and configures o2cb on a node that its fencing has powered on again.
+  /// Waits for SSH and configures the stack on a node that its fencing has powered on again.
   void configure_rebooted(Node& node);
   /// As restart(), with the kernel of the case instead of the one that KernelOf() gave the node.
   void restart_upgraded(Node& node);
@@ -191,9 +197,9 @@ class Lab {
   /// case that provokes just that.
   void expect_audit(const std::string& name, const std::string& text);
 
-  /// Position of the volume's heartbeat region, from configfs.
+  /// Position of the volume's heartbeat region, from configfs; of no length on a stack without o2cb.
   HeartbeatRegion heartbeat_region(int volume = 0) {
-    return o2cb_.heartbeat_region(*survivors().at(0), volume);
+    return has_o2cb() ? o2cb_.heartbeat_region(*survivors().at(0), volume) : HeartbeatRegion{};
   }
   /// The slots of the region as they are on disk now, read from the host.
   std::vector<HeartbeatBlock> read_heartbeat(const HeartbeatRegion& region, int volume = 0);
@@ -241,6 +247,7 @@ class Lab {
   const CaseSpec& spec_;
   Cluster& cluster_;
   O2cb& o2cb_;
+  std::unique_ptr<ClusterStack> stack_;
   WaitHub& hub_;
   EventLog& events_;
   FenceOracle& oracle_;

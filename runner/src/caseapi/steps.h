@@ -29,7 +29,7 @@ inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, 
 }
 /// The same, with time for the nodes to detect a death first.
 inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
-  keep_working(lab, nodes, volume, lab.topology().dead_latest() + 30s);
+  keep_working(lab, nodes, volume, lab.stack().bounds().dead_latest + 30s);
 }
 inline void keep_working(Lab& lab) {
   keep_working(lab, lab.survivors());
@@ -143,7 +143,7 @@ inline void two_of_five_die(Lab& lab, Duration recovery, Duration stall, const s
   lab.step("kill nodes 4 and 5");
   const TimePoint killed = lab.kill(lab.nodes({4, 5}));
   tell();
-  lab.o2cb().wait_domain(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(recovery));
+  lab.stack().wait_members(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(recovery));
   survivor->wait_for(20, 60s);
   lab.interval("longest stall of the writer on node1", survivor->longest_stall(killed), within(stall));
   survivor->stop();

@@ -32,7 +32,7 @@ inline Duration longest_unmissed_pause(const Lab& lab) {
 /// From a death to the end of its recovery: detection, then recovery of the domain and the journal, which
 /// takes 1 to 3 s, more on a loaded host.
 inline Duration recovery_latest(const Lab& lab) {
-  return lab.topology().dead_latest() + 12s;
+  return lab.stack().bounds().dead_latest + 12s;
 }
 
 }  // namespace o2lab

@@ -28,12 +28,6 @@ namespace o2lab {
 
 namespace {
 
-Ready ready_from(const std::string& text) {
-  for (const Ready ready : {Ready::booted, Ready::o2cb, Ready::heartbeat, Ready::pacemaker, Ready::managed})
-    if (text == name_of(ready)) return ready;
-  return Ready::mounted;
-}
-
 /// Returns the cluster that the user asked for.
 CaseSpec spec_of(const Options& options) {
   const Topology topology = find_topology(options.run.topology);
@@ -49,7 +43,7 @@ CaseSpec spec_of(const Options& options) {
   spec.format = options.up_format;
   spec.volumes = topology.volumes;
   spec.fence_method = topology.fence_method;
-  spec.ready = ready_from(options.up_ready);
+  spec.ready = ready_named(options.up_ready).value_or(Ready::mounted);
   // With Pacemaker, the cluster manager controls membership.
   const bool user = options.up_mode == "user" || has_pacemaker(spec.ready);
   spec.heartbeat_mode = user ? HeartbeatMode::user : HeartbeatMode::disk;

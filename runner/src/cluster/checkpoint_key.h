@@ -5,14 +5,14 @@
 #include <string>
 
 #include "cluster/cluster.h"
+#include "cluster/ready.h"
 
 namespace o2lab {
 
-/// Everything that determines the state of a cluster of this plan once this program has brought it to `ready`
-/// ("booted", "mounted", …): machine, builds, topology, set-up scripts, and the version of the hypervisor.
-/// Null when the builds do not say what they were made from; then no checkpoint may be kept.
-nlohmann::json checkpoint_inputs(const ClusterPlan& plan, const std::string& ready,
-                                 const std::string& hypervisor);
+/// Everything that determines the state of a cluster of this plan once this program has brought it to
+/// `ready`: machine, builds, the steps of its stack, and the version of the hypervisor. Null when the builds
+/// do not say what they were made from; then no checkpoint may be kept.
+nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std::string& hypervisor);
 
 /// 16 hex digits.
 std::string checkpoint_key(const nlohmann::json& inputs);

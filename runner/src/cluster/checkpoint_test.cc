@@ -182,7 +182,7 @@ struct KeyedPlan {
   }
   KeyedPlan(const KeyedPlan&) = delete;
   KeyedPlan& operator=(const KeyedPlan&) = delete;
-  std::string key(const std::string& ready = "mounted") const {
+  std::string key(Ready ready = Ready::mounted) const {
     return checkpoint_key(checkpoint_inputs(plan, ready, "libvirt 9.0.0, QEMU 7.2.22"));
   }
 
@@ -226,19 +226,23 @@ TEST(CheckpointKey, ChangesWithAllThatMakesTheCluster) {
       [](KeyedPlan& k) { k.plan.topology.slots = 8; },
       [](KeyedPlan& k) { k.plan.topology.disk_size = 1ULL << 30; }};
   std::set<std::string> keys;
-  for (const char* ready : {"mounted", "heartbeat", "pacemaker", "managed"})
-    EXPECT_TRUE(keys.insert(KeyedPlan().key(ready)).second) << ready;
+  for (const Ready ready : {Ready::booted, Ready::configured, Ready::heartbeat, Ready::mounted})
+    EXPECT_TRUE(keys.insert(KeyedPlan().key(ready)).second) << name_of(ready);
+  KeyedPlan managed;
+  managed.plan.topology.stack = "pacemaker";
+  for (const Ready ready : {Ready::pacemaker, Ready::managed})
+    EXPECT_TRUE(keys.insert(managed.key(ready)).second) << name_of(ready);
   for (const auto& change : changes) {
     KeyedPlan other;
     change(other);
-    EXPECT_TRUE(keys.insert(other.key()).second) << "change " << keys.size() - 3;
+    EXPECT_TRUE(keys.insert(other.key()).second) << "change " << keys.size() - 5;
   }
 }
 
 TEST(CheckpointKey, IsNotThereForABuildThatDoesNotSayWhatItIs) {
   KeyedPlan k;
   k.kernel.info = json::object();
-  EXPECT_TRUE(checkpoint_inputs(k.plan, "mounted", "QEMU").is_null());
+  EXPECT_TRUE(checkpoint_inputs(k.plan, Ready::mounted, "QEMU").is_null());
 }
 
 }  // namespace checkpoint_test

@@ -10,12 +10,7 @@ namespace o2lab {
 Corosync::Corosync(Cluster& cluster, WaitHub& hub) : cluster_(cluster), hub_(hub) {}
 
 void Corosync::start(const std::vector<Node*>& nodes) {
-  const std::string script =
-      "set -e\n"
-      "mkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
-      stack_config::into("/etc/corosync/corosync.conf",
-                         stack_config::corosync(cluster_.topology(), cluster_.size(), kToken)) +
-      "corosync\n";
+  const std::string script = stack_config::start_corosync(cluster_.topology(), cluster_.size(), kToken);
   on_each(nodes, [&](Node& node) { node.sh(script, kCommand); });
   take_over(nodes);
   wait_members(nodes, numbers_of(started()));

@@ -14,6 +14,8 @@ namespace stack_config {
 /// corosync.conf(5) for nodes 1 to `nodes` over the cluster Ethernet: knet, encrypted, no multicast. With two
 /// nodes, each keeps quorum without the other once both have been there (two_node).
 std::string corosync(const Topology& topology, int nodes, Duration token);
+/// A script that writes that file and starts corosync.
+std::string start_corosync(const Topology& topology, int nodes, Duration token);
 /// A shell command that writes `text` to `file` unchanged.
 std::string into(const std::string& file, const std::string& text);
 }  // namespace stack_config
@@ -28,9 +30,13 @@ class Corosync {
   static constexpr Duration kCommand = 120s;
   /// Longest time until the survivors have a membership without the dead node: the token timeout, which grows
   /// with the number of nodes (corosync.conf(5)), and 1.2 times that for consensus.
-  static Duration detected_latest(int nodes) { return (kToken + 650ms * std::max(nodes - 2, 0)) * 11 / 5; }
+  static Duration detected_latest(int nodes, Duration token = kToken) {
+    return (token + 650ms * std::max(nodes - 2, 0)) * 11 / 5;
+  }
   /// Longest time until nodes that run corosync form one membership.
-  static Duration formed_latest(int nodes) { return detected_latest(nodes) * 2 + 60s; }
+  static Duration formed_latest(int nodes, Duration token = kToken) {
+    return detected_latest(nodes, token) * 2 + 60s;
+  }
 
   Corosync(Cluster& cluster, WaitHub& hub);
 

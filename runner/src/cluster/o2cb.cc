@@ -53,8 +53,7 @@ void O2cb::format(Node& node) {
     const CommandResult made = node.run(o2cb_script::mkfs(cluster_.topology(), volume), 60s);
     // Below the reason, mkfs.ocfs2 prints its usage.
     if (!made.ok())
-      fail(ErrorKind::check, "{}: mkfs.ocfs2 refuses {}: {}", node.name(),
-           cluster_.topology().format.empty() ? "the volume" : "\"" + cluster_.topology().format + "\"",
+      fail(ErrorKind::check, "{}: {}: {}", node.name(), o2cb_script::mkfs_refusal(cluster_.topology()),
            made.err.empty() ? made.status_text() : made.err.substr(0, made.err.find('\n')));
     uuid(volume);
   }
@@ -87,7 +86,7 @@ void O2cb::start_heartbeat(Node& node, int volume) {
   if (user_mode())
     node.sh(o2cb_script::make_region(cluster_.topology(), uuid(volume), cluster_.size(), node.number()));
   else
-    node.sh(fmt::format("ocfs2_hb_ctl -S -d {} svc", o2cb_script::device(volume)), 60s);
+    node.sh(o2cb_script::start_heartbeat(volume), 60s);
 }
 
 void O2cb::stop_heartbeat(Node& node) {
@@ -98,7 +97,7 @@ void O2cb::stop_heartbeat(Node& node, int volume) {
   if (user_mode())
     node.sh(o2cb_script::remove_region(cluster_.topology(), uuid(volume), node.number()));
   else
-    node.sh(fmt::format("ocfs2_hb_ctl -K -d {} svc", o2cb_script::device(volume)), 60s);
+    node.sh(o2cb_script::stop_heartbeat(volume), 60s);
 }
 
 void O2cb::mount(Node& node, int volume, Duration limit) {
@@ -115,6 +114,10 @@ void O2cb::umount(Node& node, int volume) {
 
 void O2cb::start_heartbeat_everywhere(const std::vector<Node*>& nodes) {
   on_each(nodes, [&](Node& node) { start_heartbeat(node); });
+  wait_heartbeat_everywhere(nodes);
+}
+
+void O2cb::wait_heartbeat_everywhere(const std::vector<Node*>& nodes) {
   const NodeSet all = numbers_of(nodes);
   const Deadline deadline = Deadline::in(cluster_.topology().dead_latest() + 20s);
   wait_live(nodes, all, deadline);
@@ -162,10 +165,10 @@ NodeSet O2cb::domain_map(Node& node, const std::string& name, int volume) {
   return parse_nodes(state.substr(at + key.size()));
 }
 
-void O2cb::wait_view(const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,
-                     const std::function<NodeSet(Node&)>& view,
-                     const std::function<NodeSet(const Node&)>& expected) {
-  hub_.wait(
+void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,
+               const std::function<NodeSet(Node&)>& view,
+               const std::function<NodeSet(const Node&)>& expected) {
+  hub.wait(
       what, deadline,
       [&] {
         Seen seen{true, ""};
@@ -183,13 +186,13 @@ void O2cb::wait_view(const std::string& what, const std::vector<Node*>& viewers,
 
 void O2cb::wait_live(const std::vector<Node*>& viewers, const NodeSet& expected, Deadline deadline) {
   wait_view(
-      fmt::format("heartbeat of nodes {}", text_of(expected)), viewers, deadline,
+      hub_, fmt::format("heartbeat of nodes {}", text_of(expected)), viewers, deadline,
       [&](Node& node) { return live_nodes(node); }, [&](const Node&) { return expected; });
 }
 
 void O2cb::wait_connected(const std::vector<Node*>& viewers, const NodeSet& among, Deadline deadline) {
   wait_view(
-      fmt::format("connections among nodes {}", text_of(among)), viewers, deadline,
+      hub_, fmt::format("connections among nodes {}", text_of(among)), viewers, deadline,
       [&](Node& node) { return connected_nodes(node); },
       [&](const Node& node) {
         NodeSet others = among;
@@ -201,8 +204,9 @@ void O2cb::wait_connected(const std::vector<Node*>& viewers, const NodeSet& amon
 void O2cb::wait_domain(const std::vector<Node*>& viewers, const NodeSet& expected, Deadline deadline,
                        int volume) {
   wait_view(
-      fmt::format("DLM domain of volume {} to be nodes {}", volume, text_of(expected)), viewers, deadline,
-      [&](Node& node) { return domain_nodes(node, volume); }, [&](const Node&) { return expected; });
+      hub_, fmt::format("DLM domain of volume {} to be nodes {}", volume, text_of(expected)), viewers,
+      deadline, [&](Node& node) { return domain_nodes(node, volume); },
+      [&](const Node&) { return expected; });
 }
 
 void O2cb::know_regions(const std::map<int, HeartbeatRegion>& regions) {

@@ -19,6 +19,11 @@ NodeSet numbers_of(const std::vector<Node*>& nodes);
 /// Parses the node numbers at the start of `text`, separated by blanks.
 NodeSet parse_nodes(const std::string& text);
 
+/// Waits until `view` of each of `viewers` is what `expected` says for it.
+void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,
+               const std::function<NodeSet(Node&)>& view,
+               const std::function<NodeSet(const Node&)>& expected);
+
 /// Operations of the o2cb stack on running nodes. Every wait fails at once when a node dies unexpectedly.
 class O2cb {
  public:
@@ -39,6 +44,8 @@ class O2cb {
   void stop_heartbeat(Node& node, int volume);
   /// Starts heartbeat on all of these nodes and waits until each sees all others and is connected to them.
   void start_heartbeat_everywhere(const std::vector<Node*>& nodes);
+  /// The second half of start_heartbeat_everywhere().
+  void wait_heartbeat_everywhere(const std::vector<Node*>& nodes);
   void mount(Node& node, int volume = 0, Duration limit = 120s);
   /// Starts a mount and does not wait for it.
   std::unique_ptr<RemoteProcess> begin_mount(Node& node, int volume = 0);
@@ -77,9 +84,6 @@ class O2cb {
  private:
   bool user_mode() const { return cluster_.topology().heartbeat_mode == HeartbeatMode::user; }
   void configure_one(Node& node, const Topology& topology);
-  void wait_view(const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,
-                 const std::function<NodeSet(Node&)>& view,
-                 const std::function<NodeSet(const Node&)>& expected);
 
   Cluster& cluster_;
   WaitHub& hub_;

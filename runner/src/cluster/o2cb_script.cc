@@ -119,13 +119,26 @@ std::string remove_region(const Topology& topology, const std::string& uuid, int
       cluster_dir(topology), uuid, self, uuid);
 }
 
-std::string mkfs(const Topology& topology, int volume) {
+std::string start_heartbeat(int volume) {
+  return fmt::format("ocfs2_hb_ctl -S -d {} svc", device(volume));
+}
+
+std::string stop_heartbeat(int volume) {
+  return fmt::format("ocfs2_hb_ctl -K -d {} svc", device(volume));
+}
+
+std::string mkfs_refusal(const Topology& topology) {
+  return fmt::format("mkfs.{} refuses {}", topology.file_system,
+                     topology.format.empty() ? "the volume" : "\"" + topology.format + "\"");
+}
+
+std::string mkfs(const Topology& topology, int volume, const std::string& stack) {
   // A small journal keeps formatting and replay short; features are the defaults of the tools. Of a repeated
   // option the last one counts.
   return fmt::format(
-      "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack=o2cb --cluster-name={} "
+      "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack={} --cluster-name={} "
       "{} {} </dev/null",
-      topology.slots, volume, topology.cluster, topology.format, device(volume));
+      topology.slots, volume, stack, topology.cluster, topology.format, device(volume));
 }
 
 }  // namespace o2lab::o2cb_script

@@ -32,7 +32,13 @@ std::string unconfigure(const Topology& topology);
 std::string make_region(const Topology& topology, const std::string& uuid, int nodes, int self);
 /// Removes the node's own link first, then the others, then the region.
 std::string remove_region(const Topology& topology, const std::string& uuid, int self);
-std::string mkfs(const Topology& topology, int volume);
+/// Disk mode: takes a reference to the heartbeat of a volume, and drops it.
+std::string start_heartbeat(int volume);
+std::string stop_heartbeat(int volume);
+/// `stack`: as the superblock names it, "o2cb" or "pcmk".
+std::string mkfs(const Topology& topology, int volume, const std::string& stack = "o2cb");
+/// What to say when the mkfs of the topology's file system fails.
+std::string mkfs_refusal(const Topology& topology);
 std::string mount(int volume);
 std::string device(int volume);       ///< /dev/shared0
 std::string mount_point(int volume);  ///< /mnt, /mnt1, …

@@ -14,8 +14,6 @@ namespace o2lab {
 
 namespace {
 
-using stack_config::into;
-
 constexpr Duration kCommand = Corosync::kCommand;
 /// Polling more often would slow down the nodes.
 constexpr Duration kLook = 3s;
@@ -55,9 +53,17 @@ Pacemaker::Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing)
     : cluster_(cluster), hub_(hub), corosync_(cluster, hub), fencing_(std::move(fencing)) {}
 
 void Pacemaker::bring_up() {
+  keeping_logs_on_error([&] { start(cluster_.nodes()); });
+  wait_all_online();
+}
+
+void Pacemaker::wait_all_online() {
+  keeping_logs_on_error([&] { wait_online(numbers_of(cluster_.nodes()), kFormed); });
+}
+
+void Pacemaker::keeping_logs_on_error(const std::function<void()>& work) {
   try {
-    start(cluster_.nodes());
-    wait_online(numbers_of(cluster_.nodes()), kFormed);
+    work();
   } catch (const Error&) {
     try {
       keep_logs();
@@ -69,25 +75,11 @@ void Pacemaker::bring_up() {
 }
 
 void Pacemaker::start(const std::vector<Node*>& nodes) {
-  // Pacemaker's directories must belong to the user that most of it runs as; those of the image belong to
-  // root.
-  const std::string script =
-      "set -e\n"
-      "mkdir -p /var/log/pacemaker\n"
-      "for d in cib pengine cores blackbox; do mkdir -p /var/lib/pacemaker/$d; done\n" +
-      into("/var/lib/pacemaker/cib/cib.xml", stack_config::cib(fencing_)) +
-      "chmod 0600 /var/lib/pacemaker/cib/cib.xml\n"
-      "chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker\n";
+  const std::string script = stack_config::pacemaker_files(fencing_);
   on_each(nodes, [&](Node& node) { node.sh(script, kCommand); });
   // Corosync must have all members first: Pacemaker fences nodes that it does not see at its start.
   corosync_.start(nodes);
-  // Use sockets: with shared memory, the default, each connection clears up to 1.6 MB, and every command
-  // opens one.
-  on_each(nodes, [](Node& node) {
-    node.sh(
-        "PCMK_ipc_type=socket PCMK_logfile=/var/log/pacemaker/pacemaker.log "
-        "setsid pacemakerd </dev/null >/dev/null 2>&1 &");
-  });
+  on_each(nodes, [](Node& node) { node.sh(stack_config::kStartPacemaker); });
 }
 
 void Pacemaker::stop(Node& node) {
@@ -97,14 +89,16 @@ void Pacemaker::stop(Node& node) {
 }
 
 void Pacemaker::add_resource(const std::string& xml) {
-  any().sh(
-      into("/run/resource.xml", xml) + "cibadmin --create --scope resources --xml-file /run/resource.xml",
-      kCommand);
+  any().sh(stack_config::add_resource(xml), kCommand);
 }
 
 void Pacemaker::mount_everywhere() {
   add_resource(stack_config::membership_clone(cluster_.topology(), kVolume));
-  wait_started(kVolume, numbers_of(cluster_.nodes()), kFormed);
+  wait_started_everywhere(kVolume);
+}
+
+void Pacemaker::wait_started_everywhere(const std::string& resource) {
+  wait_started(resource, numbers_of(cluster_.nodes()), kFormed);
   any().sh("crm_resource --wait", kFormed);
 }
 

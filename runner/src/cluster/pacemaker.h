@@ -41,6 +41,15 @@ std::string poison_pills(int nodes, const std::string& device);
 /// A clone of ocf:o2lab:o2member named `id`, whose instances are notified when another one starts or stops.
 /// It mounts volume `volume` on its mount point, on as many nodes as the volume has slots.
 std::string membership_clone(const Topology& topology, const std::string& id, int volume = 0);
+/// A script that writes cib() and prepares the directories of Pacemaker.
+std::string pacemaker_files(const std::string& fencing);
+/// With sockets: with shared memory, the default, each connection clears up to 1.6 MB, and every command
+/// opens one.
+inline constexpr const char* kStartPacemaker =
+    "PCMK_ipc_type=socket PCMK_logfile=/var/log/pacemaker/pacemaker.log "
+    "setsid pacemakerd </dev/null >/dev/null 2>&1 &";
+/// A script that adds a resource to a running cluster.
+std::string add_resource(const std::string& xml);
 }  // namespace stack_config
 
 /// Corosync and Pacemaker on nodes that boot the stack image. Waits fail at once when a node dies
@@ -86,6 +95,10 @@ class Pacemaker {
   /// Waits until exactly these nodes are online, one is elected controller, no node is pending or unclean,
   /// and the fencer of each node knows the devices.
   void wait_online(const NodeSet& expected, Duration limit);
+  /// The same for all nodes of the cluster. Saves the logs when that fails.
+  void wait_all_online();
+  /// Waits until the resource runs on all nodes and Pacemaker is idle.
+  void wait_started_everywhere(const std::string& resource);
   /// Waits until the resource runs on exactly these nodes.
   void wait_started(const std::string& resource, const NodeSet& expected, Duration limit);
   void wait_view(const std::string& what, Duration limit,
@@ -95,6 +108,7 @@ class Pacemaker {
 
  private:
   Node& any() { return corosync_.any(); }
+  void keeping_logs_on_error(const std::function<void()>& work);
   /// Makes sure that the fencer of a node knows the devices. On a busy host it gives up on the CIB manager
   /// within ten seconds and goes on without a device (Pacemaker 2.1.5, setup_cib() in
   /// daemons/fenced/pacemaker-fenced.c). Pacemaker restarts it after it is killed.

@@ -11,7 +11,7 @@ std::string into(const std::string& file, const std::string& text) {
 }
 
 std::string corosync(const Topology& topology, int nodes, Duration token) {
-  // Sockets are cheaper to connect to: see Pacemaker::start().
+  // Sockets are cheaper to connect to: see kStartPacemaker.
   std::string text = fmt::format(
       "totem {{\n  version: 2\n  cluster_name: {}\n  transport: knet\n  token: {}\n}}\n"
       "quorum {{\n  provider: corosync_votequorum\n{}}}\n"
@@ -24,6 +24,26 @@ std::string corosync(const Topology& topology, int nodes, Duration token) {
     text += fmt::format("  node {{\n    name: node{0}\n    nodeid: {0}\n    ring0_addr: {1}\n  }}\n", node,
                         o2cb_script::address(node));
   return text + "}\n";
+}
+
+std::string start_corosync(const Topology& topology, int nodes, Duration token) {
+  return "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
+         into("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) + "corosync\n";
+}
+
+std::string pacemaker_files(const std::string& fencing) {
+  // Pacemaker's directories must belong to the user that most of it runs as; those of the image belong to
+  // root.
+  return "set -e\n"
+         "mkdir -p /var/log/pacemaker\n"
+         "for d in cib pengine cores blackbox; do mkdir -p /var/lib/pacemaker/$d; done\n" +
+         into("/var/lib/pacemaker/cib/cib.xml", cib(fencing)) +
+         "chmod 0600 /var/lib/pacemaker/cib/cib.xml\n"
+         "chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker\n";
+}
+
+std::string add_resource(const std::string& xml) {
+  return into("/run/resource.xml", xml) + "cibadmin --create --scope resources --xml-file /run/resource.xml";
 }
 
 namespace {

@@ -43,6 +43,7 @@ struct Topology {
 
   std::string cluster = "lab";  ///< [cluster] name: 1..16 letters and digits (OCFS2_CLUSTER_NAME_LEN)
   int nodes = 3;                ///< [cluster] nodes: 1..16
+  std::string stack = "o2cb";   ///< a name of stacks()
   FenceMethod fence_method = FenceMethod::reset;
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;  ///< not in the file: each case asks for its own
 
@@ -58,7 +59,8 @@ struct Topology {
   uint64_t disk_size = 512ULL << 20;  ///< [disk] size: bytes of each shared disk, 64 MiB..1 TiB, whole MiB
   int volumes = 1;                    ///< [disk] volumes: shared disks, 1..4
   int slots = 4;       ///< [disk] slots: node slots of each volume, nodes..255 (OCFS2_MAX_SLOTS)
-  std::string format;  ///< [disk] format: further options of mkfs.ocfs2, "-b 1024 -C 65536"
+  std::string format;  ///< [disk] format: further options of mkfs, "-b 1024 -C 65536"
+  std::string file_system = "ocfs2";  ///< one of StackRow::file_systems
 
   /// [heartbeat] dead_threshold: samples, 3..254. o2hb_dead_threshold_set() drops 2 and less without an
   /// error; with 3 the negotiation timer equals the 2 s beat, and every beat reports a hung write.

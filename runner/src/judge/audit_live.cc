@@ -6,25 +6,13 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "cluster/o2cb_script.h"
+#include "cluster/stack.h"
 #include "judge/audit.h"
 #include "judge/audit_compare.h"
 
 namespace o2lab {
 
 namespace {
-
-/// Prints a node's view of the others, as compare_views() takes it. Uses shell builtins only, because under
-/// TCG each program started here costs 10 to 50 ms of host time.
-constexpr const char* kViewScript =
-    "while read -r d m t o r; do case $t,$o in ocfs2,*heartbeat=[lg]*) echo mounted $d; esac; "
-    "done < /proc/mounts; "
-    "cd /sys/kernel/debug 2>/dev/null || exit 0; "
-    "{ read -r l < o2hb/livenodes; read -r c < o2net/connected_nodes; } 2>/dev/null; "
-    "echo live $l; echo connected $c; "
-    "for d in o2dlm/*/dlm_state; do [ -e $d ] || continue; n=${d#o2dlm/}; "
-    "while read -r a b m; do [ \"$a $b\" != 'Domain Map:' ] || echo domain ${n%/dlm_state} $m; done < $d; "
-    "done; :";
 
 std::map<int, std::string> ask_all(Cluster& cluster, const std::string& script, Duration limit = 60s) {
   std::map<int, std::string> out;
@@ -51,7 +39,8 @@ void audit_views(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline u
   hub.wait(
       "the nodes' views of each other to agree", until,
       [&] {
-        const Agreement views = compare_views(ask_all(cluster, kViewScript, query_limit(until)));
+        const Agreement views =
+            compare_views(ask_all(cluster, stack_of(cluster.topology()).views_script, query_limit(until)));
         result.looked_at = views.looked_at;
         return Seen{views.wrong.empty(), views.wrong};
       },
@@ -150,13 +139,10 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
 
 void audit_lock_resources(AuditResult& result, Cluster& cluster, WaitHub& hub) {
   hub.wait(
-      "o2dlm to be empty", Deadline::in(20s),
+      "the lock manager to be empty", Deadline::in(20s),
       [&] {
         std::string left;
-        const auto answers =
-            ask_all(cluster,
-                    "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; for d in *; do [ ! -e "
-                    "$d ] || echo $d $(grep -c ^NAME: $d/locking_state); done");
+        const auto answers = ask_all(cluster, stack_of(cluster.topology()).lockspaces_script);
         for (const auto& [node, text] : answers)
           if (!text.empty()) left += fmt::format("node{}: domain and lock resources: {}", node, text);
         result.looked_at = fmt::format("{} nodes", answers.size());

@@ -16,23 +16,22 @@ namespace {
 constexpr Duration kLimit = 15s;
 constexpr const char* kNoAnswer = "no answer within 5 s";
 
-// Does not read fs_state: it is not needed, and while an unmount hangs, kernels without fixes/0046 hit a NULL
-// pointer in it, which would fail the case by itself.
 // A reader that is stuck in the kernel cannot be killed, so it must not hold any file descriptor of the
 // caller.
 constexpr const char* kScript = R"sh(
 at=$(mktemp -d "${TMPDIR:-/run}/state.XXXXXX") && cd "$debugfs" || exit
 n=0
-ask() {
+ask_as() {
   n=$((n + 1))
   echo "$1" >"$at/$n.name"
-  { cat "$2" >"$at/$n" 2>&1; : >"$at/$n.end"; } </dev/null >/dev/null 2>&1 &
+  shift
+  { "$@" >"$at/$n" 2>&1; : >"$at/$n.end"; } </dev/null >/dev/null 2>&1 &
 }
-for f in o2dlm/*/* ocfs2/*/locking_state o2net/* o2hb/livenodes; do
-  [ ! -e "$f" ] || ask "$f" "$f"
-done
+ask() { ask_as "$*" "$@"; }
+files() { for f; do [ ! -e "$f" ] || ask_as "$f" cat "$f"; done; }
+of_stack
 for p in /proc/[0-9]*; do
-  read -r _ _ state _ 2>/dev/null <"$p/stat" && [ "$state" = D ] && ask "task ${p#/proc/} $(cat "$p/comm")" "$p/stack"
+  read -r _ _ state _ 2>/dev/null <"$p/stat" && [ "$state" = D ] && ask_as "task ${p#/proc/} $(cat "$p/comm")" cat "$p/stack"
 done
 tries=0
 while [ "$(find "$at" -name '*.end' | wc -l)" -lt $n ] && [ $tries -lt 50 ]; do
@@ -53,8 +52,9 @@ rm -r "$at")sh";
 
 }  // namespace
 
-std::string lock_state_script(const std::string& debugfs) {
-  return fmt::format("debugfs='{}' no_answer='{}'{}", debugfs, kNoAnswer, kScript);
+std::string lock_state_script(const std::string& debugfs, const StackRow& stack) {
+  return fmt::format("debugfs='{}' no_answer='{}'\nof_stack() {{\n{}\n}}{}", debugfs, kNoAnswer,
+                     stack.state_script, kScript);
 }
 
 std::map<std::string, std::string> missing_answers(const std::string& printed) {
@@ -81,7 +81,8 @@ std::map<std::string, std::string> save_lock_state(Cluster& cluster, const fs::p
     try {
       if (!node.running()) fail(ErrorKind::node_gone, "the node was off when the case failed");
       if (node.suspended()) fail(ErrorKind::infra, "the case had paused the node: see its memory dump");
-      const std::string text = node.run(lock_state_script(), kLimit).out;
+      const std::string text =
+          node.run(lock_state_script("/sys/kernel/debug", stack_of(cluster.topology())), kLimit).out;
       write_file(dir / name, text);
       pieces = missing_answers(text);
     } catch (const std::exception& error) {

@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/valid_text.h"
 #include "cluster/checkpoint_key.h"
+#include "cluster/stack.h"
 
 namespace o2lab {
 
@@ -20,7 +21,7 @@ constexpr uint64_t kLeastFree = 4ULL << 30;
 std::string cluster_in_words(const ClusterPlan& plan, const CaseSpec& spec) {
   return fmt::format(
       "{} nodes of {}, {}{}, kernel {}", plan.nodes, plan.topology.name, name_of(spec.ready),
-      spec.ready == Ready::booted ? "" : fmt::format(", {} mode", name_of(spec.heartbeat_mode)),
+      spec.ready == Ready::booted ? "" : fmt::format(", {} on {}", spec.file_system, stack_in(spec)),
       plan.kernel->flavour);
 }
 
@@ -109,9 +110,9 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make(const CaseSpec&
   std::vector<fs::path> builds;
   try {
     const ClusterPlan plan = lab_.plan_of(spec, lab_.run_dir());
+    if (!stack_lacks(plan).empty()) return std::nullopt;  // the case says why
     builds = {plan.image->root, plan.kernel->boot, plan.kernel->modules};
-    const nlohmann::json inputs =
-        checkpoint_inputs(plan, name_of(spec.ready), lab_.result().host.at("hypervisor"));
+    const nlohmann::json inputs = checkpoint_inputs(plan, spec.ready, lab_.result().host.at("hypervisor"));
     if (inputs.is_null()) return std::nullopt;
     const std::string key = checkpoint_key(inputs);
     std::optional<CheckpointStore::Found> found;
@@ -229,10 +230,8 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
                            std::optional<uint64_t> drift_seed) {
   evidence_.record.set_step("restore the checkpoint");
   Cluster& cluster = live_.cluster();
-  const bool beats = spec.heartbeat_mode == HeartbeatMode::disk &&
-                     (spec.ready == Ready::heartbeat || spec.ready == Ready::mounted);
   Drift by;
-  if (beats && drift_seed)
+  if (begins_with_disk_heartbeat(spec) && drift_seed)
     // The cases of a run share the seed, so add the name of the case.
     by = drift(cluster.topology(), cluster.size(),
                fmt::format("{} {}.{}", *drift_seed, spec.suite, spec.name));

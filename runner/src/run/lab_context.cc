@@ -144,6 +144,8 @@ Topology LabContext::topology_for(const CaseSpec& spec) const {
   Topology topology = find_topology(topology_in(spec, options_.topology));
   topology.fence_method = spec.fence_method;
   topology.heartbeat_mode = spec.heartbeat_mode;
+  topology.stack = stack_in(spec);
+  topology.file_system = spec.file_system;
   if (!spec.format.empty()) topology.format = spec.format;
   return topology;
 }

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/process.h"
-#include "cluster/pacemaker.h"
+#include "cluster/stack.h"
 #include "judge/death.h"
 #include "run/coverage.h"
 
@@ -33,6 +33,7 @@ LiveCluster::~LiveCluster() {
 
 void LiveCluster::make(const ClusterPlan& plan) {
   drop();
+  if (const std::string why = stack_lacks(plan); !why.empty()) fail(ErrorKind::environment, "{}", why);
   cluster_ = std::make_unique<Cluster>(lab_.services(), plan, lab_.leftovers());
   o2cb_ = std::make_unique<O2cb>(*cluster_, lab_.hub());
   if (plan.record) cluster_->network().start_capture(plan.log_dir / "network.pcapng");
@@ -71,27 +72,9 @@ void LiveCluster::prepare(const CaseSpec& spec) {
                [](const Node* node) { return !node->running(); });
   cluster_->boot(off);
   publish(spec);
-  if (spec.ready == Ready::booted) return;
-  record.set_step("configure o2cb");
-  o2cb_->configure(nodes);
-  o2cb_->format(*nodes[0]);
-  if (spec.ready == Ready::o2cb) return;
-  if (has_pacemaker(spec.ready)) {
-    record.set_step("corosync and Pacemaker");
-    Pacemaker pacemaker(*cluster_, lab_.hub(), stack_config::power_switch(cluster_->size()));
-    pacemaker.bring_up();
-    if (spec.ready == Ready::pacemaker) return;
-    record.set_step("the clone");
-    pacemaker.mount_everywhere();
-    return;
-  }
-  if (spec.ready == Ready::mounted) {
-    record.set_step("mount everywhere");
-    o2cb_->mount_everywhere(nodes);
-    return;
-  }
-  record.set_step("start heartbeat");
-  o2cb_->start_heartbeat_everywhere(nodes);
+  stack_of(cluster_->topology())
+      .make({*cluster_, lab_.hub(), *o2cb_})
+      ->bring_up(spec.ready, [&](const std::string& step) { record.set_step(step); });
 }
 
 void LiveCluster::publish(const CaseSpec& spec, bool kept) {

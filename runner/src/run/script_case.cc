@@ -84,15 +84,12 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
       {"kernels", [](CaseSpec& spec, const Entry& e) { spec.kernels = e.kernels(); }},
       {"ready",
        [](CaseSpec& spec, const Entry& e) {
-         for (const Ready ready : {Ready::booted, Ready::o2cb, Ready::heartbeat, Ready::mounted,
-                                   Ready::pacemaker, Ready::managed})
-           if (lower(e.value) == name_of(ready)) {
-             spec.ready = ready;
-             return;
-           }
-         fail(ErrorKind::input,
-              "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed", e.place,
-              e.value);
+         const std::optional<Ready> ready = ready_named(lower(e.value));
+         if (!ready)
+           fail(ErrorKind::input,
+                "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed", e.place,
+                e.value);
+         spec.ready = *ready;
        }},
       {"mode",
        [](CaseSpec& spec, const Entry& e) {
