@@ -25,10 +25,10 @@ void kill_with_held_writes(Lab& lab) {
   });
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  wait_replayed(lab, 3, before, lab.topology().dead_latest() + 60s);
+  wait_replayed(lab, 3, before, lab.stack().bounds().dead_latest + 60s);
 }
 
-LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, WithoutUmount(),
+LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, OnAnyStack(), WithoutUmount(),
          Guards("the audit reports a delayed write that reaches the disk after its node was recovered")) {
   lab.expect_audit("no_write_after_fence", "node3 wrote to shared0 after node");
   kill_with_held_writes(lab);
@@ -36,7 +36,7 @@ LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, WithoutUmount(),
   lab.cluster().path(3).release();
 }
 
-LAB_CASE(Audit, WriteLostWithItsNodeIsNone, Nightly(),
+LAB_CASE(Audit, WriteLostWithItsNodeIsNone, OnAnyStack(), Nightly(),
          Guards("the audit does not report a pending write that is lost together with its node")) {
   kill_with_held_writes(lab);
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
@@ -44,7 +44,7 @@ LAB_CASE(Audit, WriteLostWithItsNodeIsNone, Nightly(),
 }
 
 LAB_CASE(
-    Audit, AcknowledgedRecordThatGoesMissingIsNamed, Nodes(2),
+    Audit, AcknowledgedRecordThatGoesMissingIsNamed, OnAnyStack(), Nodes(2),
     Guards("the audit reports records that were acknowledged to a writer but are missing from its file")) {
   lab.expect_audit("acknowledged_writes_present", "was acknowledged to node2, the last one there is 5");
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -74,17 +74,17 @@ LAB_CASE(Audit, VolumeOfSmallBlocksIsInOrder, Nodes(2), FormattedBy("-b 1024 -C 
   });
 }
 
-LAB_CASE(Audit, RemovedAttributesAreInOrder, Nodes(2),
+LAB_CASE(Audit, RemovedAttributesAreInOrder, OnAnyStack(), OnFileSystem("ocfs2"), Nodes(2),
          Guards("the audit accepts a file from which many extended attributes were removed")) {
   lab.node(1).sh("touch /mnt/file && o2work attributes /mnt/file --count 300 --remove 50", 60s);
 }
 
-LAB_CASE(Audit, DamagedVolumeIsNamed, Nodes(2),
+LAB_CASE(Audit, DamagedVolumeIsNamed, OnAnyStack(), OnFileSystem("ocfs2"), Nodes(2),
          Guards("o2lab run, series and bisect all report a damaged volume after the case")) {
   lab.expect_audit("fsck_clean", "[INODE_COUNT] Inode");
   lab.node(1).sh("touch /mnt/file");
   const std::string inode = lab.node(1).sh("stat -c %i /mnt/file");
-  on_each(lab.nodes(), [&](Node& node) { lab.o2cb().umount(node); });
+  on_each(lab.nodes(), [&](Node& node) { lab.stack().umount(node); });
   // i_links_count of its ocfs2_dinode (fs/ocfs2/ocfs2_fs.h).
   lab.node(1).sh(
       fmt::format("printf '\\5' | dd of={} bs=1 seek=$(({} * 4096 + 42)) conv=notrunc,fsync status=none",

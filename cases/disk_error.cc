@@ -7,7 +7,7 @@
 namespace o2lab {
 namespace disk_error_cases {
 
-LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange,
+LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnAnyStack(), OnFileSystem("ocfs2"),
          Guards("a node that cannot write its journal returns EIO from fsync, then panics at the next change "
                 "despite errors=remount-ro")) {
   lab.expect_report(ReportKind::ocfs2_error, "abort");

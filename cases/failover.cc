@@ -9,7 +9,7 @@
 namespace o2lab {
 namespace failover_cases {
 
-LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted,
+LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted, OnAnyStack(),
          Guards("after a node dies with a dirty journal, every acknowledged write is there and its locks are "
                 "granted to others")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -19,7 +19,7 @@ LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted,
   EXPECT_FALSE(lock.granted()) << "node 2 has the lock that node 3 holds";
   lab.step("kill node 3");
   const TimePoint killed = lab.kill(lab.node(3));
-  lock.expect_granted(killed, between(lab.topology().dead_earliest() - 500ms, recovery_latest(lab)));
+  lock.expect_granted(killed, between(lab.stack().bounds().dead_earliest - 500ms, recovery_latest(lab)));
   other->wait_for(20, 30s);
   lab.interval("longest stall of the writer on node1", other->longest_stall(killed),
                within(recovery_latest(lab)));
@@ -32,17 +32,17 @@ LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted,
 class MountingThird {
  public:
   explicit MountingThird(Lab& lab) : lab_(lab) {
-    for (const int node : {1, 2}) lab.o2cb().mount(lab.node(node));
+    for (const int node : {1, 2}) lab.stack().mount(lab.node(node));
     writer_ = lab.append(lab.node(2), "/mnt/log2");
     writer_->wait_for(5, 30s);
     const size_t before = lab.events().position();
     mount_ = std::make_unique<HeldMount>(lab, lab.node(3));
-    lab.wait_event("node 3 to join the domain", before, 60s, line_of(1, "o2dlm: Node 3 joins domain"));
+    wait_joined(lab, 1, 3, before, 60s);
     mount_->wait_held();
   }
   /// Waits until the DLM domain is nodes 1 and 2 alone.
   void wait_gone() {
-    lab_.o2cb().wait_domain(lab_.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab_) + 10s));
+    lab_.stack().wait_members(lab_.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab_) + 10s));
   }
   void expect_work_goes_on() {
     writer_->wait_for(10, 30s);
@@ -67,7 +67,7 @@ LAB_CASE(
   third.expect_work_goes_on();
 }
 
-LAB_CASE(Failover, KilledDuringItsOwnMount, Until(Ready::heartbeat),
+LAB_CASE(Failover, KilledDuringItsOwnMount, OnAnyStack(), OnFileSystem("ocfs2"), Until(Ready::heartbeat),
          Guards("when a node dies during its mount, the others keep working on the volume")) {
   MountingThird third(lab);
   lab.step("kill node 3 while it mounts");
@@ -78,23 +78,23 @@ LAB_CASE(Failover, KilledDuringItsOwnMount, Until(Ready::heartbeat),
 }
 
 LAB_CASE(
-    Failover, KilledTwiceInARow, Nightly(),
+    Failover, KilledTwiceInARow, OnAnyStack(), Nightly(),
     Guards("a node that dies again right after rejoining is recovered again, under the same node number")) {
   for (const int round : {1, 2}) {
     const auto writer = lab.append(lab.node(3), fmt::format("/mnt/log3-{}", round));
     writer->wait_for(20, 60s);
     lab.step(fmt::format("kill {} of 2", round));
     lab.kill(lab.node(3));
-    lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab) + 10s));
+    lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab) + 10s));
     lab.check_appended(lab.node(1), *writer);
     if (round == 2) break;
     lab.restart(lab.node(3));
-    lab.o2cb().mount(lab.node(3));
-    lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
+    lab.stack().mount(lab.node(3));
+    lab.stack().wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
   }
 }
 
-LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, Nightly(), Volumes(2),
+LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, OnAnyStack(), Nightly(), Volumes(2),
          Guards("when a node dies with two volumes mounted, both journals are replayed and no acknowledged "
                 "write is lost")) {
   std::vector<std::unique_ptr<Appender>> writers;
@@ -105,14 +105,14 @@ LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, Nightly(), Volumes(2),
   lab.step("kill node 3");
   lab.kill(lab.node(3));
   for (const int volume : {0, 1}) {
-    lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab)), volume);
+    lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab)), volume);
     keep_working(lab, lab.survivors(), volume);
     lab.check_appended(lab.node(volume + 1), *writers[static_cast<size_t>(volume)]);
   }
 }
 
 LAB_CASE(
-    Failover, TwoOfFiveKilledAtOnce, Nodes(5),
+    Failover, TwoOfFiveKilledAtOnce, OnAnyStack(), Nodes(5),
     Guards(
         "when two of five nodes die at once, the others recover both without losing an acknowledged write")) {
   two_of_five_die(lab, recovery_latest(lab) + 20s, recovery_latest(lab) + 8s, [] {});

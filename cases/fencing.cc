@@ -28,10 +28,10 @@ LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, Nightly(), FenceBy(Fen
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, OneOfThreeCutOffTheNetworkFences,
-         Guards("a node that loses both its peers but still heartbeats fences itself by quorum, and the "
+LAB_CASE(Fencing, OneOfThreeCutOffTheNetworkFences, OnAnyStack(),
+         Guards("a node that loses both its peers is fenced, by its own quorum decision or by them, and the "
                 "others keep working")) {
-  auto fence = lab.expect_fence(lab.node(3), Cause::quorum, quorum_window(lab));
+  auto fence = expect_end_of_cut_off(lab, lab.node(3));
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
   keep_working(lab);

@@ -8,21 +8,23 @@
 namespace o2lab {
 namespace membership_cases {
 
-LAB_CASE(Membership, MountJoinsAndUmountLeavesOnAllViews, Until(Ready::o2cb),
+LAB_CASE(Membership, MountJoinsAndUmountLeavesOnAllViews, OnAnyStack(), Until(Ready::o2cb),
          Guards("a mount adds the node to the live nodes, connections and DLM domain on every node, and an "
                 "umount removes it")) {
-  O2cb& o2cb = lab.o2cb();
+  ClusterStack& stack = lab.stack();
   const Deadline deadline = Deadline::in(150s);
-  o2cb.mount(lab.node(1));
-  o2cb.wait_domain(lab.nodes({1}), {1}, deadline);
-  on_each(lab.nodes({2, 3}), [&](Node& node) { o2cb.mount(node); });
-  o2cb.wait_domain(lab.nodes(), {1, 2, 3}, deadline);
-  o2cb.wait_connected(lab.nodes(), {1, 2, 3}, deadline);
+  stack.mount(lab.node(1));
+  stack.wait_members(lab.nodes({1}), {1}, deadline);
+  on_each(lab.nodes({2, 3}), [&](Node& node) { stack.mount(node); });
+  stack.wait_members(lab.nodes(), {1, 2, 3}, deadline);
+  if (lab.has_o2cb()) lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, deadline);
   lab.step("unmount on node 2");
-  o2cb.umount(lab.node(2));
-  o2cb.wait_domain(lab.nodes({1, 3}), {1, 3}, deadline);
-  o2cb.wait_live(lab.nodes({1, 3}), {1, 3}, deadline);
-  o2cb.wait_connected(lab.nodes({1, 3}), {1, 3}, deadline);
+  stack.umount(lab.node(2));
+  stack.wait_members(lab.nodes({1, 3}), {1, 3}, deadline);
+  // Corosync keeps a node that has no volume mounted.
+  if (!lab.has_o2cb()) return;
+  lab.o2cb().wait_live(lab.nodes({1, 3}), {1, 3}, deadline);
+  lab.o2cb().wait_connected(lab.nodes({1, 3}), {1, 3}, deadline);
 }
 
 LAB_CASE(Membership, NodeTakesTheClustersSettings, Nodes(1), Until(Ready::booted),
@@ -38,15 +40,15 @@ LAB_CASE(Membership, NodeTakesTheClustersSettings, Nodes(1), Until(Ready::booted
             fmt::format("{}\n", lab.topology().dead_threshold));
 }
 
-LAB_CASE(Membership, LateJoinerSeesWhatWasWritten, Nightly(), Until(Ready::o2cb),
+LAB_CASE(Membership, LateJoinerSeesWhatWasWritten, OnAnyStack(), Nightly(), Until(Ready::o2cb),
          Guards("a node that mounts while others write joins the DLM domain and reads their data")) {
-  lab.o2cb().mount_everywhere(lab.nodes({1, 2}));
+  for (Node* node : lab.nodes({1, 2})) lab.stack().mount(*node);
   lab.node(1).sh("echo written before node 3 came > /mnt/early && sync /mnt/early");
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(5, 30s);
   lab.step("node 3 mounts");
-  lab.o2cb().mount(lab.node(3));
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(20s));
+  lab.stack().mount(lab.node(3));
+  lab.stack().wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(20s));
   EXPECT_EQ(lab.node(3).sh("cat /mnt/early"), "written before node 3 came\n");
   writer->wait_for(5, 30s);
   writer->stop();
@@ -83,16 +85,16 @@ LAB_CASE(Membership, UmountIsAMatterOfAMoment, Part("00"),
   }
 }
 
-LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, Volumes(2),
+LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, OnAnyStack(), Volumes(2),
          Guards("unmounting one of two volumes affects neither the other volume nor the connections between "
                 "the nodes")) {
-  O2cb& o2cb = lab.o2cb();
-  for (const int volume : {0, 1}) o2cb.wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(20s), volume);
+  ClusterStack& stack = lab.stack();
+  for (const int volume : {0, 1}) stack.wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(20s), volume);
   lab.step("node 2 leaves the second volume");
-  o2cb.umount(lab.node(2), 1);
-  o2cb.wait_domain(lab.nodes({1, 3}), {1, 3}, Deadline::in(20s), 1);
-  o2cb.wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(5s), 0);
-  o2cb.wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(5s));
+  stack.umount(lab.node(2), 1);
+  stack.wait_members(lab.nodes({1, 3}), {1, 3}, Deadline::in(20s), 1);
+  stack.wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(5s), 0);
+  if (lab.has_o2cb()) lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(5s));
   lab.node(2).sh("echo still here > /mnt/from2 && sync /mnt/from2");
   EXPECT_EQ(lab.node(3).sh("cat /mnt/from2"), "still here\n");
 }

@@ -17,7 +17,7 @@ class HeldMount {
         node_(node),
         region_(lab.heartbeat_region()),
         held_(lab.fault_disk(node, disk_hang().writes().but_heartbeat())),
-        mounting_(lab.o2cb().begin_mount(node)) {}
+        mounting_(lab.stack().begin_mount(node)) {}
 
   /// Waits until the mount is blocked by a held write.
   void wait_held() {

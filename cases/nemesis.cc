@@ -49,6 +49,13 @@ void apply_fatal(Lab& lab, FatalFault blow, Node& victim) {
       crash(lab, victim);
       return;
     case FatalFault::disk_hang: {
+      if (!lab.has_disk_heartbeat()) {
+        // No node watches its disk, so the lab ends it as an operator would.
+        const std::vector<Undo> hung = hang_disks(lab, victim);
+        lab.let_pass("the disks hang", 5s);
+        lab.kill(victim);
+        return;
+      }
       lab.wait_heartbeat_write(victim);
       // The last heartbeat write to another volume may be up to one beat older.
       const Duration older = lab.spec().volumes > 1 ? Topology::heartbeat_period : 0s;
@@ -58,7 +65,7 @@ void apply_fatal(Lab& lab, FatalFault blow, Node& victim) {
       return;
     }
     case FatalFault::isolation: {
-      auto fence = lab.expect_fence(victim, Cause::quorum, wider(quorum_window(lab)));
+      auto fence = expect_end_of_cut_off(lab, victim, kToleranceSlack);
       const Undo cut = cut_off(lab, victim);
       fence.wait();
       return;
@@ -179,7 +186,7 @@ void wait_domains(Lab& lab, Duration limit) {
   const Deadline deadline = Deadline::in(limit);
   const std::vector<Node*> left = lab.survivors();
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
-    lab.o2cb().wait_domain(left, numbers_of(left), deadline, volume);
+    lab.stack().wait_members(left, numbers_of(left), deadline, volume);
 }
 
 void come_back(Lab& lab, Node& node) {
@@ -193,7 +200,7 @@ void come_back(Lab& lab, Node& node) {
     });
     lab.o2cb().start_heartbeat(node);
   }
-  for (int volume = 0; volume < lab.spec().volumes; ++volume) lab.o2cb().mount(node, volume);
+  for (int volume = 0; volume < lab.spec().volumes; ++volume) lab.stack().mount(node, volume);
   wait_domains(lab, 60s);
 }
 
@@ -245,7 +252,7 @@ void follow(Lab& lab, int rounds, bool power_fails = false) {
   writers.check();
 }
 
-LAB_CASE(Nemesis, RandomFaultsCostOnlyTheirVictims, TakesLong(),
+LAB_CASE(Nemesis, RandomFaultsCostOnlyTheirVictims, OnAnyStack(), TakesLong(),
          Guards("random faults take down only the nodes that must fail, each for the right cause, and no "
                 "acknowledged write is lost")) {
   follow(lab, 3);

@@ -22,7 +22,10 @@ void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, Count
   Row row(lab, {});
   Undo bad = lab.degrade_links(kAllOfThree, policy);
   work.wait_for(10, 180s);
-  row.judge();
+  if (lab.has_o2cb())
+    row.judge();
+  else
+    lab.let_pass("time for a fence", time_for_any_decision(lab));
   expect_connections_kept(lab, row.since());
   counted.expect_each(name, count);
   bad.now();
@@ -30,22 +33,22 @@ void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, Count
   nobody_misses_anybody(lab, row.since());
 }
 
-LAB_CASE(Network, LossAloneDisturbsNobody, Nightly(),
+LAB_CASE(Network, LossAloneDisturbsNobody, OnAnyStack(), Nightly(),
          Guards("losing 10 % of all frames triggers no quorum decision and loses no data")) {
   expect_harmless(lab, {.loss = 0.1}, "lost", &PairStats::lost);
 }
 
-LAB_CASE(Network, DuplicatesAloneDisturbNobody, Nightly(),
+LAB_CASE(Network, DuplicatesAloneDisturbNobody, OnAnyStack(), Nightly(),
          Guards("duplicating 30 % of all frames triggers no quorum decision and duplicates no data")) {
   expect_harmless(lab, {.duplicate = 0.3}, "duplicated", &PairStats::duplicated);
 }
 
-LAB_CASE(Network, ReorderAloneDisturbsNobody, Nightly(),
+LAB_CASE(Network, ReorderAloneDisturbsNobody, OnAnyStack(), Nightly(),
          Guards("reordering 30 % of all frames triggers no quorum decision and damages no data")) {
   expect_harmless(lab, {.reorder = 0.3}, "reordered", &PairStats::reordered);
 }
 
-LAB_CASE(Network, FlippedBitsAloneDisturbNobody, Nightly(),
+LAB_CASE(Network, FlippedBitsAloneDisturbNobody, OnAnyStack(), Nightly(),
          Guards("corrupting 10 % of all TCP segments triggers no quorum decision and damages no data")) {
   expect_harmless(lab, {.corrupt = 0.1, .match = Match::tcp_port}, "corrupted", &PairStats::corrupted);
 }

@@ -14,6 +14,14 @@ int64_t clock_in_heartbeat(Lab& lab, int node) {
   return 0;
 }
 
+void expect_step_in_heartbeat(Lab& lab, std::chrono::seconds by) {
+  lab.wait_heartbeat_write(lab.node(3));
+  lab.wait_heartbeat_write(lab.node(3));
+  // Both were written within seconds, so the rest of the difference is the step.
+  const int64_t ahead = clock_in_heartbeat(lab, 3) - clock_in_heartbeat(lab, 1);
+  EXPECT_LT(std::abs(ahead - by.count()), 1800) << "the heartbeat does not show the step: " << ahead << " s";
+}
+
 /// Steps the clock of node 3 under load, and waits long enough for a down event or a quorum decision.
 void expect_clock_step_harmless(Lab& lab, std::chrono::seconds by) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -22,18 +30,14 @@ void expect_clock_step_harmless(Lab& lab, std::chrono::seconds by) {
   const size_t before = lab.events().position();
   {
     const Undo step = lab.step_clock(lab.node(3), by);
-    lab.wait_heartbeat_write(lab.node(3));
-    lab.wait_heartbeat_write(lab.node(3));
-    // Both were written within seconds, so the rest of the difference is the step.
-    const int64_t ahead = clock_in_heartbeat(lab, 3) - clock_in_heartbeat(lab, 1);
-    EXPECT_LT(std::abs(ahead - by.count()), 1800)
-        << "the heartbeat does not show the step: " << ahead << " s";
-    lab.let_pass("time for a down event or a quorum decision",
-                 lab.topology().dead_latest() + lab.topology().quorum_decision_latest());
+    if (lab.has_disk_heartbeat()) expect_step_in_heartbeat(lab, by);
+    const auto now = [&](int node) { return std::stoll(lab.node(node).sh("date +%s")); };
+    EXPECT_LT(std::abs(now(3) - now(1) - by.count()), 1800) << "the clock of node 3 was not stepped";
+    lab.let_pass("time for a down event or a quorum decision", time_for_any_decision(lab));
     writer->wait_for(5, 60s);
   }
-  lab.wait_heartbeat_write(lab.node(3));
-  lab.let_pass("time for a down event after the clock is set back", lab.topology().dead_latest());
+  if (lab.has_disk_heartbeat()) lab.wait_heartbeat_write(lab.node(3));
+  lab.let_pass("time for a down event after the clock is set back", lab.stack().bounds().dead_latest);
   writer->wait_for(5, 60s);
   other->wait_for(5, 60s);
   nobody_misses_anybody(lab, before);
@@ -43,13 +47,13 @@ void expect_clock_step_harmless(Lab& lab, std::chrono::seconds by) {
 }
 
 LAB_CASE(
-    NodeClock, AnHourForwardFencesNobody, Nightly(),
+    NodeClock, AnHourForwardFencesNobody, OnAnyStack(), Nightly(),
     Guards("a wall clock that jumps one hour ahead and back does not stop heartbeat and fences no node")) {
   expect_clock_step_harmless(lab, 1h);
 }
 
 LAB_CASE(
-    NodeClock, AnHourBackwardFencesNobody, Nightly(),
+    NodeClock, AnHourBackwardFencesNobody, OnAnyStack(), Nightly(),
     Guards(
         "a wall clock that jumps one hour back and ahead again does not stop heartbeat and fences no node")) {
   expect_clock_step_harmless(lab, -1h);
@@ -76,20 +80,19 @@ void expect_drift_harmless(Lab& lab, int percent) {
   const Undo drift = lab.drift_clock(lab.node(3), percent);
   const double off = clock_rate(lab) - 1;
   EXPECT_GT(off * percent, 0.03 * std::abs(percent)) << "the clock did not drift";
-  lab.let_pass("time for a down event or a quorum decision",
-               lab.topology().dead_latest() + lab.topology().quorum_decision_latest());
+  lab.let_pass("time for a down event or a quorum decision", time_for_any_decision(lab));
   writer->wait_for(10, 60s);
   nobody_misses_anybody(lab, before);
   writer->stop();
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodeClock, TenPercentFastFencesNobody, Nightly(),
+LAB_CASE(NodeClock, TenPercentFastFencesNobody, OnAnyStack(), Nightly(),
          Guards("a node whose clocks run 10 % fast is neither declared dead nor fenced")) {
   expect_drift_harmless(lab, 10);
 }
 
-LAB_CASE(NodeClock, TenPercentSlowFencesNobody, Nightly(),
+LAB_CASE(NodeClock, TenPercentSlowFencesNobody, OnAnyStack(), Nightly(),
          Guards("a node whose clocks run 10 % slow is neither declared dead nor fenced")) {
   expect_drift_harmless(lab, -10);
 }
@@ -105,7 +108,7 @@ LAB_CASE(NodeClock, AFifthOfACpuFencesNobody, Nightly(), RealTime(),
     const auto busy = lab.node(3).start("while :; do :; done");
     const Duration used = lab.node(3).cpu_time();
     const TimePoint begun = Clock::now();
-    lab.let_pass("node 3 is slow", lab.topology().dead_latest() + lab.topology().quorum_decision_latest());
+    lab.let_pass("node 3 is slow", time_for_any_decision(lab));
     EXPECT_LT(to_seconds(lab.node(3).cpu_time() - used), 0.5 * to_seconds(Clock::now() - begun))
         << "the CPU limit had no effect";
     writer->wait_for(5, 120s);

@@ -10,7 +10,7 @@ namespace node_death_cases {
 
 /// The death is noticed, then domain and journal are recovered, slowly on a loaded host.
 Duration replay_latest(const Lab& lab) {
-  return lab.topology().dead_latest() + 30s;
+  return lab.stack().bounds().dead_latest + 30s;
 }
 
 /// Ends node 3 by `end` while it writes and holds a lock that node 2 wants. Its records must survive and the
@@ -27,25 +27,25 @@ void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& 
   death.wait();
   wait_replayed(lab, 3, before, replay_latest(lab));
   wanted->wait_granted(30s);
-  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
+  lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodeDeath, SysrqCrashIsAPanic,
+LAB_CASE(NodeDeath, SysrqCrashIsAPanic, OnAnyStack(),
          Guards("a node that panics is reported as a panic, its journal is replayed and its lock granted to "
                 "another node")) {
   lab.expect_report(ReportKind::panic, "sysrq triggered crash");
   expect_recovered_after(lab, Cause::panic, [&] { lab.crash(lab.node(3)); });
 }
 
-LAB_CASE(NodeDeath, NmiIsAPanic, Nightly(),
+LAB_CASE(NodeDeath, NmiIsAPanic, OnAnyStack(), Nightly(),
          Guards("a node that panics on an NMI is reported as a panic and recovered")) {
   lab.expect_report(ReportKind::panic, "NMI: Not continuing");
   expect_recovered_after(lab, Cause::panic, [&] { lab.inject_nmi(lab.node(3)); });
 }
 
 LAB_CASE(
-    NodeDeath, RebootWhileMounted, Nightly(),
+    NodeDeath, RebootWhileMounted, OnAnyStack(), Nightly(),
     Guards("a node that reboots with the volume mounted is recovered without losing an acknowledged write")) {
   expect_recovered_after(lab, Cause::guest_reboot, [&] { lab.reboot(lab.node(3)); });
 }
@@ -69,14 +69,14 @@ LAB_CASE(NodeDeath, PowerDownAfterUmount, Nightly(),
   writer->stop();
   EXPECT_EQ(left_on_volume(lab.node(1)), "node 1\nnode 2\nnode 3\n3\n");
   const size_t before = lab.events().position();
-  lab.o2cb().umount(lab.node(3));
+  lab.stack().umount(lab.node(3));
   EXPECT_EQ(left_on_volume(lab.node(1)), "node 1\nnode 2\n2\n");
   auto death = lab.expect_fence(lab.node(3), Cause::guest_power_off, within(60s));
   lab.power_down(lab.node(3));
   death.wait();
   lab.let_pass("no node may recover node 3", lab.topology().dead_latest());
   EXPECT_TRUE(lab.events().since(before, line_of(0, "replay journal (node 3")).empty());
-  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
+  lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
   survivor->wait_for(10, 60s);
   survivor->stop();
   lab.check_appended(lab.node(2), *writer);
@@ -93,16 +93,16 @@ LAB_CASE(NodeDeath, ResetComesBackAtOnce, Nightly(), OnTopology("three-node-idle
   const int first_life = lab.node(3).incarnation();
   lab.reset(lab.node(3));
   EXPECT_EQ(lab.node(3).incarnation(), first_life + 1);
-  lab.o2cb().mount(lab.node(3));
+  lab.stack().mount(lab.node(3));
   wait_replayed(lab, 3, before, replay_latest(lab));
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(60s));
+  lab.stack().wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(60s));
   survivor->wait_for(10, 60s);
   survivor->stop();
   lab.check_appended(lab.node(3), *survivor);
   lab.check_appended(lab.node(3), *writer);
 }
 
-LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, Nightly(), Nodes(4),
+LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, OnAnyStack(), Nightly(), Nodes(4),
          Guards("a lock whose master dies is granted to the waiting nodes, one at a time")) {
   // The first node to ask masters the lock (dlm_get_lock_resource() in fs/ocfs2/dlm/dlmmaster.c).
   const auto held = lab.lock(lab.node(4), "/mnt/lock");
@@ -131,19 +131,19 @@ LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, Nightly(), Nodes(4),
 
 LAB_CASE(NodeDeath, TwoOfFiveDieWhileAThirdMounts, Nightly(), Nodes(5), Until(Ready::heartbeat),
          Guards("a mount succeeds while two other nodes die at once and are recovered")) {
-  for (const int node : {1, 2, 4, 5}) lab.o2cb().mount(lab.node(node));
+  for (const int node : {1, 2, 4, 5}) lab.stack().mount(lab.node(node));
   const auto fourth = lab.append(lab.node(4), "/mnt/log4");
   const auto fifth = lab.append(lab.node(5), "/mnt/log5");
   fourth->wait_for(10, 60s);
   fifth->wait_for(10, 60s);
   const size_t before = lab.events().position();
   HeldMount mount(lab, lab.node(3));
-  lab.wait_event("node 3 to join the domain", before, 90s, line_of(1, "o2dlm: Node 3 joins domain"));
+  wait_joined(lab, 1, 3, before, 90s);
   mount.wait_held();
   lab.step("kill nodes 4 and 5");
   lab.kill(lab.nodes({4, 5}));
   mount.go_on(replay_latest(lab) + 120s);
-  lab.o2cb().wait_domain(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(replay_latest(lab)));
+  lab.stack().wait_members(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(replay_latest(lab)));
   for (const int dead : {4, 5}) wait_replayed(lab, dead, before, replay_latest(lab));
   lab.check_appended(lab.node(3), *fourth);
   lab.check_appended(lab.node(3), *fifth);

@@ -9,7 +9,7 @@
 namespace o2lab {
 namespace node_pause_cases {
 
-LAB_CASE(NodePause, BrieflyFencesNobody, Nightly(),
+LAB_CASE(NodePause, BrieflyFencesNobody, OnAnyStack(), Nightly(),
          Guards("a node frozen for less than every timeout keeps its connections, is not declared dead, and "
                 "resumes work")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -19,14 +19,14 @@ LAB_CASE(NodePause, BrieflyFencesNobody, Nightly(),
   const TimePoint before = Clock::now();
   {
     const Undo paused = lab.pause(lab.node(3));
-    lab.let_pass("node 3 is frozen", lab.topology().idle_timeout / 2);
+    lab.let_pass("node 3 is frozen", lab.stack().bounds().harmless_pause);
   }
   writer->wait_for(20, 60s);
   other->wait_for(5, 60s);
-  EXPECT_GE(writer->longest_stall(before), lab.topology().idle_timeout / 2) << "node 3 was not frozen";
+  EXPECT_GE(writer->longest_stall(before), lab.stack().bounds().harmless_pause) << "node 3 was not frozen";
   writer->stop();
   other->stop();
-  EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2, 3}));
+  EXPECT_EQ(lab.stack().members(lab.node(1), 0), (NodeSet{1, 2, 3}));
   expect_connections_kept(lab, since);
   nobody_misses_anybody(lab, since);
   lab.check_appended(lab.node(1), *writer);

@@ -46,24 +46,24 @@ void kill_with_deleted_file(Lab& lab, const NodeSet& open_on, int by) {
   file.close();
 }
 
-LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode,
+LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, OnAnyStack(), OnFileSystem("ocfs2"),
          Guards("the space of a file that a dead node had deleted but still held open is freed")) {
   kill_with_deleted_file(lab, {3}, 3);
 }
 
 LAB_CASE(
-    Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, Nightly(),
+    Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, OnAnyStack(), OnFileSystem("ocfs2"), Nightly(),
     Guards(
         "the space of a file deleted by a dead node is freed once the survivor that has it open closes it")) {
   kill_with_deleted_file(lab, {1}, 3);
 }
 
-LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, Nightly(),
+LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, OnAnyStack(), OnFileSystem("ocfs2"), Nightly(),
          Guards("the space of a file that a survivor deleted, and only the dead node had open, is freed")) {
   kill_with_deleted_file(lab, {3}, 1);
 }
 
-LAB_CASE(Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother,
+LAB_CASE(Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnAnyStack(), OnFileSystem("ocfs2"),
          Guards("the space of a deleted file, open on a dead node and on a survivor, is freed once the "
                 "survivor closes it")) {
   kill_with_deleted_file(lab, {1, 3}, 3);

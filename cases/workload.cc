@@ -13,7 +13,7 @@ namespace workload_cases {
 /// Lets every survivor work on, then checks the recorded operations against what the survivors read.
 void go_on_and_check(Lab& lab, History& history) {
   for (const Node* node : lab.survivors())
-    history.wait_for(node->number(), 30, lab.topology().dead_latest() + 90s);
+    history.wait_for(node->number(), 30, lab.stack().bounds().dead_latest + 90s);
   history.stop();
   lab.step("check the history");
   lab.check_history(history, lab.survivors());
@@ -26,19 +26,19 @@ std::unique_ptr<History> begin(Lab& lab) {
 }
 
 LAB_CASE(
-    Workload, QuietRunIsConsistent, Nightly(),
+    Workload, QuietRunIsConsistent, OnAnyStack(), Nightly(),
     Guards("three nodes that append, overwrite, rename and count under one lock keep all data consistent")) {
   const auto history = begin(lab);
   go_on_and_check(lab, *history);
 }
 
-LAB_CASE(Workload, KillOfOneOfThree,
+LAB_CASE(Workload, KillOfOneOfThree, OnAnyStack(),
          Guards("a node that dies under load loses no acknowledged write, and its locks go to one survivor "
                 "at a time")) {
   const auto history = begin(lab);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  lab.wait_node_event(1, 3, "down", before, lab.topology().dead_latest() + 30s);
+  wait_dropped(lab, 1, 3, before, lab.stack().bounds().dead_latest + 30s);
   go_on_and_check(lab, *history);
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
@@ -67,11 +67,11 @@ LAB_CASE(Workload, PowerFailureOfAll,
   lab.check_history(*history, lab.survivors());
 }
 
-LAB_CASE(Workload, NetworkSplit, Nightly(),
-         Guards("a node under load that loses its peers fences itself, and no acknowledged write of either "
+LAB_CASE(Workload, NetworkSplit, OnAnyStack(), Nightly(),
+         Guards("a node under load that loses its peers is fenced, and no acknowledged write of either "
                 "side is lost")) {
   const auto history = begin(lab);
-  auto fence = lab.expect_fence(lab.node(3), Cause::quorum, quorum_window(lab));
+  auto fence = expect_end_of_cut_off(lab, lab.node(3));
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
   go_on_and_check(lab, *history);

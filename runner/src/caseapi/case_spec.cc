@@ -2,7 +2,9 @@
 #include "caseapi/case_spec.h"
 
 #include <algorithm>
+#include <mutex>
 
+#include "caseapi/case_stacks.h"
 #include "cluster/stack.h"
 
 namespace o2lab {
@@ -60,6 +62,11 @@ const std::vector<RegisteredCase>& all_cases() {
 
 bool register_case(CaseSpec spec, CaseBody body, const std::vector<CaseOption>& options) {
   for (const CaseOption& option : options) option(spec);
+  try {
+    if (!spec.stack.empty()) put_on_stack(spec, std::string(spec.stack), std::string(spec.file_system));
+  } catch (const Error&) {
+    // This is before main(): a wrong name is reported when the case runs.
+  }
   registry().push_back({std::move(spec), body});
   return true;
 }
@@ -79,7 +86,14 @@ const RegisteredCase* find_case(const std::string& full_name) {
   const auto& all = all_cases();
   const auto found = std::find_if(all.begin(), all.end(),
                                   [&](const RegisteredCase& one) { return one.full_name() == full_name; });
-  return found == all.end() ? nullptr : &*found;
+  if (found != all.end()) return &*found;
+  std::optional<RegisteredCase> other = case_on_other_stack(full_name);
+  if (!other) return nullptr;
+  // Not into the registry, where cases would move that callers still point to.
+  static std::mutex mutex;
+  static std::map<std::string, RegisteredCase> others;
+  const std::lock_guard lock(mutex);
+  return &others.try_emplace(full_name, std::move(*other)).first->second;
 }
 
 }  // namespace o2lab

@@ -44,6 +44,9 @@ struct CaseSpec {
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;
   std::string stack;                  ///< see stack_in()
   std::string file_system = "ocfs2";  ///< of its volumes
+  bool any_stack = false;             ///< see OnAnyStack()
+  bool own_file_system_only = false;  ///< see OnFileSystem()
+  std::string dlm_protocol;           ///< Topology::dlm_protocol; empty: that of the topology
   bool umount = true;                 ///< volumes must unmount and be clean (fsck.ocfs2 -fn) after the case
   bool fresh = false;                 ///< boot the nodes even if there is a checkpoint
   bool takes_long = false;            ///< see TakesLong()
@@ -118,6 +121,26 @@ inline CaseOption FenceBy(FenceMethod method) {
 inline CaseOption UserMode() {
   return [](CaseSpec& s) { s.heartbeat_mode = HeartbeatMode::user; };
 }
+/// The body says nothing of o2cb, so `--stack dlm` and `--fs gfs2` take the case too (case_stacks.h). Without
+/// them it runs on o2cb.
+inline CaseOption OnAnyStack() {
+  return [](CaseSpec& s) { s.any_stack = true; };
+}
+/// The case is about this cluster stack, and runs with each of its file systems.
+inline CaseOption OnStack(std::string name) {
+  return [name = std::move(name)](CaseSpec& s) { s.stack = name; };
+}
+/// The case is about this file system, "ocfs2" or "gfs2", and runs with no other.
+inline CaseOption OnFileSystem(std::string name) {
+  return [name = std::move(name)](CaseSpec& s) {
+    s.file_system = name;
+    s.own_file_system_only = true;
+  };
+}
+/// The kernel's DLM talks "tcp" or "sctp".
+inline CaseOption DlmOver(std::string protocol) {
+  return [protocol = std::move(protocol)](CaseSpec& s) { s.dlm_protocol = protocol; };
+}
 inline CaseOption Nightly() {
   return [](CaseSpec& s) { s.selection = Selection::nightly; };
 }
@@ -166,7 +189,7 @@ struct RegisteredCase {
 /// All cases linked into the program, in order of registration (file by file).
 const std::vector<RegisteredCase>& all_cases();
 
-/// The case of that name, "Suite.Name"; null when this program has none.
+/// The case of that name, "Suite.Name" or "Suite.Name/dlm"; null when this program has none.
 const RegisteredCase* find_case(const std::string& full_name);
 
 /// Result for a case that never finished: its metadata, with start and end set to now.

@@ -188,8 +188,13 @@ Undo Lab::hang_disk(Node& node, int volume) {
   return fault_disk(node, disk_hang().of_volume(volume));
 }
 
-Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& fault) {
+Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& asked) {
   if (no_faults_) return Undo(nullptr);
+  DiskFault fault = asked;
+  if (!has_o2cb() && fault.range == DiskFault::Range::but_heartbeat) fault.range = DiskFault::Range::all;
+  if (!has_o2cb() && fault.range != DiskFault::Range::all)
+    fail(ErrorKind::input, "the stack {} has no heartbeat on the disk that a fault could hit",
+         topology().stack);
   const HeartbeatRegion region =
       fault.range == DiskFault::Range::all ? HeartbeatRegion{} : heartbeat_region(fault.volume);
   std::vector<std::pair<int, int>> rules;
@@ -206,9 +211,11 @@ Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& fault) {
   });
 }
 
-Undo Lab::set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy) {
+Undo Lab::set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& asked) {
   static_assert(LinkPolicy{}.port == o2cb_script::kPort);
   if (no_faults_) return Undo(nullptr);
+  LinkPolicy policy = asked;
+  if (policy.port == LinkPolicy{}.port) policy.port = stack_of(topology()).port;
   cluster_.network().set_seed(seed_);
   std::string text = text_of(policy) + ":";
   for (const auto& [from, to] : links) text += fmt::format(" {}->{}", from, to);
@@ -324,11 +331,12 @@ std::unique_ptr<Appender> Lab::append(Node& node, const std::string& file, Durat
 }
 
 Duration Lab::usual_pause() const {
-  return std::max<Duration>(100ms, topology().dead_time() / 160);
+  // Corosync leaves little idle time to skip, whatever the topology says of o2cb.
+  return has_o2cb() ? std::max<Duration>(100ms, topology().dead_time() / 160) : 200ms;
 }
 
-std::unique_ptr<FileLock> Lab::lock(Node& node, const std::string& file) {
-  return std::make_unique<FileLock>(node, hub_, file);
+std::unique_ptr<FileLock> Lab::lock(Node& node, const std::string& file, LockKind kind) {
+  return std::make_unique<FileLock>(node, hub_, file, kind);
 }
 
 void Lab::check_appended(Node& reader, const Appender& writer) {

@@ -218,7 +218,7 @@ class Lab {
   /// Fails the case unless `reader` sees every record that was acknowledged to `writer`, complete and once.
   void check_appended(Node& reader, const Appender& writer);
   /// Requests an exclusive lock on `node`, held until the object is destroyed.
-  std::unique_ptr<FileLock> lock(Node& node, const std::string& file);
+  std::unique_ptr<FileLock> lock(Node& node, const std::string& file, LockKind kind = LockKind::flock);
   /// Waits for a heartbeat write of `node` that starts after this call and that it knows to be complete, from
   /// when its own write timeout counts and that of the others for it. The kernel arms its write timeout
   /// only at the first beat after the region is steady (o2hb_arm_timeout, fs/ocfs2/cluster/heartbeat.c), so

@@ -49,8 +49,36 @@ inline std::string failed_mount(Lab& lab, Node& node) {
   return lab.calls(node).mount(o2cb_script::device(0), o2cb_script::mount_point(0), 120s);
 }
 
+/// Waits until `observer`, or any node with 0, no longer counts `dead` as a member.
+inline Event wait_dropped(Lab& lab, int observer, int dead, size_t since, Duration limit) {
+  return lab.wait_event(fmt::format("{} to see node {} down",
+                                    observer == 0 ? "a survivor" : fmt::format("node {}", observer), dead),
+                        since, limit, [&](const Event& event) {
+                          return (observer == 0 || event.node == observer) &&
+                                 lab.stack().dropped_in(event) == dead;
+                        });
+}
+
+/// Waits until `observer` has taken `node` in as a member of a volume.
+inline void wait_joined(Lab& lab, int observer, int node, size_t since, Duration limit) {
+  lab.wait_event(fmt::format("node {} to join the domain", node), since, limit, [&](const Event& event) {
+    return event.node == observer && lab.stack().joined_in(event) == node;
+  });
+}
+
 /// Waits until the journal of node `dead` has been replayed by node `by`, or by any node with 0.
 inline void wait_replayed(Lab& lab, int dead, size_t since, Duration limit, int by = 0) {
+  if (lab.topology().file_system == "gfs2") {
+    // GFS2 names journals and not nodes. It ends a generation when those of all lost nodes are replayed.
+    const Deadline deadline = Deadline::in(limit);
+    const Event dropped = wait_dropped(lab, by, dead, since, limit);
+    const auto generation = line_of(dropped.node, ": recover generation ");
+    const auto done = line_of(dropped.node, " done");
+    lab.wait_event(
+        fmt::format("the journal of node {} to be replayed", dead), since, deadline.left(),
+        [&](const Event& event) { return event.at >= dropped.at && generation(event) && done(event); });
+    return;
+  }
   lab.wait_event(fmt::format("{} to replay the journal of node {}",
                              by == 0 ? "a survivor" : fmt::format("node {}", by), dead),
                  since, limit, line_of(by, fmt::format("End replay journal (node {}", dead)));
@@ -76,6 +104,16 @@ inline bool has_tracepoints(Lab& lab) {
 
 /// Checks that no node has declared one of `living` dead since `position`.
 inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
+  if (!lab.has_o2cb()) {
+    for (Node* node : lab.survivors())
+      for (const int member : living)
+        EXPECT_TRUE(lab.stack().members(*node, 0).contains(member))
+            << node->name() << " misses node " << member;
+    for (const Event& event :
+         lab.events().since(position, [](const Event& e) { return e.is("power", "asked"); }))
+      EXPECT_FALSE(living.contains(event.node)) << "a fence of node " << event.node << " was asked for";
+    return;
+  }
   if (!has_tracepoints(lab)) return;
   // Trace events reach the host by a separate port. Each call ends with a mark in the trace, so all earlier
   // events have arrived when it returns.

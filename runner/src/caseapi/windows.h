@@ -23,6 +23,21 @@ inline Window quorum_window(const Lab& lab) {
                  lab.topology().quorum_decision_latest() + kHostSlack);
 }
 
+/// Expects the end of a node that is about to lose all its peers, as the stack brings it about: by its own
+/// quorum decision, or by the power switch. `slack` widens the window at both ends.
+[[nodiscard]] inline ExpectedFence expect_end_of_cut_off(Lab& lab, Node& node, Duration slack = 0s) {
+  const StackBounds bounds = lab.stack().bounds();
+  return lab.expect_fence(
+      node, bounds.fences_itself ? Cause::quorum : Cause::host_power,
+      between(bounds.cut_off_earliest - 500ms - slack, bounds.cut_off_latest + kHostSlack + slack));
+}
+
+/// Long enough for the stack to declare a node dead, and to end one that it takes for cut off.
+inline Duration time_for_any_decision(const Lab& lab) {
+  const StackBounds bounds = lab.stack().bounds();
+  return bounds.fences_itself ? bounds.dead_latest + bounds.cut_off_latest : bounds.dead_latest;
+}
+
 /// The longest pause right after a heartbeat write that must not get a node declared dead, less half a beat
 /// for a busy host. The next beat comes up to one period after the node resumes.
 inline Duration longest_unmissed_pause(const Lab& lab) {

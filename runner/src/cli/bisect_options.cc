@@ -108,6 +108,7 @@ void declare_bisect(CLI::App& app, Options& options, Chosen& chosen) {
   CLI::App* bisect =
       app.add_subcommand("bisect", "Which patch brought a failure, or cured it; failures may be rare");
   add_run_options(*bisect, options);
+  add_stack_options(*bisect, options);
   add_bisect_options(*bisect, options);
   bisect->callback([&chosen] { chosen.supervised = run_bisect; });
 }

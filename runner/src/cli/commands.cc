@@ -24,6 +24,19 @@ void add_run_options(CLI::App& app, Options& options) {
   app.add_option("--results", options.run.results, "Folder for run directories")->capture_default_str();
 }
 
+void add_stack_options(CLI::App& app, Options& options) {
+  app.add_option(
+         "--stack", options.stacks,
+         "Cluster stack: o2cb, o2cb-user, pacemaker, or dlm (corosync and the kernel's DLM); for cases "
+         "also several, with commas. Default: what the topology or each case says")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  app.add_option("--fs", options.file_systems,
+                 "File system: ocfs2, or on the stack dlm gfs2; for cases also both, with a comma")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+}
+
 void add_clock_option(CLI::App& app, Options& options) {
   app.add_option_function<std::string>(
       "--clock", [&options](const std::string& text) { options.run.clock = pace_from(text); },

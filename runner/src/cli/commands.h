@@ -41,6 +41,8 @@ void declare_morning(CLI::App& app, Options& options, Chosen& chosen);
 void add_run_options(CLI::App& app, Options& options);
 /// --clock, for all commands that boot nodes.
 void add_clock_option(CLI::App& app, Options& options);
+/// --stack and --fs.
+void add_stack_options(CLI::App& app, Options& options);
 /// --results, for commands that read the history of runs.
 void add_history_option(CLI::App& command, Options& options);
 /// --timeout and --no-input, for commands that run a program in a node.

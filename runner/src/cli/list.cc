@@ -50,6 +50,7 @@ static int run_list(const Options& options) {
 void declare_list(CLI::App& app, Options& options, Chosen& chosen) {
   CLI::App* list = app.add_subcommand("list", "Cases with family, nodes, what each guards, last durations");
   list->add_option("PATTERN", options.patterns, "Names, * and ? allowed; default: all");
+  add_stack_options(*list, options);
   list->add_flag("--json", options.json, "Machine-readable");
   list->callback([&chosen] { chosen.plain = run_list; });
 }

@@ -153,6 +153,8 @@ int main_inside(int argc, char** argv) {
   if (const fs::path own = own_cases(); !own.empty() && uses_cases(command))
     load_cases_of(own, options.run.repository);
   if (command == "run" || command == "series" || command == "bisect") register_scripts(options.patterns);
+  if (command == "run" || command == "series" || command == "bisect" || command == "list")
+    select_by_stack(options, command == "list");
   if (!options.plan.empty() && command == "run") apply_plan(options);
   if (options.run.seed == 0) {
     options.run.seed = 1 + static_cast<uint64_t>(to_ns(Clock::now()) + wall_offset_ns()) % 999999;

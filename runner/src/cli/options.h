@@ -33,7 +33,8 @@ struct Options {
   std::vector<std::string> args;  ///< command line without the program, with the seed
   std::vector<std::string> patterns;
   RunOptions run;
-  std::string accel = "auto";  ///< as typed
+  std::vector<std::string> stacks, file_systems;  ///< --stack, --fs: see choose_stacks()
+  std::string accel = "auto";                     ///< as typed
   std::string selection = "lab-test";
   int jobs = 1;  ///< run, series: labs at the same time; 0: as many as the host carries
   int repeat = 1;

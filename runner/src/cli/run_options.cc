@@ -101,6 +101,7 @@ void declare_run(CLI::App& app, Options& options, Chosen& chosen) {
   run->add_option("PATTERN", options.patterns,
                   "Names, * and ? allowed, e.g. 'Fencing.*'; default: the selection");
   add_run_options(*run, options);
+  add_stack_options(*run, options);
   run->add_option("--selection", options.selection,
                   "lab-test; all: every case; nightly: every case, with the kernel's default timeouts unless "
                   "--topology says otherwise")
@@ -119,7 +120,7 @@ void declare_run(CLI::App& app, Options& options, Chosen& chosen) {
                       "Of a night (o2lab plan): the cases of the own shard, kernel and seed come from it")
           ->check(CLI::ExistingFile);
   plan->needs(run->add_option("--leg", options.leg, "Which leg of that plan")->needs(plan));
-  for (const char* other : {"PATTERN", "--kernel", "--topology", "--selection"})
+  for (const char* other : {"PATTERN", "--kernel", "--topology", "--selection", "--stack", "--fs"})
     plan->excludes(run->get_option(other));
   run->add_option(
       "--resume", options.resume,

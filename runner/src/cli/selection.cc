@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/pattern.h"
+#include "caseapi/case_stacks.h"
 #include "caseapi/servers.h"
 #include "cli/inputs.h"
 #include "run/kernel_choice.h"
@@ -73,6 +74,19 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   for (const std::string& one : flavours_of(run_options, spec))
     if (!is_there(one)) return fmt::format("needs the {} kernel: {}", one, command_for_kernel(one));
   return lacks_image(run_options, spec);
+}
+
+void select_by_stack(Options& options, bool every_case) {
+  StackChoice choice{options.stacks, options.file_systems};
+  if (!options.run.topology.empty() && options.run.topology != kShortTimeouts && options.plan.empty()) {
+    const Topology topology = find_topology(options.run.topology);
+    if (choice.stacks.empty() && topology.stack != Topology().stack) choice.stacks = {topology.stack};
+    if (choice.file_systems.empty() && topology.file_system != Topology().file_system)
+      choice.file_systems = {topology.file_system};
+  }
+  if (!options.script.empty() && !(choice.stacks.empty() && choice.file_systems.empty()))
+    fail(ErrorKind::input, "--suite runs on o2cb only: the image suite has no other cluster stack");
+  options.patterns = choose_stacks(choice, options.patterns, every_case || options.selection != "lab-test");
 }
 
 std::string default_topology(const Options& options) {

@@ -24,6 +24,10 @@ void require_image(RunOptions run_options, const std::string& topology, const Ca
 /// Returns why `o2lab run` cannot run a case here (its kernel is not built, …); empty if it can.
 std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec);
 
+/// Replaces the patterns by the cases that --stack, --fs and the topology ask for. `every_case`: whatever the
+/// selection.
+void select_by_stack(Options& options, bool every_case);
+
 /// The topology that `o2lab run` and `o2lab bisect` use when none is given; empty: what each case asks for,
 /// with short timeouts. Where the clock of the lab is fast, nodes have the kernel's own timeouts.
 std::string default_topology(const Options& options);

@@ -15,10 +15,12 @@
 #include "base/paths.h"
 #include "base/signals.h"
 #include "base/supervisor.h"
+#include "caseapi/case_stacks.h"
 #include "cli/commands.h"
 #include "cli/lab_state.h"
 #include "cli/make_ready.h"
 #include "cli/options.h"
+#include "cluster/stack.h"
 #include "run/activity_line.h"
 #include "run/manual_lab.h"
 #include "run/node_exec.h"
@@ -47,6 +49,17 @@ CaseSpec spec_of(const Options& options) {
   // With Pacemaker, the cluster manager controls membership.
   const bool user = options.up_mode == "user" || has_pacemaker(spec.ready);
   spec.heartbeat_mode = user ? HeartbeatMode::user : HeartbeatMode::disk;
+  if (options.stacks.size() > 1 || options.file_systems.size() > 1)
+    fail(ErrorKind::input, "--stack, --fs: a lab has one of each");
+  const std::string file_system =
+      options.file_systems.empty() ? topology.file_system : options.file_systems[0];
+  const std::string stack = !options.stacks.empty()    ? options.stacks[0]
+                            : topology.stack != "o2cb" ? topology.stack
+                            : file_system == "gfs2"    ? "dlm"
+                                                       : stack_in(spec);
+  put_on_stack(spec, stack, file_system);
+  if (options.up_mode == "user" && spec.heartbeat_mode != HeartbeatMode::user)
+    fail(ErrorKind::input, "--mode user: the stack {} has no user mode", stack);
   if (has_pacemaker(spec.ready) && topology.image != "stack")
     fail(ErrorKind::input, "--ready {}: {} has no Pacemaker in its image: use stack-three-node",
          options.up_ready, spec.topology);
@@ -54,7 +67,11 @@ CaseSpec spec_of(const Options& options) {
 }
 
 Options with_topology(Options options) {
+  const bool of_stack =
+      (!options.stacks.empty() && std::string_view(stack_named(options.stacks[0]).image) == "stack") ||
+      (!options.file_systems.empty() && options.file_systems[0] != "ocfs2");
   if (options.run.topology.empty()) options.run.topology = "three-node";
+  if (of_stack && has_topology("stack-" + options.run.topology)) options.run.topology.insert(0, "stack-");
   return options;
 }
 
@@ -204,14 +221,16 @@ void declare_up(CLI::App& app, Options& options, Chosen& chosen) {
   up->add_option("CMD", options.command,
                  "Command for node1; the lab ends with it, and `o2lab up` with its exit status: o2lab up "
                  "one-node --ready booted -- uname -r");
-  up->add_option("--ready", options.up_ready,
-                 "How far: booted, o2cb, heartbeat, mounted; on topologies stack-* also pacemaker, or "
-                 "managed (it has mounted the volume)")
-      ->check(CLI::IsMember({"booted", "o2cb", "heartbeat", "mounted", "pacemaker", "managed"}))
+  up->add_option(
+        "--ready", options.up_ready,
+        "How far: booted, configured (or o2cb), heartbeat, mounted; on topologies stack-* also pacemaker, or "
+        "managed (it has mounted the volume)")
+      ->check(CLI::IsMember({"booted", "configured", "o2cb", "heartbeat", "mounted", "pacemaker", "managed"}))
       ->capture_default_str();
   up->add_option("--mode", options.up_mode, "Where membership comes from: disk (heartbeat) or user (links)")
       ->check(CLI::IsMember({"disk", "user"}))
       ->capture_default_str();
+  add_stack_options(*up, options);
   up->add_flag("--fresh", options.run.fresh,
                "Boot the nodes instead of letting them go on from a checkpoint");
   up->add_option("--kernel", options.run.flavour, "Kernel flavour")->capture_default_str();
@@ -221,7 +240,7 @@ void declare_up(CLI::App& app, Options& options, Chosen& chosen) {
   up->add_option("--results", options.run.results, "Folder for run directories")->capture_default_str();
   up->add_option("--nodes", options.up_nodes, "Fewer nodes than the topology has")->check(CLI::Range(1, 16));
   up->add_option("--format", options.up_format,
-                 "Further options of mkfs.ocfs2: '-b 1024 -C 65536 --fs-features=usrquota'");
+                 "Further options of mkfs: '-b 1024 -C 65536 --fs-features=usrquota'");
   add_command_options(*up, options);
   up->callback([&options, &chosen] {
     if (options.command.empty())

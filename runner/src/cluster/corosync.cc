@@ -31,10 +31,10 @@ void Corosync::start_again(Node& node) {
   node.sh("corosync", kCommand);
 }
 
-void Corosync::wait_members(const std::vector<Node*>& viewers, const NodeSet& expected) {
+void Corosync::wait_members(const std::vector<Node*>& viewers, const NodeSet& expected, Duration token) {
   hub_.wait(
       fmt::format("corosync's members to be nodes {}", text_of(expected)),
-      Deadline::in(formed_latest(cluster_.size())),
+      Deadline::in(formed_latest(cluster_.size(), token)),
       [&] {
         Seen seen{true, ""};
         for (Node* node : viewers) {

@@ -50,7 +50,7 @@ class Corosync {
   /// membership.
   void start_again(Node& node);
   /// Waits until each of `viewers` has exactly the members `expected`.
-  void wait_members(const std::vector<Node*>& viewers, const NodeSet& expected);
+  void wait_members(const std::vector<Node*>& viewers, const NodeSet& expected, Duration token = kToken);
   /// Running nodes that it has been started on.
   std::vector<Node*> started() const;
   /// The first of started(); throws input when there is none.

@@ -9,11 +9,15 @@
 
 namespace o2lab {
 
+StackRow pacemaker_stack();
+StackRow dlm_stack();
+
 const std::vector<StackRow>& stacks() {
   static const std::vector<StackRow> rows{
       o2cb_stack(),
       o2cb_user_stack(),
       pacemaker_stack(),
+      dlm_stack(),
   };
   return rows;
 }

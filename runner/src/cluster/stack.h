@@ -41,7 +41,8 @@ std::map<int, std::string> on_nodes(int first, int last, const std::string& scri
 /// The steps that mount every volume on every node, each by `script` of its number.
 std::vector<StackStep> mount_steps(const ClusterPlan& plan, const std::function<std::string(int)>& script);
 
-/// Times that follow from the configuration of a stack.
+/// Times that follow from the configuration of a stack. In user mode, where others decide who is dead, they
+/// are those of disk heartbeat.
 struct StackBounds {
   Duration dead_earliest{}, dead_latest{};        ///< from a death until the others begin to recover the node
   Duration cut_off_earliest{}, cut_off_latest{};  ///< from the loss of all its peers to the end of a node
@@ -129,9 +130,8 @@ std::string stack_lacks(const ClusterPlan& plan);
 /// The steps from booted nodes to `until`.
 std::vector<StackStep> steps_until(const ClusterPlan& plan, Ready until);
 
-/// Rows of stacks(), and what other stacks build on.
+/// Rows of stacks() that others build on.
 StackRow o2cb_stack();
 StackRow o2cb_user_stack();
-StackRow pacemaker_stack();
 
 }  // namespace o2lab

@@ -9,17 +9,19 @@
 #include "base/paths.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
+#include "cluster/stack.h"
 
 namespace o2lab {
 namespace {
 
 std::vector<TomlSection> sections() {
   return {
-      {"cluster", {"name", "nodes", "fence_method"}},
+      {"cluster", {"name", "nodes", "stack", "fence_method"}},
       {"node", {"memory", "vcpus", "image", "kernels", "host_power", "watchdog"}},
-      {"disk", {"size", "volumes", "slots", "format"}},
+      {"disk", {"size", "volumes", "slots", "format", "file_system"}},
       {"heartbeat", {"dead_threshold"}},
       {"o2net", {"idle_timeout", "keepalive_delay", "reconnect_delay"}},
+      {"dlm", {"token", "protocol"}},
   };
 }
 
@@ -47,6 +49,19 @@ void read_strings(const TomlReader& in, Topology& out) {
                 *image);
     out.image = *image;
   }
+}
+
+void read_stack(const TomlReader& in, Topology& out) {
+  out.stack = in.string("cluster.stack").value_or(out.stack);
+  if (const std::string wrong = stack_error(out.stack, "ocfs2"); !wrong.empty())
+    in.refuse("cluster.stack", "{}", wrong);
+  out.file_system = in.string("disk.file_system").value_or(out.file_system);
+  if (const std::string wrong = stack_error(out.stack, out.file_system); !wrong.empty())
+    in.refuse("disk.file_system", "{}", wrong);
+  in.duration("dlm.token", out.token, 1s, 120s);
+  out.dlm_protocol = in.string("dlm.protocol").value_or(out.dlm_protocol);
+  if (out.dlm_protocol != "tcp" && out.dlm_protocol != "sctp")
+    in.refuse("dlm.protocol", "\"{}\" is no protocol of the DLM; use \"tcp\" or \"sctp\"", out.dlm_protocol);
 }
 
 bool is_kernel_name(const std::string& name) {
@@ -116,12 +131,15 @@ Duration timer_slack(Duration timeout, unsigned hz) {
 Topology parse_topology(std::string_view text, const fs::path& shown) {
   const TomlReader in(text, shown, sections(), "lab/three-node.toml");
   in.refuse_unknown();
-  // All time limits of the cases are computed from these, so the file must set each of them.
-  for (const char* path : {"cluster.nodes", "heartbeat.dead_threshold", "o2net.idle_timeout",
-                           "o2net.keepalive_delay", "o2net.reconnect_delay"})
-    in.require(path);
-
   Topology out;
+  read_stack(in, out);
+  in.require("cluster.nodes");
+  // All time limits of the cases are computed from these, so the file must set each of them.
+  if (stack_of(out).o2cb)
+    for (const char* path :
+         {"heartbeat.dead_threshold", "o2net.idle_timeout", "o2net.keepalive_delay", "o2net.reconnect_delay"})
+      in.require(path);
+
   out.name = shown.stem().native();
   out.file = shown;
   read_strings(in, out);
@@ -207,6 +225,10 @@ void to_json(nlohmann::json& out, const Topology& t) {
         {"write_timeout_s", to_seconds(t.write_timeout())},
         {"still_up_delay_s", to_seconds(t.still_up_delay())}}},
   };
+  if (t.stack == Topology().stack) return;
+  out["cluster"]["stack"] = t.stack;
+  out["disk"]["file_system"] = t.file_system;
+  out["dlm"] = {{"token", spell(t.token)}, {"protocol", t.dlm_protocol}};
 }
 
 }  // namespace o2lab

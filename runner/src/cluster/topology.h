@@ -43,7 +43,7 @@ struct Topology {
 
   std::string cluster = "lab";  ///< [cluster] name: 1..16 letters and digits (OCFS2_CLUSTER_NAME_LEN)
   int nodes = 3;                ///< [cluster] nodes: 1..16
-  std::string stack = "o2cb";   ///< a name of stacks()
+  std::string stack = "o2cb";   ///< [cluster] stack: a name of stacks()
   FenceMethod fence_method = FenceMethod::reset;
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;  ///< not in the file: each case asks for its own
 
@@ -60,7 +60,10 @@ struct Topology {
   int volumes = 1;                    ///< [disk] volumes: shared disks, 1..4
   int slots = 4;       ///< [disk] slots: node slots of each volume, nodes..255 (OCFS2_MAX_SLOTS)
   std::string format;  ///< [disk] format: further options of mkfs, "-b 1024 -C 65536"
-  std::string file_system = "ocfs2";  ///< one of StackRow::file_systems
+  std::string file_system = "ocfs2";  ///< [disk] file_system: one of StackRow::file_systems
+
+  Duration token = 5s;               ///< [dlm] token: corosync's token timeout on that stack, 1 s..2 min
+  std::string dlm_protocol = "tcp";  ///< [dlm] protocol: tcp or sctp
 
   /// [heartbeat] dead_threshold: samples, 3..254. o2hb_dead_threshold_set() drops 2 and less without an
   /// error; with 3 the negotiation timer equals the 2 s beat, and every beat reports a hung write.

@@ -38,7 +38,7 @@ std::string error_of(const std::string& text) {
 
 TEST(TopologyFiles, ShippedOnesLoad) {
   EXPECT_THAT(topology_names(lab_dir),
-              ElementsAre("five-node", "kernel-defaults", "one-node", "patient-three-node",
+              ElementsAre("dlm-three-node", "five-node", "kernel-defaults", "one-node", "patient-three-node",
                           "rolling-three-node", "sixteen-node", "stack-five-node", "stack-kernel-defaults",
                           "stack-three-node", "three-node", "three-node-idle-first", "two-node"));
   for (const std::string& name : topology_names(lab_dir)) {

@@ -67,8 +67,11 @@ void Appender::stop() {
   if (node_.running()) process_->stop();
 }
 
-FileLock::FileLock(Node& node, WaitHub& hub, const std::string& file) : node_(node), hub_(hub), file_(file) {
-  process_ = node.start(fmt::format("exec o2work lock {} --hold", file), [this](const StampedLine& line) {
+FileLock::FileLock(Node& node, WaitHub& hub, const std::string& file, LockKind kind)
+    : node_(node), hub_(hub), file_(file) {
+  const std::string command =
+      fmt::format("exec o2work lock {} --hold{}", file, kind == LockKind::fcntl ? " --posix" : "");
+  process_ = node.start(command, [this](const StampedLine& line) {
     if (line.text.rfind("locked ", 0) != 0) return;
     {
       const std::lock_guard lock(mutex_);

@@ -61,10 +61,15 @@ class Appender {
   std::unique_ptr<RemoteProcess> process_;  // declared last, as its thread uses the members above
 };
 
-/// An exclusive flock(2) on a file of the volume, requested and held by a node until the object is destroyed.
+enum class LockKind {
+  flock,
+  fcntl,  ///< holds between nodes on the stack dlm, not with o2cb
+};
+
+/// An exclusive lock on a file of the volume, requested and held by a node until the object is destroyed.
 class FileLock {
  public:
-  FileLock(Node& node, WaitHub& hub, const std::string& file);
+  FileLock(Node& node, WaitHub& hub, const std::string& file, LockKind kind = LockKind::flock);
   ~FileLock() { hub_.letting_go(); }
   FileLock(const FileLock&) = delete;
   FileLock& operator=(const FileLock&) = delete;

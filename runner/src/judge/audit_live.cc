@@ -29,7 +29,7 @@ Duration query_limit(Deadline until) {
 
 /// Returns a script that runs `command` for each mounted volume, with $device and $dir set.
 std::string for_each_volume(const std::string& command) {
-  return "while read -r device dir type rest; do [ $type != ocfs2 ] || { " + command +
+  return "while read -r device dir type rest; do [ $type != ocfs2 ] && [ $type != gfs2 ] || { " + command +
          "; }; done < /proc/mounts";
 }
 
@@ -131,6 +131,12 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
                 fmt::format("volume {}: the journals of slots {} are dirty, but {} nodes have it mounted; ",
                             volume, fmt::join(dirty, " "), nodes);
         }
+        // GFS2 grants no lock until the journals of all lost nodes are replayed.
+        if (cluster.topology().file_system == "gfs2")
+          for (const auto& [node, text] :
+               ask_all(cluster, "cat /sys/fs/gfs2/*/lock_module/block 2>/dev/null; :", query_limit(until)))
+            if (text.find('1') != std::string::npos)
+              left += fmt::format("node{} still waits for a replay; ", node);
         result.looked_at = fmt::format("{} mounted volumes", mounts_of.size());
         return Seen{left.empty(), left};
       },

@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "judge/disk_record.h"
+#include "judge/dlm_audit.h"
 
 namespace o2lab {
 
@@ -87,6 +88,18 @@ std::optional<TimePoint> declared_down_at(const std::vector<Event>& timeline, in
   return last->at - Duration(last->fields.value("error_ns", int64_t{0}));
 }
 
+/// With fs/dlm a recovery begins when the locks of a node are given away, before any replay.
+std::vector<Recovery> recoveries_by_dlm(const std::vector<Event>& timeline,
+                                        std::map<int, PowerHistory>& histories) {
+  std::vector<Recovery> out;
+  for (const Eviction& eviction : evictions_of(timeline))
+    if (eviction.volume >= 0)
+      out.push_back({eviction.lost,
+                     std::max(1, histories[eviction.lost].incarnation_at(eviction.member_since)),
+                     eviction.volume, eviction.survivor, eviction.at, eviction.at});
+  return out;
+}
+
 const DiskRequest& first_finished(const std::vector<const DiskRequest*>& late) {
   return **std::min_element(late.begin(), late.end(),
                             [](const auto* a, const auto* b) { return a->finished < b->finished; });
@@ -158,7 +171,8 @@ AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const D
   std::map<int, PowerHistory> histories = power_histories(timeline);
   // Only the first recovery of an incarnation counts; writes after a later one are after the first as well.
   std::map<std::tuple<int, int, int>, Recovery> first;
-  const std::vector<Recovery> recoveries = recoveries_of(timeline);
+  std::vector<Recovery> recoveries = recoveries_by_dlm(timeline, histories);
+  if (recoveries.empty()) recoveries = recoveries_of(timeline);
   for (const Recovery& recovery : recoveries)
     first.try_emplace({recovery.dead, recovery.volume, recovery.incarnation}, recovery);
   for (const auto& [key, recovery] : first) {

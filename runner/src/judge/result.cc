@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <ctime>
 
-#include "cluster/topology.h"
+#include "cluster/stack.h"
 
 namespace o2lab {
 
@@ -81,12 +81,15 @@ Interval make_interval(std::string name, std::optional<Duration> measured, std::
 }
 
 std::string ClusterSettings::timeouts() const {
+  if (!other_stack.empty()) return other_stack;
   // In user mode, the cluster manager decides by its own timeouts which nodes are dead.
   return fmt::format("{}threshold {}, idle {} s", mode == name_of(HeartbeatMode::user) ? "user mode, " : "",
                      dead_threshold, to_seconds(idle_timeout));
 }
 
 std::string ClusterSettings::text() const {
+  if (!other_stack.empty())
+    return fmt::format("{}, {} node{}, {}", topology, nodes, nodes == 1 ? "" : "s", other_stack);
   return fmt::format(
       "{}, {} node{}, {} mode, dead after {} samples of {} s, o2net idle {} s, keepalive {} s, reconnect {} "
       "s",
@@ -95,6 +98,7 @@ std::string ClusterSettings::text() const {
 }
 
 ClusterSettings cluster_settings(const Topology& topology, int nodes) {
+  const StackRow& stack = stack_of(topology);
   return {topology.name,
           nodes,
           name_of(topology.heartbeat_mode),
@@ -102,7 +106,8 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes) {
           Topology::heartbeat_period,
           topology.idle_timeout,
           topology.keepalive_delay,
-          topology.reconnect_delay};
+          topology.reconnect_delay,
+          stack.settings == nullptr ? "" : stack.settings(topology)};
 }
 
 std::string CaseResult::reason() const {

@@ -99,6 +99,7 @@ struct ClusterSettings {
   unsigned dead_threshold = 0;                                    ///< in heartbeat samples
   Duration heartbeat_period{};                                    ///< time between samples
   Duration idle_timeout{}, keepalive_delay{}, reconnect_delay{};  ///< o2net timeouts
+  std::string other_stack{};  ///< StackRow::settings() where that stands in for the above, else empty
   bool operator==(const ClusterSettings&) const = default;
   /// "threshold 4, idle 4 s": the settings that decide how long detection and recovery take.
   std::string timeouts() const;

@@ -118,6 +118,7 @@ void to_json(json& out, const ClusterSettings& c) {
          {"idle_ms", ms(c.idle_timeout)},
          {"keepalive_ms", ms(c.keepalive_delay)},
          {"reconnect_ms", ms(c.reconnect_delay)}};
+  if (!c.other_stack.empty()) out["stack"] = c.other_stack;
 }
 void from_json(const json& in, ClusterSettings& c) {
   const auto ms = [&](const char* key) { return std::chrono::milliseconds(in.value(key, int64_t{0})); };
@@ -129,6 +130,7 @@ void from_json(const json& in, ClusterSettings& c) {
   c.idle_timeout = ms("idle_ms");
   c.keepalive_delay = ms("keepalive_ms");
   c.reconnect_delay = ms("reconnect_ms");
+  c.other_stack = in.value("stack", "");
 }
 
 void to_json(json& out, const CaseResult& c) {

@@ -8,7 +8,9 @@
 #include <map>
 
 #include "base/valid_text.h"
+#include "cluster/dlm_line.h"
 #include "console/guest_clock.h"
+#include "judge/dlm_audit.h"
 
 namespace o2lab {
 
@@ -153,12 +155,30 @@ void recoveries(Spans& spans, const Event& e) {
   const auto has = [&](const char* words) { return text.find(words) != std::string::npos; };
   for (const auto& [begin, end, label] :
        {std::tuple{"Begin replay journal", "End replay journal", "journal replay"},
-        std::tuple{"Begin recovery on domain", "End recovery on domain", "lock domain recovery"}}) {
+        std::tuple{"Begin recovery on domain", "End recovery on domain", "lock domain recovery"},
+        std::tuple{": Replaying journal...", ": Journal replayed in ", "GFS2 journal replay"}}) {
     const std::string key = fmt::format("node {} {}", e.node, label);
     if (has(begin))
       spans.begin(key, {Span::Kind::recovery, e.node, node_recovered(text), e.at, {}, true, label, e.source});
     if (has(end)) spans.end(key, e.at);
   }
+}
+
+/// Members and recoveries of fs/dlm. Its lines of a recovery also come when nodes join and leave, so the span
+/// begins with the removal of a member.
+void lockspaces(Spans& spans, const Event& e) {
+  const std::optional<DlmLine> line = dlm_line_of(e);
+  if (!line || line->member == e.node) return;
+  const std::string member = fmt::format("node {} member {} of {}", e.node, line->member, line->lockspace);
+  const std::string recovery = fmt::format("node {} recovers {}", e.node, line->lockspace);
+  if (line->says == DlmLine::Says::added)
+    spans.begin(member, {Span::Kind::member, e.node, line->member, e.at, {}, true, {}, e.source});
+  if (line->says == DlmLine::Says::removed) {
+    spans.end(member, e.at);
+    spans.begin(recovery,
+                {Span::Kind::recovery, e.node, line->member, e.at, {}, true, "lockspace recovery", e.source});
+  }
+  if (line->says == DlmLine::Says::recovered) spans.end(recovery, e.at);
 }
 
 /// Time from the fault that should cause this death to the death; nullopt if the death was not expected or is
@@ -221,6 +241,7 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
     clock_steps(spans, e, off);
     relations(spans, e);
     recoveries(spans, e);
+    lockspaces(spans, e);
   }
   return spans.take();
 }
@@ -250,7 +271,13 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
       return e.node == s.node && e.is("lab", "gone") && e.at == s.to;
     });
   };
+  const std::vector<Eviction> evictions = evictions_of(events);
   for (DeathTimes& death : out) {
+    // The members of a restored lockspace have no span.
+    for (const Eviction& eviction : evictions)
+      if (eviction.lost == death.node && eviction.member_since <= death.at && eviction.at >= death.at &&
+          eviction.at <= to && !death.detected)
+        death.detected = eviction.at - death.at;
     for (const Span& s : spans) {
       // Skip survivors without the tracepoints, and those that joined after this death: their events concern
       // a later one.

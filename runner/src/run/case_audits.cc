@@ -3,7 +3,9 @@
 
 #include <fmt/ranges.h>
 
+#include "cluster/stack.h"
 #include "judge/audit.h"
+#include "judge/dlm_audit.h"
 #include "judge/fence_audit.h"
 #include "judge/fence_order_audit.h"
 #include "judge/node_event_audit.h"
@@ -67,7 +69,7 @@ void CaseAudits::skip_rest(const std::string& why) {
 void CaseAudits::deaths_heard(AuditResult& result, WaitHub& hub, Deadline until) {
   result.looked_at = "what the survivors heard";
   // In user mode a node learns of a death from the program that changes the region's links.
-  if (spec_.heartbeat_mode == HeartbeatMode::user) {
+  if (stack_named(stack_in(spec_)).o2cb != HeartbeatMode::disk) {
     result.outcome = AuditResult::Outcome::skip;
     return;
   }
@@ -159,7 +161,7 @@ void CaseAudits::of_record(const fs::path& case_dir, const std::map<int, Heartbe
       // The missing part of the recording may contain the forbidden write.
       if (!gaps.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
     });
-    if (spec_.heartbeat_mode == HeartbeatMode::disk)
+    if (stack_named(stack_in(spec_)).o2cb == HeartbeatMode::disk)
       make(kDownWasSilent, [&](AuditResult& result) {
         result =
             audit_silence(on_host_clock(timeline([](const Event& event) { return event.source != "ssh"; })),
@@ -171,7 +173,10 @@ void CaseAudits::of_record(const fs::path& case_dir, const std::map<int, Heartbe
     // sbd runs only on nodes with a watchdog.
     if (topology.watchdog)
       for (const Event& event : sbd_events(record, Clock::now())) lab_.events().add(event);
-    if (topology.host_power || topology.watchdog)
+    if (!stack_of(topology).o2cb)
+      make(kFenceBeforeLocks,
+           [&](AuditResult& result) { result = audit_fence_before_locks(timeline(everything)); });
+    else if (topology.host_power || topology.watchdog)
       make(kFenceBeforeDown,
            [&](AuditResult& result) { result = audit_fence_order(on_host_clock(timeline(everything))); });
     if (live_.is_up()) return;

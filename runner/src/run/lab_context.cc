@@ -7,6 +7,7 @@
 
 #include "base/paths.h"
 #include "cluster/o2cb_script.h"
+#include "cluster/stack.h"
 #include "run/host_info.h"
 #include "vm/libvirt_hypervisor.h"
 
@@ -146,6 +147,9 @@ Topology LabContext::topology_for(const CaseSpec& spec) const {
   topology.heartbeat_mode = spec.heartbeat_mode;
   topology.stack = stack_in(spec);
   topology.file_system = spec.file_system;
+  if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
+  if (const std::string wrong = stack_error(topology.stack, topology.file_system); !wrong.empty())
+    fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, wrong);
   if (!spec.format.empty()) topology.format = spec.format;
   return topology;
 }

@@ -12,11 +12,13 @@ namespace {
 constexpr Duration kDies = 60s;  ///< time limit for a node to die when told to
 
 Cause cause_named(const std::string& name) {
-  for (const Cause cause : {Cause::quorum, Cause::disk_timeout, Cause::own_link, Cause::panic,
-                            Cause::watchdog, Cause::poison_pill, Cause::guest_reboot, Cause::guest_power_off})
+  for (const Cause cause :
+       {Cause::quorum, Cause::disk_timeout, Cause::own_link, Cause::panic, Cause::host_power, Cause::watchdog,
+        Cause::poison_pill, Cause::guest_reboot, Cause::guest_power_off})
     if (name == name_of(cause)) return cause;
   fail(ErrorKind::input,
-       "--cause {}: use quorum, disk_timeout, own_link, panic, watchdog, poison_pill, guest_reboot or "
+       "--cause {}: use quorum, disk_timeout, own_link, panic, host_power, watchdog, poison_pill, "
+       "guest_reboot or "
        "guest_power_off",
        name);
 }

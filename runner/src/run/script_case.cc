@@ -16,6 +16,7 @@
 #include "base/trimmed.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "caseapi/case_stacks.h"
 #include "run/lab_control.h"
 #include "run/lab_record.h"
 #include "run/script_failure.h"
@@ -96,6 +97,20 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
          if (lower(e.value) != "disk" && lower(e.value) != "user")
            fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.place, e.value);
          spec.heartbeat_mode = lower(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
+       }},
+      {"stack",
+       [](CaseSpec& spec, const Entry& e) {
+         spec.any_stack = lower(e.value) == "any";
+         if (spec.any_stack) return;
+         spec.stack = lower(e.value);
+         if (const std::string wrong = stack_error(spec.stack, "ocfs2"); !wrong.empty())
+           fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, wrong);
+       }},
+      {"fs",
+       [](CaseSpec& spec, const Entry& e) {
+         OnFileSystem(lower(e.value))(spec);
+         if (const std::string wrong = stack_error("dlm", spec.file_system); !wrong.empty())
+           fail(ErrorKind::input, "{}: Fs: {}", e.place, wrong);
        }},
       {"selection",
        [](CaseSpec& spec, const Entry& e) {
@@ -248,6 +263,13 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   spec.real_time = true;  // the script uses the host's clock
   spec.guards = "the steps of " + script.filename().native() + " succeed";
   for (const Entry& one : header_of(script, text)) keys().at(lower(one.key))(spec, one);
+  if (!spec.stack.empty() || spec.file_system != "ocfs2") {
+    try {
+      put_on_stack(spec, stack_in(spec), std::string(spec.file_system));
+    } catch (const Error& error) {
+      fail(ErrorKind::input, "{}: {}", script.native(), error.what());
+    }
+  }
   if (!has_pacemaker(spec.ready)) return spec;
   spec.heartbeat_mode = HeartbeatMode::user;
   if (spec.topology.empty()) spec.topology = spec.nodes > 3 ? "stack-five-node" : "stack-three-node";

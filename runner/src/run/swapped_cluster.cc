@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cluster/o2cb_script.h"
+#include "cluster/stack.h"
 #include "judge/audit.h"
 
 namespace o2lab {
@@ -85,6 +86,8 @@ bool SwappedCluster::empty_nodes(const CaseSpec& spec) {
   const bool spoilt = evidence_.record.was_interrupted() ||
                       (so_far.failure != FailureClass::none && so_far.failure != FailureClass::expectation);
   if (!live_.is_up() || spoilt || !so_far.kernel_reports.empty() || !spec.umount) return false;
+  // The daemons of other stacks keep their modules in use.
+  if (!stack_of(live_.cluster().topology()).o2cb) return false;
   evidence_.record.set_step("empty the nodes");
   // With patches, unloading must leave nothing behind but the known leak. Without patches, reports do not
   // fail the case, as they say nothing about the series. Any report ends the nodes.

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "caseapi/case_stacks.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/error.h"
+
+namespace o2lab {
+namespace case_stacks_test {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class ChooseStacks : public testing::Test {
+ protected:
+  static void SetUpTestSuite() {
+    const auto add = [](const char* name, const std::vector<CaseOption>& options) {
+      CaseSpec spec;
+      spec.suite = "OnStacks";
+      spec.name = name;
+      register_case(spec, nullptr, options);
+    };
+    add("Any", {OnAnyStack(), Part("00")});
+    add("Format", {OnAnyStack(), OnFileSystem("ocfs2"), Nodes(5)});
+    add("Silent", {});
+    add("User", {UserMode()});
+    add("Own", {OnStack("dlm"), Nightly()});
+  }
+  static std::string refusal(const StackChoice& choice, const std::string& pattern, bool nightly = true) {
+    try {
+      choose_stacks(choice, {pattern}, nightly);
+    } catch (const Error& error) {
+      return error.what();
+    }
+    return "no refusal";
+  }
+};
+
+TEST_F(ChooseStacks, MakesTheMatrixOfWhatCasesSayTheyAreFor) {
+  EXPECT_THAT(
+      choose_stacks({{"o2cb", "dlm"}, {"ocfs2", "gfs2"}}, {"OnStacks.*"}, true),
+      ElementsAre("OnStacks.Any", "OnStacks.Format", "OnStacks.Silent", "OnStacks.Any/dlm",
+                  "OnStacks.Format/dlm", "OnStacks.Own", "OnStacks.Any/dlm_gfs2", "OnStacks.Own/dlm_gfs2"));
+  EXPECT_THAT(choose_stacks({{}, {"gfs2"}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.Any/dlm_gfs2"));
+  EXPECT_THAT(choose_stacks({{"o2cb-user"}, {}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.User"));
+}
+
+TEST_F(ChooseStacks, TakesAnyCaseThatIsNamedInFullAndCanRunThere) {
+  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"OnStacks.Silent"}, false), ElementsAre("OnStacks.Silent/dlm"));
+  EXPECT_EQ(refusal({{"dlm"}, {}}, "OnStacks.User"), "OnStacks.User: it is for the stack o2cb-user");
+  EXPECT_EQ(refusal({{"o2cb"}, {}}, "OnStacks.Own"), "OnStacks.Own: it is for the stack dlm");
+  EXPECT_EQ(refusal({{}, {"gfs2"}}, "OnStacks.Format"), "OnStacks.Format: it is about ocfs2");
+}
+
+TEST_F(ChooseStacks, RefusesWhatThereIsNot) {
+  EXPECT_THAT(refusal({{"pcmk"}, {}}, "*"), HasSubstr("\"pcmk\" is no cluster stack: use o2cb, "));
+  EXPECT_THAT(refusal({{"dlm"}, {"xfs"}}, "*"),
+              HasSubstr("\"xfs\" is no file system of the lab: use gfs2, ocfs2"));
+  EXPECT_THAT(refusal({{"o2cb"}, {"gfs2"}}, "*"), HasSubstr("gfs2 does not run on the stack o2cb: use dlm"));
+  EXPECT_THAT(refusal({{"dlm"}, {}}, "OnStacks.Ow*", false), HasSubstr("--selection all"));
+}
+
+TEST_F(ChooseStacks, ANameAloneFindsTheCaseOnItsStack) {
+  const RegisteredCase* five = find_case("OnStacks.Format/dlm");
+  ASSERT_NE(five, nullptr);
+  EXPECT_EQ(stack_in(five->spec), "dlm");
+  EXPECT_EQ(five->spec.topology, "stack-five-node");
+  EXPECT_FALSE(begins_with_disk_heartbeat(five->spec));
+  EXPECT_EQ(find_case("OnStacks.Any/dlm_gfs2")->spec.part, "");
+  EXPECT_EQ(find_case("OnStacks.Format/dlm_gfs2"), nullptr);
+}
+
+}  // namespace case_stacks_test
+}  // namespace o2lab

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/dlm_audit.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "cluster/dlm_line.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Each console reaches the host by itself, so a line may come after what it has caused on another node.
+constexpr Duration kConsoleLag = 2s;
+
+int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& lockspace) {
+  for (const Event& event : timeline) {
+    if (!event.is("lab", "volume")) continue;
+    const int volume = event.fields.value("volume", 0);
+    if (lockspace == event.fields.value("region", "") || lockspace == gfs2_name(volume)) return volume;
+  }
+  return -1;
+}
+
+/// When the node that removes a member had last taken it in.
+TimePoint member_since(const std::vector<Event>& timeline, const Event& removal, const DlmLine& removed) {
+  TimePoint since = TimePoint::min();
+  for (const Event& event : timeline)
+    if (event.node == removal.node && event.at < removal.at)
+      if (const auto line = dlm_line_of(event); line && line->says == DlmLine::Says::added &&
+                                                line->member == removed.member &&
+                                                line->lockspace == removed.lockspace)
+        since = event.at;
+  return since;
+}
+
+bool asked_to_leave(const std::vector<Event>& timeline, const DlmLine& removed, TimePoint from,
+                    TimePoint to) {
+  return std::any_of(timeline.begin(), timeline.end(), [&](const Event& event) {
+    if (event.node != removed.member || event.at < from || event.at > to + kConsoleLag) return false;
+    const std::optional<DlmLine> line = dlm_line_of(event);
+    return line && line->says == DlmLine::Says::leaving && line->lockspace == removed.lockspace;
+  });
+}
+
+/// What is wrong with an eviction; empty if nothing.
+std::string wrong_with_eviction(const std::vector<Event>& timeline, const Eviction& eviction) {
+  bool ended = false, proven = false;
+  for (const Event& event : timeline) {
+    if (event.node != eviction.lost || event.at < eviction.member_since || event.at > eviction.at) continue;
+    if (event.is("lab", "gone")) ended = true;
+    if (event.is("lab", "power_on") ||
+        (event.is("power", "done") && event.fields.value("action", "") != "on" &&
+         !event.fields.value("answer", "").starts_with("failed")))
+      proven = ended;
+  }
+  if (proven) return "";
+  return fmt::format("node{} gave away the locks of node{} {}", eviction.survivor, eviction.lost,
+                     ended ? "before anybody had confirmed its fence" : "while that still ran");
+}
+
+}  // namespace
+
+std::vector<Eviction> evictions_of(const std::vector<Event>& timeline) {
+  std::vector<Eviction> out;
+  for (const Event& event : timeline) {
+    const std::optional<DlmLine> line = dlm_line_of(event);
+    if (!line || line->says != DlmLine::Says::removed) continue;
+    const TimePoint since = member_since(timeline, event, *line);
+    if (!asked_to_leave(timeline, *line, since, event.at))
+      out.push_back(
+          {event.node, line->member, volume_of_lockspace(timeline, line->lockspace), since, event.at});
+  }
+  return out;
+}
+
+AuditResult audit_fence_before_locks(const std::vector<Event>& timeline) {
+  AuditResult result;
+  result.name = kFenceBeforeLocks;
+  const std::vector<Eviction> evictions = evictions_of(timeline);
+  for (const Eviction& eviction : evictions) {
+    std::string wrong = wrong_with_eviction(timeline, eviction);
+    if (wrong.empty()) continue;
+    result.findings.push_back(std::move(wrong));
+    result.wrong_since.push_back(eviction.at);
+    result.finding_nodes.push_back({eviction.lost, eviction.survivor});
+  }
+  std::set<std::string> fences;
+  for (const Event& event : timeline)
+    if (event.is("power", "asked"))
+      fences.insert(fmt::format("; node{} asked to fence node{}", event.fields.value("by", 0), event.node));
+  result.looked_at = fmt::format("{} evictions from lockspaces", evictions.size());
+  for (const std::string& fence : fences) result.looked_at += fence;
+  return result;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/dlm_audit.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "judge/timeline.h"
+
+namespace o2lab {
+namespace dlm_audit_test {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+/// Three restored nodes with the GFS2 volume 0; an event every five seconds.
+class Timeline {
+ public:
+  Timeline() {
+    for (const int node : {1, 2, 3}) boots(node);
+    add(0, "lab", "volume", {{"volume", 0}, {"region", ""}});
+  }
+  Timeline& boots(int node) { return add(node, "lab", "power_on", {}); }
+  Timeline& ends(int node) {
+    return add(node, "lab", "gone", {}).add(node, "judge", "death", {{"cause", "panic"}});
+  }
+  Timeline& fenced(int node, const char* answer = "ok") {
+    return add(node, "power", "done", {{"action", "off"}, {"answer", answer}});
+  }
+  Timeline& says(int node, const std::string& text) {
+    return add(node, "console", "line", {{"text", "[   51.234567] dlm: volume0: " + text}});
+  }
+  const std::vector<Event>& events() const { return events_; }
+  std::vector<std::string> findings() const { return audit_fence_before_locks(events_).findings; }
+
+ private:
+  Timeline& add(int node, const char* source, const char* kind, nlohmann::json fields) {
+    events_.push_back(Event{TimePoint(5s * events_.size()), node, source, kind, std::move(fields)});
+    return *this;
+  }
+  std::vector<Event> events_;
+};
+
+constexpr const char* kUnfenced = "node1 gave away the locks of node3 before anybody had confirmed its fence";
+constexpr const char* kAlive = "node1 gave away the locks of node3 while that still ran";
+
+TEST(FenceBeforeLocks, TakesAFenceOrANewBootAsProof) {
+  EXPECT_THAT(Timeline().ends(3).fenced(3).says(1, "remove member 3").findings(), IsEmpty());
+  EXPECT_THAT(Timeline().ends(3).boots(3).says(1, "remove member 3").findings(), IsEmpty());
+}
+
+TEST(FenceBeforeLocks, NamesLocksThatGoWithoutProof) {
+  EXPECT_THAT(Timeline().says(1, "remove member 3").ends(3).fenced(3).findings(), ElementsAre(kAlive));
+  EXPECT_THAT(Timeline().ends(3).says(1, "remove member 3").fenced(3).findings(), ElementsAre(kUnfenced));
+  EXPECT_THAT(Timeline().ends(3).fenced(3, "failed: no").says(1, "remove member 3").findings(),
+              ElementsAre(kUnfenced));
+}
+
+TEST(FenceBeforeLocks, ANodeThatLeavesNeedsNoFence) {
+  EXPECT_THAT(
+      evictions_of(Timeline().says(3, "leaving the lockspace group...").says(1, "remove member 3").events()),
+      IsEmpty());
+}
+
+TEST(FenceBeforeLocks, WhatWasBeforeANodeJoinedAgainDoesNotCount) {
+  Timeline left;
+  left.says(3, "leaving the lockspace group...").says(1, "remove member 3").says(1, "add member 3");
+  EXPECT_THAT(left.says(1, "remove member 3").findings(), ElementsAre(kAlive));
+  Timeline fenced;
+  fenced.ends(3).fenced(3).says(1, "remove member 3").boots(3).says(1, "add member 3");
+  EXPECT_THAT(fenced.says(1, "remove member 3").findings(), ElementsAre(kAlive));
+}
+
+TEST(DeathOnDlm, IsDetectedByTheRemovalAndRecoveredWithTheLockspace) {
+  Timeline timeline;
+  timeline.ends(3).fenced(3).says(1, "remove member 3").says(1, "dlm_recover 5 generation 4 done: 264 ms");
+  const std::vector<DeathTimes> deaths = deaths_of(timeline.events(), TimePoint(), TimePoint(1h));
+  ASSERT_EQ(deaths.size(), 1U);
+  EXPECT_EQ(deaths[0].detected, 10s);
+  EXPECT_EQ(deaths[0].recovered, 15s);
+}
+
+}  // namespace dlm_audit_test
+}  // namespace o2lab
