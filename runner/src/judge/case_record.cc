@@ -2,22 +2,11 @@
 #include "judge/case_record.h"
 
 #include <algorithm>
-#include <array>
 
 #include "console/report_rules.h"
+#include "judge/audits.h"
 
 namespace o2lab {
-
-namespace {
-
-/// Audits whose findings are lost or damaged data, however late the nodes were.
-bool is_about_data(const std::string& audit) {
-  constexpr std::array<std::string_view, 4> audits{
-      "acknowledged_writes_present", "same_content_on_every_node", "fsck_clean", "deleted_files_gone"};
-  return std::find(audits.begin(), audits.end(), audit) != audits.end();
-}
-
-}  // namespace
 
 void CaseRecord::reset() {
   const std::lock_guard lock(mutex_);

@@ -11,6 +11,7 @@
 #include "judge/lock_state.h"
 #include "run/artefacts.h"
 #include "run/lab_control.h"
+#include "judge/audit.h"
 
 namespace o2lab {
 
@@ -56,6 +57,12 @@ Verdict verdict_of(const CaseRecord& record, FailureClass failure) {
   if (record.was_interrupted()) return Verdict::skip;
   if (failure == FailureClass::none) return Verdict::pass;
   return failure == FailureClass::infra ? Verdict::error : Verdict::fail;
+}
+
+/// Why a case has no audits of its nodes and volumes; empty if it has.
+std::string why_no_audits(const CaseSpec& spec) {
+  if (spec.ready == Ready::booted) return "the case runs no cluster";
+  return spec.umount ? "" : "the case leaves its nodes as they are";
 }
 
 }  // namespace
@@ -134,20 +141,87 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
     wanted.body(lab);
     evidence_.record.set_step("");
   });
-  const std::map<int, HeartbeatRegion> regions = end(spec, brought_up);
+  const std::map<int, HeartbeatRegion> regions = end(spec, case_dir, brought_up);
   recording_errors([&] { source_.end(case_dir); });
   conclude(spec, case_dir, regions, result);
   return result;
 }
 
-std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, bool brought_up) {
+Scene CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
+  Topology topology;
+  try {
+    topology = lab_.topology_for(spec);
+  } catch (const Error&) {
+    // The attempt has failed by this already.
+  }
+  topology.nodes = spec.nodes;
+  topology.volumes = spec.volumes;
+  Cluster* cluster = live_.is_up() ? &live_.cluster() : nullptr;
+  return {evidence_.record, lab_.events(), begun_, &lab_.hub(), cluster, topology, lab_.runtime_dir(), case_dir};
+}
+
+void CaseAttempt::audit_passed(const CaseSpec& spec, Scene& scene, const std::function<void()>& release) {
+  scene.record.set_step("audit");
+  live_.cluster().heal();
+  if (const std::string why = why_no_audits(spec); !why.empty()) return skip_audits(scene, why);
+  run_audits(scene, Audit::When::mounted);
+  unmount_all(live_.cluster());
+  run_audits(scene, Audit::When::unmounted);
+  // The console line of kmemleak does not say whose memory leaked; the audit does.
+  scene.record.only_note_reports("kmemleak: ");
+  audit_leaks(live_.cluster(), lab_.hub());
+  release();
+  scene.record.set_step("audit");
+  run_audits(scene, Audit::When::released);
+  scene.record.set_step("");
+}
+
+bool CaseAttempt::audit_failed(const CaseSpec& spec, Scene& scene, bool brought_up) {
+  const auto nobody_to_ask = [&]() -> std::string {
+    if (lab_.interrupted()) return "the run was interrupted";
+    if (std::string why = why_no_audits(spec); !why.empty()) return why;
+    CaseResult so_far;
+    scene.record.into(so_far);
+    if (so_far.failure == FailureClass::infra) return "the lab itself had failed";
+    if (!brought_up || !live_.is_up()) return "the nodes were never brought up";
+    return lab_.options().keep ? "--keep left the nodes to whoever looked at them" : "";
+  };
+  if (const std::string why = nobody_to_ask(); !why.empty()) {
+    skip_audits(scene, why);
+    return false;
+  }
+  scene.record.set_step("audit after the failure");
+  recording_errors([&] { live_.cluster().heal(); });
+  // The lab's own hub would end every wait because the case has failed.
+  WaitHub hub;
+  const WaitHub::Guard stops = hub.add_interrupt([this]() -> std::optional<Error> {
+    if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
+    return std::nullopt;
+  });
+  Scene late = scene;
+  late.hub = &hub;
+  run_late_audits(late, Audit::When::mounted);
+  return true;
+}
+
+void CaseAttempt::note_regions() {
+  if (!live_.is_up()) return;
+  try {
+    for (int volume = 0; volume < live_.cluster().plan().volumes; ++volume)
+      lab_.events().add(0, "lab", "volume", {{"volume", volume}, {"region", live_.o2cb().uuid(volume)}});
+  } catch (const Error& error) {
+    lab_.events().add(0, "lab", "volumes_unknown", {{"error", error.what()}});
+  }
+}
+
+std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir, bool brought_up) {
   CaseRecord& record = evidence_.record;
-  CaseAudits audits(lab_, live_, evidence_, spec, begun_);
+  Scene scene = scene_of(spec, case_dir);
   bool released = false;
   const auto release = [&] {
     if (!std::exchange(released, true)) source_.release(spec);
   };
-  if (!record.failed()) recording_errors([&] { audits.after_success(release); });
+  if (!record.failed()) recording_errors([&] { audit_passed(spec, scene, release); });
   // Check now, while the disks of the case still exist: they may be what fills the file system.
   if (record.failed()) lab_.check_space();
   const bool keeps_state = record.failed() && live_.is_up() && !lab_.interrupted();
@@ -155,11 +229,14 @@ std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, bool broug
   state_dir_.clear();
   if (record.failed() && lab_.options().keep && !lab_.interrupted() && live_.is_up()) wait_for_user(spec);
   std::map<int, HeartbeatRegion> regions = live_.regions();
-  audits.note_regions();
-  const bool fsck_follows = record.failed() && audits.after_failure(brought_up);
+  note_regions();
+  const bool fsck_follows = record.failed() && audit_failed(spec, scene, brought_up);
   release();
   if (keeps_state) bundle_.keep_volumes(live_.cluster());
-  if (fsck_follows) audits.after_failure_fsck();
+  if (fsck_follows) {
+    run_late_audits(scene, Audit::When::released);
+    record.set_step("");
+  }
   return regions;
 }
 
@@ -167,7 +244,9 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
                            const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
   CaseRecord& record = evidence_.record;
   for (const Finding& wrong : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, wrong);
-  CaseAudits(lab_, live_, evidence_, spec, begun_).of_record(case_dir, regions);
+  Scene scene = scene_of(spec, case_dir);
+  scene.regions = regions;
+  if (!record.was_interrupted()) recording_errors([&] { run_audits(scene, Audit::When::ended); });
   for (const Finding& missing : record.missing()) record.fail(FailureClass::expectation, missing);
   if (!record.failed())
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);

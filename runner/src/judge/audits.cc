@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A new audit is a file NAME_audit.cc with one function, and a row in kAudits.
+#include "judge/audits.h"
+
+#include <fmt/ranges.h>
+
+#include "cluster/stack.h"
+#include "judge/audit.h"
+#include "judge/dlm_audit.h"
+#include "judge/fence_audit.h"
+#include "judge/fence_order_audit.h"
+#include "judge/node_event_audit.h"
+#include "judge/sbd_record.h"
+#include "judge/silence_audit.h"
+#include "judge/timeline.h"
+
+namespace o2lab {
+
+namespace {
+
+bool any_event(const Event&) {
+  return true;
+}
+
+bool has_disk_heartbeat(const Scene& scene) {
+  return stack_of(scene.topology).o2cb == HeartbeatMode::disk;
+}
+
+bool has_no_o2cb(const Scene& scene) {
+  return !stack_of(scene.topology).o2cb;
+}
+
+bool has_o2cb_and_fence_device(const Scene& scene) {
+  return !has_no_o2cb(scene) && (scene.topology.host_power || scene.topology.watchdog);
+}
+
+bool has_no_cluster(const Scene& scene) {
+  return scene.cluster == nullptr;
+}
+
+void views_agree(Scene& scene, AuditResult& result) {
+  audit_views(result, *scene.cluster, *scene.hub, scene.settled());
+}
+
+void deaths_heard(Scene& scene, AuditResult& result) {
+  result.looked_at = "what the survivors heard";
+  // In user mode a node learns of a death from the program that changes the region's links.
+  if (!has_disk_heartbeat(scene)) {
+    result.outcome = AuditResult::Outcome::skip;
+    return;
+  }
+  scene.hub->wait("every survivor to hear of every death", scene.settled(), [&] {
+    result.findings = unheard_deaths(scene.timeline(is_membership_event));
+    return Seen{result.findings.empty(), fmt::format("{}", fmt::join(result.findings, "; "))};
+  });
+}
+
+void journals_replayed(Scene& scene, AuditResult& result) {
+  audit_journals(result, *scene.cluster, *scene.hub, scene.settled(), scene.recovered);
+  // Where nobody has a volume mounted any more, a node that died may have left its journal.
+  if (scene.timeline([](const Event& event) { return event.is("judge", "death"); }).empty())
+    for (int volume = 0; volume < scene.topology.volumes; ++volume) scene.recovered.insert(volume);
+}
+
+void same_content(Scene& scene, AuditResult& result) {
+  audit_contents(result, *scene.cluster, *scene.hub, scene.within(60s), scene.within(120s).left());
+}
+
+void acknowledged_present(Scene& scene, AuditResult& result) {
+  audit_acknowledged(result, *scene.cluster, scene.record.acked(), scene.within(60s));
+}
+
+void no_lock_resource(Scene& scene, AuditResult& result) {
+  audit_lock_resources(result, *scene.cluster, *scene.hub);
+}
+
+void fsck_after_crash(Scene& scene, AuditResult& result, Deadline until) {
+  result.looked_at = fmt::format("{} volumes, as the crash left them", scene.topology.volumes);
+  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
+    const SharedDisk& disk = scene.cluster->disk(volume);
+    // A case that ended normally would have formatted this volume again.
+    if (is_sbd_disk(disk.path()))
+      result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
+    else
+      audit_crashed_volume(disk, until);
+  }
+}
+
+void fsck_clean(Scene& scene, AuditResult& result) {
+  if (scene.late) return fsck_after_crash(scene, result, *scene.late);
+  result.looked_at = fmt::format("{} volumes", scene.topology.volumes);
+  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
+    const VolumeFaults faults = check_volume(scene.cluster->disk(volume).path());
+    scene.orphans.push_back(faults.orphans);
+    if (!faults.damage.empty()) result.findings.push_back(faults.damage);
+    if (!faults.dirty_journals.empty() && scene.recovered.count(volume) > 0)
+      result.findings.push_back(fmt::format(
+          "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
+          fmt::join(faults.dirty_journals, " ")));
+  }
+}
+
+void deleted_files_gone(Scene& scene, AuditResult& result) {
+  result.looked_at = fmt::format("orphan directories of {} volumes", scene.orphans.size());
+  for (const std::string& orphans : scene.orphans)
+    if (!orphans.empty()) result.findings.push_back("deleted files keep their space: " + orphans);
+}
+
+void no_write_after_fence(Scene& scene, AuditResult& result) {
+  std::vector<std::string> gaps;
+  scene.disks =
+      read_disk_record(scene.case_dir, scene.topology.nodes, std::max(scene.topology.volumes, 1), gaps);
+  const std::vector<Event> all = on_host_clock(scene.timeline(any_event));
+  result = audit_writes_after_fence(all, scene.disks, scene.regions);
+  for (std::string& gap : heartbeats_without_writes(all, scene.disks)) gaps.push_back(std::move(gap));
+  for (const std::string& gap : gaps) result.looked_at += "; " + gap;
+  // The missing part of the recording may contain the forbidden write.
+  if (!gaps.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
+}
+
+void down_was_silent(Scene& scene, AuditResult& result) {
+  const auto all = on_host_clock(scene.timeline([](const Event& event) { return event.source != "ssh"; }));
+  result = audit_silence(all, scene.disks, scene.regions);
+}
+
+void node_events_alternate(Scene& scene, AuditResult& result) {
+  result = audit_node_events(scene.timeline(is_membership_event));
+}
+
+void add_sbd_events(Scene& scene) {
+  // sbd runs only on nodes with a watchdog.
+  if (scene.topology.watchdog)
+    for (const Event& event : sbd_events(scene.disks, Clock::now())) scene.events.add(event);
+}
+
+void fence_before_locks(Scene& scene, AuditResult& result) {
+  add_sbd_events(scene);
+  result = audit_fence_before_locks(scene.timeline(any_event));
+}
+
+void fence_before_down(Scene& scene, AuditResult& result) {
+  add_sbd_events(scene);
+  result = audit_fence_order(on_host_clock(scene.timeline(any_event)));
+}
+
+void host_is_clean(Scene& scene, AuditResult& result) {
+  audit_host(result, scene.runtime_dir, scene.case_dir);
+}
+
+using When = Audit::When;
+
+// After a failure acknowledged writes come first: they must be there at any time, while views take time to
+// agree.
+// clang-format off
+constexpr Audit kAudits[] = {
+    {.name = "membership_views_agree", .when = When::mounted, .look = views_agree, .after_failure = 4},
+    {.name = kDeathsAreHeard, .when = When::mounted, .look = deaths_heard, .after_failure = 3},
+    {.name = kJournalsReplayed, .when = When::mounted, .look = journals_replayed},
+    {.name = "same_content_on_every_node", .when = When::mounted, .look = same_content, .after_failure = 2, .of_data = true},
+    {.name = "acknowledged_writes_present", .when = When::mounted, .look = acknowledged_present, .after_failure = 1, .of_data = true},
+    {.name = "no_lock_resource_left", .when = When::unmounted, .look = no_lock_resource},
+    {.name = "fsck_clean", .when = When::released, .look = fsck_clean, .after_failure = 5, .of_data = true},
+    {.name = kDeletedFilesGone, .when = When::released, .look = deleted_files_gone, .of_data = true},
+    {.name = kNoWriteAfterFence, .when = When::ended, .look = no_write_after_fence},
+    {.name = kDownWasSilent, .when = When::ended, .look = down_was_silent, .applies = has_disk_heartbeat},
+    {.name = kNodeEventsAlternate, .when = When::ended, .look = node_events_alternate},
+    {.name = kFenceBeforeLocks, .when = When::ended, .look = fence_before_locks, .applies = has_no_o2cb},
+    {.name = kFenceBeforeDown, .when = When::ended, .look = fence_before_down, .applies = has_o2cb_and_fence_device},
+    {.name = "host_is_clean", .when = When::ended, .look = host_is_clean, .applies = has_no_cluster},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const Audit> all_audits() {
+  return kAudits;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/audits.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "base/temporary_dir.h"
+#include "cluster/stack.h"
+
+namespace o2lab {
+namespace audits_test {
+
+FailureClass after_a_failed_step(const char* audit) {
+  CaseRecord record;
+  record.fail(FailureClass::expectation, "`node1 false` ended with 1");
+  AuditResult result;
+  result.name = audit;
+  result.findings = {"found"};
+  record.audit(std::move(result), late_class(audit));
+  CaseResult out;
+  record.into(out);
+  return out.failure;
+}
+
+TEST(Audits, DamageIsTheKernelsFaultWhateverTheCaseDid) {
+  EXPECT_EQ(after_a_failed_step("fsck_clean"), FailureClass::kernel);
+  EXPECT_EQ(after_a_failed_step("acknowledged_writes_present"), FailureClass::kernel);
+  EXPECT_EQ(after_a_failed_step("membership_views_agree"), FailureClass::expectation);
+}
+
+/// An attempt without nodes: an audit that asks them must not run.
+struct AuditRounds : testing::Test {
+  CaseRecord record;
+  EventLog events;
+  WaitHub hub;
+  Cluster* const none = nullptr;
+  TemporaryDir dir{fs::temp_directory_path()};
+  Scene scene{record, events, 0, &hub, none, {}, dir.path(), dir.path()};
+
+  std::string listed() const {
+    CaseResult result;
+    record.into(result);
+    std::string out;
+    for (const AuditResult& one : result.audits) out += one.name + " ";
+    return out;
+  }
+};
+
+TEST_F(AuditRounds, SkippingListsEachAuditOfNodesAndVolumesOnce) {
+  skip_audits(scene, "no nodes");
+  const std::string once = listed();
+  EXPECT_TRUE(once.starts_with("membership_views_agree ")) << once;
+  EXPECT_TRUE(once.ends_with("fsck_clean deleted_files_gone ")) << once;
+  skip_audits(scene, "again");
+  run_late_audits(scene, Audit::When::mounted);
+  run_late_audits(scene, Audit::When::released);
+  EXPECT_EQ(listed(), once);
+  EXPECT_FALSE(record.failed());
+}
+
+TEST_F(AuditRounds, AnAuditThatDoesNotApplyIsNotListed) {
+  scene.topology.stack = o2cb_user_stack().name;
+  run_audits(scene, Audit::When::ended);
+  EXPECT_TRUE(record.has_audit("no_write_after_fence"));
+  EXPECT_TRUE(record.has_audit("host_is_clean"));
+  EXPECT_FALSE(record.has_audit("a_node_called_down_was_silent"));
+  EXPECT_FALSE(record.has_audit("fence_before_down"));
+}
+
+TEST(Audits, TheTableIsInTheOrderOfItsMoments) {
+  EXPECT_TRUE(std::ranges::is_sorted(all_audits(), {}, &Audit::when));
+  std::set<std::string> names;
+  for (const Audit& audit : all_audits()) EXPECT_TRUE(names.insert(audit.name).second) << audit.name;
+}
+
+}  // namespace audits_test
+}  // namespace o2lab
