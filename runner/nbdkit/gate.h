@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <list>
 #include <mutex>
+#include <optional>
 
 #include "disk/disk_rules.h"
 
@@ -55,6 +56,11 @@ class Gate::Pass {
     if (gate_ != nullptr) gate_->leave(request_);
   }
   explicit operator bool() const { return gate_ != nullptr; }
+  /// The number of the rule with this action that is to change the request, if there is one.
+  std::optional<int> changed_by(DiskRule::Action action) const {
+    const auto found = request_->changes.find(action);
+    return found == request_->changes.end() ? std::nullopt : std::optional(found->second);
+  }
 
  private:
   Gate* gate_ = nullptr;

@@ -199,7 +199,8 @@ Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& asked) {
       fault.range == DiskFault::Range::all ? HeartbeatRegion{} : heartbeat_region(fault.volume);
   std::vector<std::pair<int, int>> rules;
   for (const Node* node : nodes) {
-    if (fault.rule.action == DiskRule::Action::eio) record_.expect_io_errors(node->number());
+    if (row_of(fault.rule.action).effect == DiskAction::Effect::fails)
+      record_.expect_io_errors(node->number());
     // Each path gets its own jitter.
     const uint64_t seed = seed_ + static_cast<uint64_t>(node->number() * 16 + fault.volume);
     rules.emplace_back(

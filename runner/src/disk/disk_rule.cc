@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "disk/disk_rule.h"
 
+#include <algorithm>
 #include <charconv>
 #include <limits>
 #include <sstream>
@@ -45,12 +46,9 @@ class Words {
   std::istringstream in_;
 };
 
-DiskRule::Action action_of(const std::string& word, const std::string& all) {
-  using Action = DiskRule::Action;
-  for (const Action action : {Action::hang, Action::eio, Action::delay, Action::rate})
-    if (word == name_of(action)) return action;
-  fail(ErrorKind::input, "disk rule '{}': {} is no action", all, word);
-}
+static_assert(std::ranges::all_of(kDiskActions,
+                                  [](const DiskAction& row) { return &row_of(row.action) == &row; }),
+              "the rows are in the order of DiskRule::Action");
 
 }  // namespace
 
@@ -62,18 +60,14 @@ bool DiskRule::is_for(bool write, uint64_t at, uint64_t bytes) const {
   return outside ? at < offset || end > rule_end : at < rule_end && end > offset;
 }
 
+const DiskAction* find_disk_action(std::string_view name) {
+  for (const DiskAction& row : kDiskActions)
+    if (name == row.name) return &row;
+  return nullptr;
+}
+
 const char* name_of(DiskRule::Action action) {
-  switch (action) {
-    case DiskRule::Action::hang:
-      return "hang";
-    case DiskRule::Action::eio:
-      return "eio";
-    case DiskRule::Action::delay:
-      return "delay";
-    case DiskRule::Action::rate:
-      return "rate";
-  }
-  return "?";
+  return row_of(action).name;
 }
 
 const char* operations_of(const DiskRule& rule) {
@@ -85,16 +79,20 @@ std::string text_of(const DiskRule& rule) {
       fmt::format("{} {}{}", name_of(rule.action), rule.reads ? "r" : "", rule.writes ? "w" : "");
   out += rule.length == 0 ? " all"
                           : fmt::format(" {} {} {}", rule.outside ? "out" : "in", rule.offset, rule.length);
-  if (rule.action == DiskRule::Action::delay)
+  if (row_of(rule.action).values == DiskAction::Values::delay)
     out += fmt::format(" {} {} {}", rule.delay.count(), rule.jitter.count(), rule.seed);
-  if (rule.action == DiskRule::Action::rate) out += fmt::format(" {}", rule.bytes_per_second);
+  if (row_of(rule.action).values == DiskAction::Values::rate)
+    out += fmt::format(" {}", rule.bytes_per_second);
   return out;
 }
 
 DiskRule parse_disk_rule(std::string_view text) {
   Words words(text);
   DiskRule rule;
-  rule.action = action_of(words.word("action"), words.all());
+  const std::string name = words.word("action");
+  const DiskAction* row = find_disk_action(name);
+  if (row == nullptr) fail(ErrorKind::input, "disk rule '{}': {} is no action", words.all(), name);
+  rule.action = row->action;
   const std::string operations = words.word("operations");
   if (operations != "r" && operations != "w" && operations != "rw")
     fail(ErrorKind::input, "disk rule '{}': operations are r, w or rw", words.all());
@@ -109,14 +107,14 @@ DiskRule parse_disk_rule(std::string_view text) {
     if (rule.length == 0 || rule.offset + rule.length < rule.offset)
       fail(ErrorKind::input, "disk rule '{}': the range is empty or has no end", words.all());
   }
-  if (rule.action == DiskRule::Action::delay) {
+  if (row_of(rule.action).values == DiskAction::Values::delay) {
     rule.delay = words.duration("delay");
     rule.jitter = words.duration("jitter");
     rule.seed = words.number("seed");
     if (rule.jitter > rule.delay)
       fail(ErrorKind::input, "disk rule '{}': the jitter is more than the delay", words.all());
   }
-  if (rule.action == DiskRule::Action::rate) {
+  if (row_of(rule.action).values == DiskAction::Values::rate) {
     rule.bytes_per_second = words.number("rate");
     if (rule.bytes_per_second == 0)
       fail(ErrorKind::input, "disk rule '{}': a rate of 0 is a hang", words.all());

@@ -11,12 +11,7 @@ namespace o2lab {
 
 /// A fault of a disk path, for the requests that match it.
 struct DiskRule {
-  enum class Action {
-    hang,   ///< held until the rule is removed
-    eio,    ///< failed with EIO; they do not reach the file
-    delay,  ///< held for `delay` plus or minus up to `jitter`
-    rate,   ///< one after the other at `bytes_per_second`, in order of arrival
-  };
+  enum class Action { hang, eio, delay, rate };  ///< in the order of kDiskActions
   Action action = Action::hang;
   bool reads = true;
   bool writes = true;  ///< trim and zero are writes
@@ -25,12 +20,44 @@ struct DiskRule {
   bool outside = false;  ///< for everything except that range
   Duration delay = Duration::zero();
   Duration jitter = Duration::zero();  ///< at most `delay`
-  uint64_t bytes_per_second = 0;       ///< at least 1 for rate
+  uint64_t bytes_per_second = 0;       ///< at least 1 for rate: one request after the other
   uint64_t seed = 0;                   ///< for the jitter
 
   /// Whether a request matches: at least one of its bytes is where the rule applies.
   bool is_for(bool write, uint64_t at, uint64_t bytes) const;
 };
+
+/// A kind of disk fault. From its row come the rule's text for nbdkit, `o2lab fault COMMAND` with its help,
+/// the fields of its events, the words on the page, and `disk_fault("NAME")` for cases.
+struct DiskAction {
+  enum class Effect {
+    holds,    ///< the request waits, for as long as DiskRules::ask() says
+    fails,    ///< it ends with EIO and does not reach the file
+    changes,  ///< it passes, and nbdkit/filter.cc does something else with it
+  };
+  enum class Values { none, delay, rate };  ///< delay: with jitter and seed
+  DiskRule::Action action;
+  const char* name;
+  const char* command;
+  const char* does;  ///< for --help
+  Effect effect;
+  Values values = Values::none;
+};
+
+// clang-format off
+inline constexpr DiskAction kDiskActions[] = {
+    {DiskRule::Action::hang, "hang", "disk-hang", "hold requests", DiskAction::Effect::holds},
+    {DiskRule::Action::eio, "eio", "disk-fail", "end requests with EIO", DiskAction::Effect::fails},
+    {DiskRule::Action::delay, "delay", "disk-delay", "delay requests --by, give or take --jitter", DiskAction::Effect::holds, DiskAction::Values::delay},
+    {DiskRule::Action::rate, "rate", "disk-rate", "let --rate bytes a second through", DiskAction::Effect::holds, DiskAction::Values::rate},
+};
+// clang-format on
+
+constexpr const DiskAction& row_of(DiskRule::Action action) {
+  return kDiskActions[static_cast<size_t>(action)];
+}
+/// The row with this name; null if there is none.
+const DiskAction* find_disk_action(std::string_view name);
 
 const char* name_of(DiskRule::Action action);
 /// "reads", "writes", "reads and writes"

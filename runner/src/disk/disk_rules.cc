@@ -27,12 +27,16 @@ DiskRules::Answer DiskRules::ask(Request& request, TimePoint now) {
   bool hang = false;
   bool fail = false;
   TimePoint until = now;
+  request.changes.clear();
   for (auto& [number, entry] : rules_) {
     if (!entry.rule.is_for(request.write, request.offset, request.length)) continue;
-    if (entry.rule.action == Action::hang)
-      hang = true;
-    else if (entry.rule.action == Action::eio)
+    const DiskAction::Effect effect = row_of(entry.rule.action).effect;
+    if (effect == DiskAction::Effect::changes)
+      request.changes.try_emplace(entry.rule.action, number);
+    else if (effect == DiskAction::Effect::fails)
       fail = true;
+    else if (entry.rule.action == Action::hang)
+      hang = true;
     else {
       auto known = request.due.find(number);
       if (known == request.due.end()) known = request.due.emplace(number, due(entry, request, now)).first;

@@ -23,6 +23,8 @@ class DiskRules {
     uint64_t offset = 0;
     uint64_t length = 0;
     std::map<int, TimePoint> due;  ///< by rule number: when that rule releases it; updated by ask()
+    /// Set by ask(): for each action that changes the request, the number of its first rule.
+    std::map<DiskRule::Action, int> changes = {};
   };
   struct Answer {
     enum class What {

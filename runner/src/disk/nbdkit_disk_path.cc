@@ -37,12 +37,12 @@ nlohmann::json fields_of(const DiskRule& rule, const std::string& of, int number
     out["length"] = rule.length;
     out["outside"] = rule.outside;
   }
-  if (rule.action == DiskRule::Action::delay) {
+  if (row_of(rule.action).values == DiskAction::Values::delay) {
     out["delay_ms"] = to_seconds(rule.delay) * 1000;
     out["jitter_ms"] = to_seconds(rule.jitter) * 1000;
     out["seed"] = rule.seed;
   }
-  if (rule.action == DiskRule::Action::rate) out["bytes_per_second"] = rule.bytes_per_second;
+  if (row_of(rule.action).values == DiskAction::Values::rate) out["bytes_per_second"] = rule.bytes_per_second;
   return out;
 }
 
@@ -266,7 +266,7 @@ void NbdkitDiskPath::clear_all_but_standing() {
 void NbdkitDiskPath::lift(bool on) {
   const std::lock_guard lock(mutex_);
   for (const auto& [number, rule] : rules_)
-    if (rule.rule.action != DiskRule::Action::eio)
+    if (row_of(rule.rule.action).effect == DiskAction::Effect::holds)
       ask(on ? fmt::format("clear {}", number) : fmt::format("set {} {}", number, text_of(rule.rule)));
 }
 

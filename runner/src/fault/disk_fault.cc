@@ -1,7 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "fault/disk_fault.h"
 
+#include "base/error.h"
+
 namespace o2lab {
+
+DiskFault disk_fault(std::string_view name) {
+  if (const DiskAction* row = find_disk_action(name);
+      row != nullptr && row->values == DiskAction::Values::none)
+    return {{.action = row->action}};
+  std::string names;
+  for (const DiskAction& row : kDiskActions)
+    if (row.values == DiskAction::Values::none) names += fmt::format("{}, ", row.name);
+  fail(ErrorKind::input, "disk_fault(\"{}\"): use {}or disk_delay() and disk_rate()", name, names);
+}
 
 const char* name_of(DiskFault::Range range) {
   switch (range) {

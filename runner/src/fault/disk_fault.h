@@ -62,6 +62,8 @@ inline DiskFault disk_delay(Duration delay, Duration jitter = Duration::zero()) 
 inline DiskFault disk_rate(uint64_t bytes_per_second) {
   return {{.action = DiskRule::Action::rate, .bytes_per_second = bytes_per_second}};
 }
+/// Any row of kDiskActions that needs no values, by its name. Throws input for other names.
+DiskFault disk_fault(std::string_view name);
 
 /// Name of the range in events.
 const char* name_of(DiskFault::Range range);

@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "base/error.h"
+#include "fault/fault_request.h"
+
 namespace o2lab {
 namespace disk_fault_test {
 
@@ -20,6 +23,20 @@ TEST(DiskFault, ReadsAsASentenceAndIsTheRuleItSays) {
             "delay w in 1118208 130560 2000000000 1000000000 42");
   EXPECT_EQ(text(disk_rate(65536)), "rate rw all 65536");
   EXPECT_EQ(disk_hang().of_volume(1).volume, 1);
+}
+
+TEST(DiskFault, EveryRowOfTheTableIsACommandAndARuleThatTheFilterReads) {
+  for (const DiskAction& row : kDiskActions) {
+    const FaultRequest request{.what = row.command, .nodes = {1}, .by = 1s, .rate = 512};
+    EXPECT_EQ(check(request).hits, FaultKind::Hits::disk);
+    EXPECT_EQ(parse_disk_rule(text(disk_fault_of(request))).action, row.action) << row.name;
+  }
+}
+
+TEST(DiskFault, ByNameOnlyWhereNoValueIsMissing) {
+  EXPECT_EQ(text(disk_fault("eio").reads()), "eio r all");
+  EXPECT_THROW(disk_fault("rate"), Error);
+  EXPECT_THROW(disk_fault("eoi"), Error);
 }
 
 }  // namespace disk_fault_test

@@ -12,8 +12,8 @@ namespace o2lab {
 
 using Hits = FaultKind::Hits;
 
-const std::vector<FaultKind>& fault_kinds() {
-  static const std::vector<FaultKind> kinds{
+static std::vector<FaultKind> all_kinds() {
+  std::vector<FaultKind> kinds{
       {"kill", Hits::node, "cut the power", "", false},
       {"power-on", Hits::node, "boot a node that is off, and set o2cb up in it", "", false},
       {"power-cut", Hits::all,
@@ -31,13 +31,20 @@ const std::vector<FaultKind>& fault_kinds() {
       {"drop", Hits::link, "drop --percent of the frames", "--percent", true},
       {"delay", Hits::link, "delay frames --by, give or take --jitter", "--by", true},
       {"reset-connections", Hits::link, "answer TCP segments with a reset", "", true},
-      {"disk-hang", Hits::disk, "hold requests", "", true},
-      {"disk-fail", Hits::disk, "end requests with EIO", "", true},
-      {"disk-delay", Hits::disk, "delay requests --by, give or take --jitter", "--by", true},
-      {"disk-rate", Hits::disk, "let --rate bytes a second through", "--rate", true},
-      {"expect-death", Hits::node, "fail the case unless the node dies by --cause within --by", "--by",
-       false},
   };
+  for (const DiskAction& row : kDiskActions) {
+    const char* needs = row.values == DiskAction::Values::delay  ? "--by"
+                        : row.values == DiskAction::Values::rate ? "--rate"
+                                                                 : "";
+    kinds.push_back({row.command, Hits::disk, row.does, needs, true});
+  }
+  kinds.push_back({"expect-death", Hits::node, "fail the case unless the node dies by --cause within --by",
+                   "--by", false});
+  return kinds;
+}
+
+const std::vector<FaultKind>& fault_kinds() {
+  static const std::vector<FaultKind> kinds = all_kinds();
   return kinds;
 }
 
@@ -111,11 +118,14 @@ LinkPolicy link_policy_of(const FaultRequest& request) {
 }
 
 DiskFault disk_fault_of(const FaultRequest& request) {
-  DiskFault out = request.what == "disk-fail" ? disk_eio()
-                  : request.what == "disk-delay"
-                      ? disk_delay(*request.by, request.jitter.value_or(Duration{}))
-                  : request.what == "disk-rate" ? disk_rate(*request.rate)
-                                                : disk_hang();
+  DiskFault out;
+  for (const DiskAction& row : kDiskActions)
+    if (request.what == row.command) out.rule.action = row.action;
+  if (row_of(out.rule.action).values == DiskAction::Values::delay) {
+    out.rule.delay = *request.by;
+    out.rule.jitter = request.jitter.value_or(Duration::zero());
+  }
+  if (row_of(out.rule.action).values == DiskAction::Values::rate) out.rule.bytes_per_second = *request.rate;
   if (request.reads && !request.writes) out = out.reads();
   if (request.writes && !request.reads) out = out.writes();
   if (request.heartbeat) out = out.to_heartbeat();

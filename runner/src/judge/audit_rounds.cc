@@ -40,7 +40,8 @@ void skip_audit(Scene& scene, const Audit& audit, const std::string& why) {
 }  // namespace
 
 bool is_about_data(const std::string& audit) {
-  return std::ranges::any_of(all_audits(), [&](const Audit& one) { return one.of_data && audit == one.name; });
+  return std::ranges::any_of(all_audits(),
+                             [&](const Audit& one) { return one.of_data && audit == one.name; });
 }
 
 FailureClass late_class(const std::string& audit) {

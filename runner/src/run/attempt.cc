@@ -7,11 +7,11 @@
 
 #include "caseapi/lab.h"
 #include "caseapi/servers.h"
+#include "judge/audit.h"
 #include "judge/clock_doubt.h"
 #include "judge/lock_state.h"
 #include "run/artefacts.h"
 #include "run/lab_control.h"
-#include "judge/audit.h"
 
 namespace o2lab {
 
@@ -157,7 +157,8 @@ Scene CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
   topology.nodes = spec.nodes;
   topology.volumes = spec.volumes;
   Cluster* cluster = live_.is_up() ? &live_.cluster() : nullptr;
-  return {evidence_.record, lab_.events(), begun_, &lab_.hub(), cluster, topology, lab_.runtime_dir(), case_dir};
+  return {evidence_.record, lab_.events(),      begun_,  &lab_.hub(), cluster,
+          topology,         lab_.runtime_dir(), case_dir};
 }
 
 void CaseAttempt::audit_passed(const CaseSpec& spec, Scene& scene, const std::function<void()>& release) {
@@ -214,7 +215,8 @@ void CaseAttempt::note_regions() {
   }
 }
 
-std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir, bool brought_up) {
+std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir,
+                                                bool brought_up) {
   CaseRecord& record = evidence_.record;
   Scene scene = scene_of(spec, case_dir);
   bool released = false;
