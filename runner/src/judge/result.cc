@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <ctime>
 
 #include "cluster/stack.h"
@@ -121,6 +122,10 @@ std::string case_dir_name(const std::string& full_name) {
   std::string name = full_name;
   std::replace(name.begin(), name.end(), '/', '_');
   return "cases/" + name;
+}
+
+void CaseResult::fact(const std::string& key, double value) {
+  if (std::isfinite(value)) facts[key] = value;
 }
 
 std::string CaseResult::folder() const {

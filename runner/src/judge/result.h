@@ -137,8 +137,12 @@ struct CaseResult {
   std::string console_tail;      ///< last few kB of the most relevant node's console
   std::string expected;          ///< reason and link from cases/expected.toml if the case is expected to fail
   bool unexpected_pass = false;  ///< it passed although it was expected to fail; its verdict is then fail
+  std::map<std::string, double> facts = {};  ///< further figures, see fact()
   bool operator==(const CaseResult&) const = default;
 
+  /// Keeps a figure in results.json, verdict.json and junit.xml; a row in report/columns.cc puts it on the
+  /// page. `key` is snake_case and ends in the unit. Leaves out what is no finite number.
+  void fact(const std::string& key, double value);
   std::string full_name() const { return suite + "." + name; }
   std::string folder() const;
   Duration duration() const { return ended - started; }

@@ -157,6 +157,7 @@ void to_json(json& out, const CaseResult& c) {
          {"dir", c.dir},
          {"artefacts", c.artefacts},
          {"console_tail", c.console_tail}};
+  if (!c.facts.empty()) out["facts"] = c.facts;
   if (c.cluster) out["cluster"] = *c.cluster;
   if (c.host_time != Duration::zero()) out["host_time_ns"] = c.host_time.count();
   for (const auto& [node, kernel] : c.kernels) out["kernels"][std::to_string(node)] = kernel;
@@ -192,6 +193,7 @@ void from_json(const json& in, CaseResult& c) {
   c.intervals = in.at("intervals").get<std::vector<Interval>>();
   c.kernel_reports = in.at("kernel_reports").get<std::vector<CaseKernelReport>>();
   c.audits = in.value("audits", std::vector<AuditResult>{});
+  c.facts = in.value("facts", std::map<std::string, double>{});
   c.dir = in.value("dir", "");
   c.artefacts = in.at("artefacts").get<std::vector<Artefact>>();
   c.console_tail = in.value("console_tail", "");

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/valid_text.h"
+#include "report/columns.h"
 #include "report/distribution_svg.h"
 #include "report/html_case.h"
 #include "report/html_script.h"
@@ -212,10 +213,11 @@ std::string table_html(const RunResult& run, const Past& past) {
   std::string out = "<h2>Cases";
   if (n.failed > 0 && n.failed < static_cast<int>(run.cases.size()))
     out += "<label class=\"only\" hidden><input type=\"checkbox\" id=\"only-failed\"> failed only</label>";
-  out +=
-      "</h2><div class=\"scroll\"><table "
-      "class=\"cases\"><thead><tr><th>Verdict</th><th>Case</th><th>Family</th>"
-      "<th class=\"num\">Nodes</th><th class=\"num\">Took</th><th>Guards</th></tr></thead><tbody>\n";
+  const std::vector<Column> columns = columns_of(run.cases);
+  const auto kind = [](const Column& column) { return column.number ? " class=\"num\"" : ""; };
+  out += "</h2><div class=\"scroll\"><table class=\"cases\"><thead><tr><th>Verdict</th><th>Case</th>";
+  for (const Column& column : columns) out += fmt::format("<th{}>{}</th>", kind(column), column.title);
+  out += "<th>Guards</th></tr></thead><tbody>\n";
   const std::vector<CaseKey> keys = keys_of(run);
   for (size_t i = 0; i < run.cases.size(); ++i) {
     const CaseResult& c = run.cases[i];
@@ -223,19 +225,22 @@ std::string table_html(const RunResult& run, const Past& past) {
                             : c.failed_as_expected()   ? "Expected to fail: " + c.expected
                             : is_test(c)               ? one_line(c.reason(), 200)
                                                        : c.guards;
+    std::string cells;
+    for (const Column& column : columns)
+      cells +=
+          fmt::format("<td{} data-title=\"{}\">{}</td>", kind(column), column.title, html(column.text(c)));
     out += fmt::format(
-        "<tr{}><td>{}</td><td><a href=\"#{}\">{}</a>{}</td><td>{}</td><td class=\"num\">{}</td>"
-        "<td class=\"num\">{}</td><td>{}</td></tr>\n",
+        "<tr{}><td>{}</td><td><a href=\"#{}\">{}</a>{}</td>{}<td>{}</td></tr>\n",
         c.failed() ? "" : " class=\"quiet\"", badge_html(c) + earlier_html(past, keys[i]), href(anchor_of(c)),
         html(c.suite) + ".<wbr>" + html(c.name),
         (leg_of(c).empty() ? "" : fmt::format(" <span class=\"soft\">{}</span>", html(leg_of(c)))) +
             (c.attempts > 1 ? fmt::format(" <span class=\"soft\">attempt {}</span>", c.attempts) : ""),
-        html(c.family), c.nodes,
-        c.verdict == Verdict::skip || (is_test(c) && c.duration() == Duration::zero()) ? ""
-                                                                                       : human(c.duration()),
-        html(why));
+        cells, html(why));
   }
-  return out + "</tbody></table></div>\n";
+  out += "</tbody></table></div>\n<p class=\"soft small\">";
+  for (const Column& column : columns)
+    if (*column.explains != '\0') out += fmt::format("{}: {}. ", column.title, column.explains);
+  return out + "</p>\n";
 }
 
 }  // namespace

@@ -94,6 +94,7 @@ void add_case(pugi::xml_node suite, const std::string& classname, const CaseResu
   for (const auto& [number, kernel] : c.kernels)
     property(properties, fmt::format("kernel_flavour_node{}", number).c_str(), kernel);
   if (c.attempts > 1) property(properties, "attempts", std::to_string(c.attempts));
+  for (const auto& [key, value] : c.facts) property(properties, key.c_str(), fmt::format("{}", value));
 
   if (c.verdict == Verdict::skip) {
     attribute(node.append_child("skipped"), "message", one_line(c.reason(), 1000));

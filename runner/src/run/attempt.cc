@@ -125,6 +125,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
   if (ready) begin_evidence();
   CaseResult result = begin(wanted, seed);
   if (!ready) result.started = asked;
+  const Duration cpu_before = live_.qemu_cpu();
   bool brought_up = false;
   state_dir_ = case_dir;
   recording_errors([&] {
@@ -143,6 +144,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
   });
   const std::map<int, HeartbeatRegion> regions = end(spec, case_dir, brought_up);
   recording_errors([&] { source_.end(case_dir); });
+  if (brought_up) result.fact("node_cpu_seconds", to_seconds(live_.qemu_cpu() - cpu_before));
   conclude(spec, case_dir, regions, result);
   return result;
 }

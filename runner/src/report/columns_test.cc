@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/columns.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include <cmath>
+
+#include "report/junit.h"
+
+namespace o2lab {
+namespace columns_test {
+
+std::string row_text(const std::vector<CaseResult>& cases) {
+  std::string out;
+  for (const Column& column : columns_of(cases))
+    out += fmt::format("{}={};", column.title, column.text(cases[0]));
+  return out;
+}
+
+TEST(Columns, OneShowsWhenACaseHasAValueForIt) {
+  std::vector<CaseResult> cases(2);
+  cases[0].nodes = 3;
+  cases[0].ended += 2s;
+  EXPECT_EQ(row_text(cases), "Nodes=3;Lab time=2.00 s;");
+  cases[1].fact("node_cpu_seconds", 1.5);
+  EXPECT_EQ(row_text(cases), "Nodes=3;Lab time=2.00 s;Node CPU=;");
+  EXPECT_THAT(row_text({cases[1]}), testing::EndsWith("Node CPU=1.50 s;"));
+}
+
+TEST(Columns, AFactIsStoredAndReachesJunit) {
+  RunResult run;
+  CaseResult& one = run.cases.emplace_back();
+  one.fact("peak_mib", 12.5);
+  one.fact("no_number", std::nan(""));
+  EXPECT_EQ(nlohmann::json(one)["facts"].dump(), R"({"peak_mib":12.5})");
+  EXPECT_EQ(nlohmann::json(one).get<CaseResult>(), one);
+  EXPECT_THAT(junit_xml(run), testing::HasSubstr(R"(<property name="peak_mib" value="12.5")"));
+}
+
+}  // namespace columns_test
+}  // namespace o2lab
