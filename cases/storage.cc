@@ -38,5 +38,26 @@ LAB_CASE(Storage, DisksHaveTheSameNamesOnAllNodes, Volumes(2), Until(Ready::boot
     EXPECT_EQ(node->sh("readlink /dev/shared0 /dev/shared1"), "sda\nsdb\n") << node->name();
 }
 
+LAB_CASE(Storage, PathWithAStaleCacheMissesWritesOfOthers, Nodes(2), Until(Ready::booted), Nightly(),
+         Guards("the fault disk-stale makes a node read what a block held before another node wrote it")) {
+  const auto write = [&](const char* text) {
+    lab.node(1).sh(fmt::format("echo {} | dd of={} bs=512 seek=2048 conv=sync oflag=direct", text,
+                               o2cb_script::device(0)));
+  };
+  const auto read = [&](int node) {
+    return lab.node(node).sh(
+        fmt::format("dd if={} bs=512 skip=2048 count=1 iflag=direct | head -n 1", o2cb_script::device(0)));
+  };
+  write("old");
+  {
+    const Undo stale = lab.fault_disk(lab.node(2), disk_fault("stale"));
+    EXPECT_EQ(read(2), "old\n");
+    write("new");
+    EXPECT_EQ(read(1), "new\n");
+    EXPECT_EQ(read(2), "old\n");
+  }
+  EXPECT_EQ(read(2), "new\n");
+}
+
 }  // namespace storage_cases
 }  // namespace o2lab

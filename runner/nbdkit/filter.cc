@@ -15,11 +15,15 @@
 // never held.
 #include <nbdkit-filter.h>
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <exception>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -41,6 +45,44 @@ std::optional<RequestLog> request_log;
 std::optional<Gate> gate;
 std::optional<Control> control;
 std::atomic<uint64_t> connections;
+
+/// The action `stale`: a read cache in the path that does not notice what other nodes write. Each rule has
+/// its own, empty at first.
+class StaleCaches {
+ public:
+  /// Replaces the sectors that the cache has, and keeps the others.
+  void read(int rule, uint64_t offset, std::span<std::byte> bytes) {
+    const std::lock_guard lock(mutex_);
+    Cache& cache = caches_[rule];
+    for (uint64_t at = (kSector - offset % kSector) % kSector; at + kSector <= bytes.size(); at += kSector) {
+      if (const auto known = cache.find(offset + at); known != cache.end())
+        std::ranges::copy(known->second, &bytes[at]);
+      else if (cache.size() < kMostSectors)
+        std::copy_n(&bytes[at], kSector, cache[offset + at].begin());
+    }
+  }
+  /// `content` is empty for trim and zero.
+  void written(int rule, uint64_t offset, uint64_t length, std::span<const std::byte> content) {
+    const std::lock_guard lock(mutex_);
+    Cache& cache = caches_[rule];
+    cache.erase(cache.lower_bound(offset - offset % kSector), cache.lower_bound(offset + length));
+    for (uint64_t at = (kSector - offset % kSector) % kSector;
+         at + kSector <= content.size() && cache.size() < kMostSectors; at += kSector)
+      std::copy_n(&content[at], kSector, cache[offset + at].begin());
+  }
+  void forget(std::optional<int> rule) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(caches_, [&](const auto& one) { return !rule || one.first == *rule; });
+  }
+
+ private:
+  static constexpr uint64_t kSector = 512;
+  static constexpr size_t kMostSectors = (128 << 20) / kSector;      ///< a full cache takes no more
+  using Cache = std::map<uint64_t, std::array<std::byte, kSector>>;  ///< by offset
+  std::mutex mutex_;
+  std::map<int, Cache> caches_;
+};
+StaleCaches stale_caches;
 
 void note(const std::string& text) {
   if (request_log) request_log->note(text);
@@ -78,12 +120,15 @@ std::string clear_rule(const std::string& rest) {
   note("rule-over " + rest);
   if (rest == "all") {
     gate->clear_all();
+    stale_caches.forget({});
     return "ok";
   }
   int number = 0;
   const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
   if (error != std::errc() || end != rest.data() + rest.size()) return "error: clear NUMBER|all";
-  return gate->clear(number) ? "ok" : "error: no such rule";
+  const bool was_there = gate->clear(number);
+  stale_caches.forget(number);
+  return was_there ? "ok" : "error: no such rule";
 }
 
 std::string answer(const std::string& command) noexcept {
@@ -161,6 +206,7 @@ struct Asked {
   uint64_t length;
   uint32_t flags;
   std::span<const std::byte> content;
+  std::span<std::byte> answer = {};  ///< of a read
 };
 
 /// Writes the request down, holds it as the rules say, and lets it go by `call`.
@@ -180,6 +226,12 @@ int pass_on(void* handle, const Asked& asked, int* err, const Call& call) noexce
       if (asked.write && write_cache)
         write.emplace(*write_cache, asked.offset, asked.length, (asked.flags & NBDKIT_FLAG_FUA) != 0);
       result = call();
+      if (const auto rule = pass.changed_by(DiskRule::Action::stale); rule && result == 0) {
+        if (asked.write)
+          stale_caches.written(*rule, asked.offset, asked.length, asked.content);
+        else
+          stale_caches.read(*rule, asked.offset, asked.answer);
+      }
     }
     // Before the pass ends: once a rule holds, so does the record.
     if (request_log) request_log->ended(connection.number, id, result == 0 ? 0 : *err);
@@ -193,8 +245,8 @@ int pass_on(void* handle, const Asked& asked, int* err, const Call& call) noexce
 
 int on_pread(nbdkit_next* next, void* handle, void* buffer, uint32_t count, uint64_t offset, uint32_t flags,
              int* err) {
-  return pass_on(handle, {"read", false, offset, count, flags, {}}, err,
-                 [&] { return next->pread(next, buffer, count, offset, flags, err); });
+  return pass_on(handle, {"read", false, offset, count, flags, {}, {static_cast<std::byte*>(buffer), count}},
+                 err, [&] { return next->pread(next, buffer, count, offset, flags, err); });
 }
 
 int on_pwrite(nbdkit_next* next, void* handle, const void* buffer, uint32_t count, uint64_t offset,

@@ -38,6 +38,22 @@ class FaultyPath : public DiskPathTest {
   std::unique_ptr<NbdkitDiskPath> path_;
 };
 
+TEST_F(FaultyPath, StaleReadsMissWhatAnotherNodeWrites) {
+  const auto other = start(2);
+  const auto other_writes = [&](const char* command) {
+    return DiskPathTest::io(*other, {command}).status.ok();
+  };
+  ASSERT_TRUE(other_writes("write -P 1 0 4096"));
+  const int rule = path_->set({.action = Action::stale}, "all");
+  EXPECT_TRUE(io({"read -P 1 0 1024", "write -P 2 2048 512"}));
+  ASSERT_TRUE(other_writes("write -P 3 0 4096"));
+  EXPECT_TRUE(io({"read -P 1 0 1024", "read -P 2 2048 512"})) << "as it last read or wrote them";
+  EXPECT_TRUE(io({"read -P 3 1024 1024"})) << "new to this node";
+  EXPECT_TRUE(io({"write -z 0 512", "read -P 0 0 512", "read -P 1 512 512"}));
+  path_->clear(rule);
+  EXPECT_TRUE(io({"read -P 3 512 3584"}));
+}
+
 TEST_F(FaultyPath, ARangeHangsAndTheRestGoesOn) {
   const int rule = path_->set({.offset = kMiB, .length = kMiB}, "range");
   std::vector<std::string> commands;

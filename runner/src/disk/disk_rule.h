@@ -11,7 +11,7 @@ namespace o2lab {
 
 /// A fault of a disk path, for the requests that match it.
 struct DiskRule {
-  enum class Action { hang, eio, delay, rate };  ///< in the order of kDiskActions
+  enum class Action { hang, eio, delay, rate, stale };  ///< in the order of kDiskActions
   Action action = Action::hang;
   bool reads = true;
   bool writes = true;  ///< trim and zero are writes
@@ -50,6 +50,7 @@ inline constexpr DiskAction kDiskActions[] = {
     {DiskRule::Action::eio, "eio", "disk-fail", "end requests with EIO", DiskAction::Effect::fails},
     {DiskRule::Action::delay, "delay", "disk-delay", "delay requests --by, give or take --jitter", DiskAction::Effect::holds, DiskAction::Values::delay},
     {DiskRule::Action::rate, "rate", "disk-rate", "let --rate bytes a second through", DiskAction::Effect::holds, DiskAction::Values::rate},
+    {DiskRule::Action::stale, "stale", "disk-stale", "answer reads with what this node last read or wrote there", DiskAction::Effect::changes},
 };
 // clang-format on
 
