@@ -91,5 +91,15 @@ LAB_CASE(Audit, DamagedVolumeIsNamed, OnAnyStack(), OnFileSystem("ocfs2"), Nodes
                   o2cb_script::device(0), std::stoull(inode)));
 }
 
+LAB_CASE(Audit, WarningOnASilencedConsoleIsNamed, Nodes(2), Nightly(),
+         Guards("a WARN fails the case even if a suite or script has turned the console off")) {
+  lab.expect_audit("no_hidden_kernel_report",
+                   "node2 is tainted (W) by a report that its console did not show");
+  const Probe heard = lab.probe(lab.node(1)), silent = lab.probe(lab.node(2));
+  lab.node(2).sh("echo 1 >/proc/sys/kernel/printk");
+  lab.expect_report(ReportKind::warning, "o2probe_warn");
+  for (Node* node : lab.nodes()) node->sh("echo warn >/sys/kernel/debug/o2probe/fault");
+}
+
 }  // namespace audit_cases
 }  // namespace o2lab

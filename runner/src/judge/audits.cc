@@ -16,6 +16,8 @@
 
 namespace o2lab {
 
+void audit_taint(Scene& scene, AuditResult& result);
+
 namespace {
 
 bool any_event(const Event&) {
@@ -159,6 +161,7 @@ constexpr Audit kAudits[] = {
     {.name = "same_content_on_every_node", .when = When::mounted, .look = same_content, .after_failure = 2, .of_data = true},
     {.name = "acknowledged_writes_present", .when = When::mounted, .look = acknowledged_present, .after_failure = 1, .of_data = true},
     {.name = "no_lock_resource_left", .when = When::unmounted, .look = no_lock_resource},
+    {.name = "no_hidden_kernel_report", .when = When::unmounted, .look = audit_taint},
     {.name = "fsck_clean", .when = When::released, .look = fsck_clean, .after_failure = 5, .of_data = true},
     {.name = kDeletedFilesGone, .when = When::released, .look = deleted_files_gone, .of_data = true},
     {.name = kNoWriteAfterFence, .when = When::ended, .look = no_write_after_fence},

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The lab learns of a WARN or an Oops from the console, which a suite or a script can silence (`dmesg -n 1`).
+// The taint of the kernel cannot be reset.
+#include <algorithm>
+
+#include "base/trimmed.h"
+#include "judge/audits.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Bad page, died, warned, soft lockup: Documentation/admin-guide/tainted-kernels.rst.
+constexpr std::pair<unsigned, char> kFaultTaints[] = {{5, 'B'}, {7, 'D'}, {9, 'W'}, {14, 'L'}};
+
+std::string fault_taints(Node& node) {
+  const std::string text = node.sh("cat /proc/sys/kernel/tainted");
+  const uint64_t bits = std::strtoull(text.c_str(), nullptr, 10);
+  std::string out;
+  for (const auto& [bit, letter] : kFaultTaints)
+    if ((bits >> bit & 1U) != 0) out += letter;
+  return out;
+}
+
+/// Whether the console has shown a report since the node was powered on. One may still be on its way.
+bool has_reported(Scene& scene, Node& node) try {
+  scene.hub->wait(
+      "a report on the console", Deadline::in(10s),
+      [&] {
+        node.flush_reports();
+        CaseResult so_far;
+        scene.record.into(so_far);
+        const auto is_own = [&](const CaseKernelReport& one) {
+          return one.node == node.number() && one.at >= node.asked_at();
+        };
+        return Seen{std::ranges::any_of(so_far.kernel_reports, is_own), "none"};
+      },
+      250ms, WaitHub::Ask::polled);
+  return true;
+} catch (const Error& error) {
+  if (error.kind() != ErrorKind::timeout) throw;
+  return false;
+}
+
+}  // namespace
+
+void audit_taint(Scene& scene, AuditResult& result) {
+  const std::vector<Node*> nodes = scene.cluster->running_nodes();
+  result.looked_at = fmt::format("the taint of {} kernels", nodes.size());
+  std::vector<std::string> taints(static_cast<size_t>(scene.cluster->size()) + 1);
+  const auto of = [&](const Node& node) -> std::string& {
+    return taints.at(static_cast<size_t>(node.number()));
+  };
+  on_each(nodes, [&](Node& node) { of(node) = fault_taints(node); });
+  for (Node* node : nodes) {
+    if (of(*node).empty() || has_reported(scene, *node)) continue;
+    const std::string logged = trimmed(node->run("dmesg | grep -E -m 1 'WARNING:|BUG:|Oops'").out, " \n");
+    result.findings.push_back(fmt::format("{} is tainted ({}) by a report that its console did not show: {}",
+                                          node->name(), of(*node),
+                                          logged.empty() ? "dmesg does not have it any more" : logged));
+    result.finding_nodes.push_back({node->number()});
+  }
+}
+
+}  // namespace o2lab
