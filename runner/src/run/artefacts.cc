@@ -78,6 +78,8 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
   }
   list("network", "network.pcapng");
   list("steps", "servers.log");
+  list("script", "steps.sh");
+  list("output of the script", "steps.log");
   list("history of the workload", "history.log");
   for (int volume = 0; volume < 4; ++volume)
     for (int node = 1; node <= nodes; ++node)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <sys/types.h>
+
 #include <functional>
 #include <string>
 
@@ -29,6 +31,8 @@ struct KvmProbe {
 /// first guest after a host's boot waits for KVM to set itself up. Never throws: if the probe fails, KVM is
 /// not usable.
 KvmProbe probe_kvm(const fs::path& device = "/dev/kvm", Duration limit = 300ms);
+/// What to do about a device of this mode and group that the user may not open.
+std::string remedy_for_closed(const fs::path& device, mode_t mode, gid_t owner);
 /// Calls `probe` with `limit`, and again with twice the limit if it timed out.
 KvmProbe probe_patiently(const std::function<KvmProbe(Duration limit)>& probe, Duration limit);
 

@@ -46,6 +46,14 @@ TEST(Accel, EachReasonIsItsOwn) {
   EXPECT_THAT(probe_kvm("/dev/null").reason, HasSubstr("does not speak KVM"));
 }
 
+TEST(Accel, JoiningTheGroupIsAdvisedOnlyWhereItHelps) {
+  constexpr gid_t kForeign = 54321;
+  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, kForeign), HasSubstr("adduser $USER 54321"));
+  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0600, kForeign), HasSubstr("mode 600"));
+  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0600, kForeign), HasSubstr("chmod 660 /dev/kvm"));
+  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, 0), HasSubstr("chgrp kvm")) << "nobody should join root";
+}
+
 TEST(Accel, NamesRoundTripAndOthersAreRefused) {
   for (const Accel accel : {Accel::automatic, Accel::kvm, Accel::tcg})
     EXPECT_EQ(accel_from(name_of(accel)), accel);
