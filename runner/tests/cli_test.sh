@@ -50,7 +50,7 @@ any=Storage.AdjacentSectorsOfAllNodesAreAllKept # on the run's own kernel
 refused 'no command' 2 'A subcommand is required: see o2lab --help'
 refused 'unknown command' 2 'frobnicate: no such command' frobnicate
 refused 'unknown flag' 2 '--frobnicate: see o2lab run --help' run --frobnicate
-refused 'unknown case pattern' 2 'no case matches Nope\.\*: .o2lab list.' run 'Nope.*'
+refused 'unknown case pattern' 2 'no case matches Nope\.\*: .*o2lab list.' run 'Nope.*'
 refused 'one of two case patterns unknown' 2 'no case matches Nope' run "$any" Nope
 printf '# a comment\rnode1 false\r' >"$tmp/dos.sh"
 printf '# Node: 3\nnode1 true\n' >"$tmp/header.sh"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What the program leaves on the host, whatever ends it, with real nodes. A minute on two idle cores.
-# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success one_command side_by_side resumed signals killed two_labs by_hand scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
+# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -281,6 +281,38 @@ by_hand() {
   check 'down: tells of kernel reports' grep -q 'node2 reported: .*sysrq' <<<"$answer"
   clean 'by hand'
 }
+
+# A node that has died says how it comes back, by commands that can be pasted; a second lab names the first.
+way_back() {
+  local code=0 line first
+  results=$tmp/results-way-back
+  lab up two-node --results "$results" >"$tmp/out" 2>"$tmp/err" || { not_ok 'way back: up' "$(cat "$tmp/err")"; return 0; }
+  check 'up: the next command names the program as it was called' grep -qF "next: $O2LAB status" "$tmp/out"
+  first=$(lab status --json | jq -r '.[0].id')
+  lab exec node2 -- 'echo kept >/mnt/file && sync'
+  lab fault panic node2 >"$tmp/out"
+  until_true 20 status_has '^  node2  off: panic' || true
+  line="node2 is off (panic): $O2LAB fault power-on node2"
+  lab exec node2 -- true 2>"$tmp/err" || code=$?
+  check 'exec on a node that is off: 255, and the way back alone' test "$code $(<"$tmp/err")" = "255 o2lab: $line"
+  check 'exec all: the others run it' test "$(lab exec all -- hostname 2>/dev/null)" = 'node1: node1'
+  check 'cp: the way back' grep -qF "$line" <(lab cp node2:/etc/hostname "$tmp/" 2>&1)
+  check 'heal: the way back' grep -qxF "$line" <(lab heal)
+  check 'status: the way back' grep -qF "back: $O2LAB fault power-on node2" <(lab status)
+  check 'power-on: mounts again' grep -q 'node2 has mounted again' <(lab fault power-on node2)
+  check 'power-on: the volume is there' test "$(lab exec node2 -- cat /mnt/file)" = kept
+  lab fault cut node2 >"$tmp/out"
+  check 'reset: no mount while a link is cut' grep -q 'node2 has not mounted, as fault 1 holds' <(lab fault reset node2)
+  lab heal >"$tmp/out"
+  lab fault reset node2 --no-mount >"$tmp/out"
+  check 'reset --no-mount' test -z "$(lab exec node2 -- 'grep " ocfs2 " /proc/mounts')"
+  lab up one-node --ready booted --results "$results" >"$tmp/out" 2>"$tmp/err"
+  check 'a second up names the first lab' grep -q "lab $first .* still runs" "$tmp/out"
+  check 'its command to end it can be pasted' env "${env_of_lab[@]}" bash -c "$(tail -n 1 "$tmp/out") >/dev/null"
+  lab down >"$tmp/out"
+  clean 'way back'
+}
+
 qemu_of() {
   local one
   for one in $(ours); do
@@ -575,7 +607,7 @@ nodes_there() { pgrep --ns "$far" --nslist pid qemu-system >/dev/null; }
 
 parts=("$@")
 if ((${#parts[@]} == 0)); then
-  parts=(success one_command side_by_side resumed signals killed two_labs by_hand scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
+  parts=(success one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
 fi
 for part in "${parts[@]}"; do
   before=$SECONDS

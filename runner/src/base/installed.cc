@@ -85,11 +85,11 @@ std::string typed_program() {
 }
 
 std::string command_for_kernel(const std::string& kernel) {
-  return (is_installed() ? "o2lab build " : "make kernel KERNEL=") + kernel;
+  return (is_installed() ? typed_program() + " build " : "make kernel KERNEL=") + kernel;
 }
 
 std::string command_for_image(const std::string& image) {
-  return (is_installed() ? "o2lab build " : "make image IMAGE=") + image;
+  return (is_installed() ? typed_program() + " build " : "make image IMAGE=") + image;
 }
 
 fs::path default_results(const fs::path& repository) {

@@ -6,7 +6,9 @@
 #include <cstdlib>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "cli/commands.h"
+#include "cli/lab_state.h"
 #include "run/lab_control.h"
 #include "run/lab_record.h"
 
@@ -40,7 +42,9 @@ void add_duration(CLI::App& command, const char* name, std::optional<Duration>& 
       help);
 }
 
-std::vector<std::string> ask(const Options& options, const nlohmann::json& request) {
+std::vector<std::string> ask(const Options& options, nlohmann::json request) {
+  request["program"] = typed_program();
+  request["lab"] = options.lab;
   return ask_lab(find_lab(options.lab, options.run.repository).user_key.parent_path(), request);
 }
 
@@ -65,7 +69,10 @@ int run_fault(const Options& options) {
 }
 
 int run_heal(const Options& options) {
-  return print(ask(options, {{"heal", options.fault_number}}), "no fault holds");
+  print(ask(options, {{"heal", options.fault_number}}), "no fault holds");
+  for (const auto& [node, line] : off_lines(find_lab(options.lab, options.run.repository), options.lab))
+    fmt::print("{}\n", line);
+  return 0;
 }
 
 int run_faults(const Options& options) {
@@ -95,6 +102,7 @@ void declare_fault(CLI::App& app, Options& options, Chosen& chosen) {
   fault->add_flag("--data", own.data, "All but the heartbeat region");
   fault->add_option("--volume", own.volume, "Which shared disk, from 0")->check(CLI::Range(0, 3));
   fault->add_option("--cause", own.cause, "Of expect-death: quorum, disk_timeout, panic, …");
+  fault->add_flag("--no-mount", own.no_mount, "Of power-on and reset: only boot the node and set o2cb up");
   add_lab_option(*fault, options);
   fault->footer("WHAT:\n" + kinds_text() +
                 "\nEach call prints how to take the fault back.\n\n"

@@ -6,8 +6,10 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/process.h"
 #include "cli/commands.h"
+#include "cli/lab_state.h"
 #include "run/lab_record.h"
 
 namespace o2lab {
@@ -22,12 +24,14 @@ bool names_a_node(const std::string& path) {
 int run_cp(const Options& options) {
   const std::vector<std::string>& paths = options.patterns;
   if (paths.size() < 2)
-    fail(ErrorKind::input, "cp: name a source and a target: o2lab cp steps.sh node1:/root/");
+    fail(ErrorKind::input, "cp: name a source and a target: {} cp steps.sh node1:/root/", typed_program());
   if (std::none_of(paths.begin(), paths.end(), names_a_node))
     fail(ErrorKind::input, "cp: no path is on a node: write node1:/PATH");
   const LabRecord lab = lab_to_enter(options.lab, options.run.repository);
   for (const std::string& path : paths)
-    if (names_a_node(path)) find_node(lab, path.substr(0, path.find(':')));
+    if (names_a_node(path) &&
+        say_if_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
+      return kNoConnection;
   const fs::path scp = find_program("scp");
   if (scp.empty()) fail(ErrorKind::environment, "scp: not found: run `make deps`");
   const std::string config = ssh_config(lab).native();

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "base/installed.h"
 
 namespace o2lab {
 
@@ -64,7 +65,8 @@ void check_gtest_flag(std::string_view flag) {
   const auto known =
       std::find_if(kFlags.begin(), kFlags.end(), [&](const Flag& one) { return one.name == name; });
   if (known == kFlags.end())
-    fail(ErrorKind::input, "{}: not a flag that GoogleTest knows: see o2lab run --gtest_help", flag);
+    fail(ErrorKind::input, "{}: not a flag that GoogleTest knows: see {} run --gtest_help", flag,
+         typed_program());
   if (known->value == Value::optional) return;
   if (equals == std::string_view::npos) fail(ErrorKind::input, "{}: needs a value: {}=VALUE", flag, flag);
   const std::string_view value = flag.substr(equals + 1);

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/valid_text.h"
 #include "cli/commands.h"
 #include "cli/options.h"
@@ -146,8 +147,9 @@ static int run_history(const Options& options) {
   }
   if (by_key.empty()) {
     fmt::print(stderr,
-               "o2lab: no stored run has such a case: `o2lab history --import results/*` reads runs made "
-               "before the history was kept\n");
+               "o2lab: no stored run has such a case: `{} history --import results/*` reads runs made "
+               "before the history was kept\n",
+               typed_program());
     return 4;
   }
   const bool one_case = by_key.begin()->first.name == by_key.rbegin()->first.name;

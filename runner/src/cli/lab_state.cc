@@ -7,8 +7,10 @@
 #include <set>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/side_by_side.h"
 #include "console/kernel_report.h"
+#include "run/manual_faults.h"
 #include "ssh/ssh_connection.h"
 
 namespace o2lab {
@@ -41,11 +43,13 @@ void take(const std::string& source, const std::string& kind, const nlohmann::js
   if (source == "lab" && kind == "power_on") {
     state.is = NodeState::Is::on;
     state.why.clear();
+    state.cause.clear();
   } else if (source == "lab" && kind == "gone") {
     state.is = NodeState::Is::off;
     if (state.why.empty()) state.why = fields.value("last_line", "");
   } else if (source == "judge" && kind == "death") {
-    state.why = fmt::format("{}: {}", fields.value("cause", ""), fields.value("detail", ""));
+    state.cause = fields.value("cause", "");
+    state.why = fmt::format("{}: {}", state.cause, fields.value("detail", ""));
   } else if (source == "console" && names_of_faults().count(kind) != 0) {
     state.reports.push_back(fields.value("title", kind));
   }
@@ -94,6 +98,29 @@ std::map<int, NodeState> node_states(const LabRecord& lab) {
     }
   });
   return out;
+}
+
+std::string way_back(const LabRecord& lab, int node, const std::string& given) {
+  if (!lab.by_hand && !lab.kept) return "";
+  return Caller{typed_program(), given}.command(fmt::format("fault power-on node{}", node));
+}
+
+std::map<int, std::string> off_lines(const LabRecord& lab, const std::string& given) {
+  std::map<int, std::string> out;
+  for (const auto& [node, state] : told_states(lab.events)) {
+    if (state.is != NodeState::Is::off) continue;
+    const std::string back = way_back(lab, node, given);
+    out[node] = fmt::format("node{} is off{}{}", node, state.cause.empty() ? "" : " (" + state.cause + ")",
+                            back.empty() ? "" : ": " + back);
+  }
+  return out;
+}
+
+bool say_if_off(const LabRecord& lab, int node, const std::string& given) {
+  const std::map<int, std::string> off = off_lines(lab, given);
+  const auto found = off.find(node);
+  if (found != off.end()) fmt::print(stderr, "o2lab: {}\n", found->second);
+  return found != off.end();
 }
 
 std::vector<std::string> report_lines(const std::map<int, NodeState>& states) {

@@ -42,7 +42,9 @@ std::string text_of(const LabRecord& lab, int node, const NodeState& state) {
 static int run_status(const Options& options) {
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::string text;
-  for (const LabRecord& lab : running_labs()) {
+  const std::vector<LabRecord> labs = running_labs();
+  for (const LabRecord& lab : labs) {
+    const std::string named = labs.size() > 1 || !is_of(lab, options.run.repository) ? lab.id : "";
     const std::map<int, NodeState> states = node_states(lab);
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
     text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.what, lab.started, lab.pid,
@@ -58,6 +60,8 @@ static int run_status(const Options& options) {
                        {"why", state.why},
                        {"reports", state.reports}});
       text += fmt::format("  node{}  {}\n", node.number, text_of(lab, node.number, state));
+      const std::string back = way_back(lab, node.number, named);
+      if (state.is == NodeState::Is::off && !back.empty()) text += fmt::format("         back: {}\n", back);
     }
     for (const std::string& line : report_lines(states)) text += fmt::format("  {}\n", line);
     out.push_back({{"id", lab.id},
@@ -74,6 +78,7 @@ static int run_status(const Options& options) {
 static int run_shell(const Options& options) {
   const LabRecord lab = lab_to_enter(options.lab, options.run.repository);
   const auto node = find_node(lab, options.node);
+  if (say_if_off(lab, node.number, options.lab)) return kNoConnection;
   const fs::path ssh = find_program("ssh");
   if (ssh.empty()) fail(ErrorKind::environment, "ssh: not found: run `make deps`");
   const fs::path config = ssh_config(lab);
@@ -92,10 +97,21 @@ static int run_exec(const Options& options) {
   const SignalStop signals;
   const StopFd gone;
   std::optional<EverySecond> watch;
-  if (options.node == "all") {
-    for (const auto& node : lab.nodes) wanted.nodes.push_back(ssh_target(lab, node));
-  } else {
-    wanted.nodes.push_back(ssh_target(lab, find_node(lab, options.node)));
+  // Not for a script, which sends many commands while its timeline grows.
+  std::map<int, std::string> off;
+  if (lab.by_hand || lab.kept) off = off_lines(lab, options.lab);
+  bool some_are_off = false;
+  for (const auto& node : options.node == "all" ? lab.nodes : std::vector{find_node(lab, options.node)}) {
+    if (off.count(node.number) == 0) {
+      wanted.nodes.push_back(ssh_target(lab, node));
+    } else {
+      fmt::print(stderr, "o2lab: {}\n", off.at(node.number));
+      some_are_off = true;
+    }
+  }
+  if (wanted.nodes.empty()) return kNoConnection;
+  wanted.prefixed = options.node == "all" && lab.nodes.size() > 1;
+  if (options.node != "all") {
     // TCP alone would notice only after minutes that the node has stopped.
     watch.emplace([&gone, events = lab.events, node = wanted.nodes.front().number] {
       const std::map<int, NodeState> states = told_states(events);
@@ -103,7 +119,10 @@ static int run_exec(const Options& options) {
       if (state != states.end() && state->second.is == NodeState::Is::off) gone.raise();
     });
   }
-  const int code = exec_on_nodes(wanted, gone);
+  int code = exec_on_nodes(wanted, gone);
+  if (code == kNoConnection && (lab.by_hand || lab.kept))
+    for (const SshTarget& node : wanted.nodes) say_if_off(lab, node.number, options.lab);
+  if (some_are_off) code = kNoConnection;
   return signals.received() != 0 ? 128 + signals.received() : code;
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "cli/commands.h"
 #include "report/history.h"
 #include "report/json.h"
@@ -32,8 +33,10 @@ std::vector<StoredRun> runs_asked_for(RunHistory& history, const std::vector<std
 /// Explains why there is no night to report on. `all`: every stored run.
 std::string why_nothing_ran(const std::vector<StoredRun>& all, bool night_is_there) {
   if (all.empty() || night_is_there)
-    return "nothing ran: no stored run has a case with a verdict: `o2lab run` stores its own, `o2lab history "
-           "--import results/*` those of another machine; for runs made with --results give the same here";
+    return fmt::format(
+        "nothing ran: no stored run has a case with a verdict: `{0} run` stores its own, `{0} history "
+        "--import results/*` those of another machine; for runs made with --results give the same here",
+        typed_program());
   const StoredRun& newest = *std::ranges::max_element(all, {}, &StoredRun::ended_ns);
   return fmt::format(
       "nothing ran since {}, when run {} ended: was the nightly started? Older runs: --max-age HOURS "

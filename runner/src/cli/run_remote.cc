@@ -12,6 +12,7 @@
 #include <set>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/sha256.h"
@@ -93,8 +94,8 @@ class RemoteRun {
            host_.name);
     fetch();
     if (code == kConnectionLost)
-      fail(ErrorKind::environment, "{}: the connection was lost: o2lab run --resume goes on with the run",
-           host_.name);
+      fail(ErrorKind::environment, "{}: the connection was lost: {} run --resume goes on with the run",
+           host_.name, typed_program());
     return stop_.raised() ? kInterrupted : code;
   }
 
@@ -160,6 +161,7 @@ class RemoteRun {
     const TypedCommand typed{options_.args, fs::current_path(), options_.run.command};
     std::vector<std::string> command{"env",
                                      fmt::format("{}={}", kTypedVariable, json_text(nlohmann::json(typed)))};
+    command.push_back(fmt::format("{}={}", kCalledAs, program_invocation_name));
     for (char** variable = environ; *variable != nullptr; ++variable)
       if (std::string_view(*variable).starts_with("GTEST_")) command.emplace_back(*variable);
     command.push_back(dir_ + "/" + kScript);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "cli/other_host.h"
 #include "cluster/builds.h"
 #include "run/remote_command.h"
@@ -56,7 +57,8 @@ void check_suite(const Options& options) {
     fail(ErrorKind::input, "--suite: {}: no case runs beside a suite, and its command stands behind --",
          options.patterns.front());
   if (options.command.empty())
-    fail(ErrorKind::input, "--suite {0}: which command? o2lab run --suite {0} -- COMMAND", options.script);
+    fail(ErrorKind::input, "--suite {0}: which command? {1} run --suite {0} -- COMMAND", options.script,
+         typed_program());
 }
 
 SuiteOfUser::SuiteOfUser(const Options& given, const StopFd& stop)

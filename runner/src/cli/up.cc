@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/leftovers.h"
 #include "base/paths.h"
 #include "base/signals.h"
@@ -187,9 +188,18 @@ static int run_up(const Options& given) {
     fmt::print(stderr, "o2lab: {}\n", answer.text);
     return answer.code;
   }
-  fmt::print(
-      "o2lab: lab {} is up\nnext: o2lab status, o2lab shell node1, o2lab exec all -- COMMAND, o2lab down\n",
-      answer.text);
+  const std::string id = answer.text.substr(0, answer.text.find(' '));
+  fmt::print("o2lab: lab {} is up\n", answer.text);
+  Caller caller{typed_program()};
+  for (const LabRecord& other : running_labs()) {
+    if (other.id == id || !is_of(other, options.run.repository) || !(other.by_hand || other.kept)) continue;
+    fmt::print("o2lab: lab {} ({}, since {}) still runs, so commands need --lab{}\n", other.id, other.what,
+               other.started,
+               other.by_hand ? "; to end it: " + Caller{caller.program, other.id}.command("down") : "");
+    caller.lab = id;
+  }
+  fmt::print("next: {} status\n      {}\n      {} -- COMMAND\n      {}\n", caller.program,
+             caller.command("shell node1"), caller.command("exec all"), caller.command("down"));
   return 0;
 }
 

@@ -15,7 +15,8 @@ using Hits = FaultKind::Hits;
 static std::vector<FaultKind> all_kinds() {
   std::vector<FaultKind> kinds{
       {"kill", Hits::node, "cut the power", "", false},
-      {"power-on", Hits::node, "boot a node that is off, and set o2cb up in it", "", false},
+      {"power-on", Hits::node, "boot a node that is off and set o2cb up; in a lab of `up` it mounts again",
+       "", false},
       {"power-cut", Hits::all,
        "cut the power of all nodes and disks: --percent of what was not flushed is lost (100)", "", false},
       {"reset", Hits::node, "cut the power and boot again", "", false},
@@ -86,6 +87,8 @@ const FaultKind& check(const FaultRequest& request) {
          "fault {}: --reads, --writes, --heartbeat, --data and --volume are for disk faults", request.what);
   if (kind->hits != Hits::link && request.one_way)
     fail(ErrorKind::input, "fault {}: --one-way is for link faults", request.what);
+  if (request.no_mount && request.what != "power-on" && request.what != "reset")
+    fail(ErrorKind::input, "fault {}: --no-mount is for power-on and reset", request.what);
   if (request.heartbeat && request.data)
     fail(ErrorKind::input, "fault {}: --heartbeat or --data, not both", request.what);
   if (request.what == "cpu") check_range(request, 1, 99);
@@ -158,6 +161,7 @@ void to_json(nlohmann::json& out, const FaultRequest& r) {
          {"by_ns", ns(r.by)},  {"jitter_ns", ns(r.jitter)}, {"reads", r.reads},
          {"writes", r.writes}, {"heartbeat", r.heartbeat},  {"data", r.data},
          {"volume", r.volume}, {"for_ns", ns(r.lasts)},     {"cause", r.cause}};
+  if (r.no_mount) out["no_mount"] = true;
   if (r.percent) out["percent"] = *r.percent;
   if (r.rate) out["rate"] = *r.rate;
   if (r.left_mib) out["left_mib"] = *r.left_mib;
@@ -180,6 +184,7 @@ void from_json(const nlohmann::json& in, FaultRequest& r) {
   r.data = in.value("data", false);
   r.volume = in.value("volume", 0);
   r.lasts = duration("for_ns");
+  r.no_mount = in.value("no_mount", false);
   r.cause = in.value("cause", "");
   if (in.contains("percent")) r.percent = in["percent"].get<double>();
   if (in.contains("rate")) r.rate = in["rate"].get<uint64_t>();

@@ -25,6 +25,7 @@ struct FaultRequest {
   bool heartbeat = false, data = false;  ///< disk faults: only the heartbeat region, or everything else
   int volume = 0;
   std::optional<Duration> lasts = {};  ///< the fault ends by itself after this time
+  bool no_mount = false;               ///< power-on, reset: in a lab of `up`, too, the node only sets o2cb up
   std::string cause = {};              ///< expect-death: as name_of(Cause)
 };
 

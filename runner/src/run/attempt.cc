@@ -5,6 +5,7 @@
 #include <cctype>
 #include <set>
 
+#include "base/installed.h"
 #include "caseapi/lab.h"
 #include "caseapi/servers.h"
 #include "judge/audit.h"
@@ -302,7 +303,7 @@ void CaseAttempt::wait_for_user(const CaseSpec& spec) {
   const LabControl control(lab_.runtime_dir(), lab);
   std::string reach;
   for (const Node* node : live_.cluster().running_nodes())
-    reach += fmt::format("  o2lab shell node{} --lab {}\n", node->number(), lab_.id());
+    reach += fmt::format("  {} shell node{} --lab {}\n", typed_program(), node->number(), lab_.id());
   CaseResult so_far;
   evidence_.record.into(so_far);
   fmt::print(stderr,

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/valid_text.h"
 #include "run/json_lines.h"
 
@@ -19,8 +20,11 @@ constexpr int kTickMs = 100;  ///< maximum delay in ending a fault with a time l
 
 }  // namespace
 
-LabControl::LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before)
-    : faults_(lab), before_(std::move(before)), file_(runtime_dir / kName), socket_(listen_unix(file_)) {
+LabControl::LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before, bool mounts)
+    : faults_(lab, mounts),
+      before_(std::move(before)),
+      file_(runtime_dir / kName),
+      socket_(listen_unix(file_)) {
   thread_ = std::thread([this] { serve(); });
 }
 
@@ -52,9 +56,11 @@ void LabControl::serve() {
 nlohmann::json LabControl::answer(const nlohmann::json& request) {
   try {
     if (before_) before_();
-    if (request.contains("fault")) return {{"lines", {faults_.begin(request["fault"].get<FaultRequest>())}}};
-    if (request.contains("heal")) return {{"lines", faults_.heal(request["heal"].get<int>())}};
-    return {{"lines", faults_.held()}};
+    const Caller caller{request.value("program", "o2lab"), request.value("lab", "")};
+    if (request.contains("fault"))
+      return {{"lines", {faults_.begin(request["fault"].get<FaultRequest>(), caller)}}};
+    if (request.contains("heal")) return {{"lines", faults_.heal(request["heal"].get<int>(), caller)}};
+    return {{"lines", faults_.held(caller)}};
   } catch (const Error& error) {
     return {{"error", error.what()}, {"kind", error.kind()}};
   } catch (const std::exception& error) {
@@ -66,7 +72,8 @@ std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::js
   std::error_code error;
   if (!fs::exists(runtime_dir / kName, error))
     fail(ErrorKind::input,
-         "this lab runs a case, whose faults are its own: use one of `o2lab up`, or that --keep has left");
+         "this lab runs a case, whose faults are its own: use one of `{} up`, or that --keep has left",
+         typed_program());
   const UniqueFd socket = connect_unix(runtime_dir / kName);
   JsonLines lines(socket.get());
   lines.send(request);

@@ -12,12 +12,12 @@ namespace o2lab {
 
 /// Accepts requests of `o2lab fault` and similar commands for a running lab, over a unix socket in its
 /// runtime folder that only its user can open. Handles one request per connection, one at a time: {"fault":
-/// FaultRequest}, {"faults": true} or {"heal": number}. The answer is {"lines": […]} or {"error": text,
-/// "kind": ErrorKind}.
+/// FaultRequest}, {"faults": true} or {"heal": number}, each with "program" and "lab" of its Caller. The
+/// answer is {"lines": […]} or {"error": text, "kind": ErrorKind}.
 class LabControl {
  public:
-  /// `before`: called before each request; may be empty.
-  LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before = {});
+  /// `before`: called before each request; may be empty. `mounts`: see ManualFaults.
+  LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before = {}, bool mounts = false);
   ~LabControl();
   LabControl(const LabControl&) = delete;
   LabControl& operator=(const LabControl&) = delete;

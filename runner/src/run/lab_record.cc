@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/supervisor.h"
@@ -111,7 +112,7 @@ bool is_of(const LabRecord& lab, const fs::path& repository) {
 
 LabRecord find_lab(const std::string& id, const fs::path& repository) {
   const std::vector<LabRecord> labs = running_labs();
-  if (labs.empty()) fail(ErrorKind::input, "no lab runs: start one by `o2lab up three-node`");
+  if (labs.empty()) fail(ErrorKind::input, "no lab runs: start one by `{} up three-node`", typed_program());
   std::vector<LabRecord> open;
   std::string all;
   for (const LabRecord& lab : labs) {
@@ -123,8 +124,8 @@ LabRecord find_lab(const std::string& id, const fs::path& repository) {
   }
   if (!id.empty()) fail(ErrorKind::input, "no lab {}: choose one by --lab:{}", id, all);
   if (open.empty())
-    fail(ErrorKind::input, "no lab of this checkout was left running by `o2lab up`: choose one by --lab:{}",
-         all);
+    fail(ErrorKind::input, "no lab of this checkout was left running by `{} up`: choose one by --lab:{}",
+         typed_program(), all);
   if (open.size() > 1) fail(ErrorKind::input, "several labs run: choose one by --lab:{}", all);
   return open.front();
 }

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "base/error.h"
+#include "cluster/stack.h"
 
 namespace o2lab {
 
@@ -24,8 +25,8 @@ Cause cause_named(const std::string& name) {
 }
 
 /// How nodes that are off come back.
-std::string back_of(const std::vector<int>& nodes) {
-  return "back: o2lab fault " + text_of(FaultRequest{.what = "power-on", .nodes = nodes});
+std::string back_of(const std::vector<int>& nodes, const Caller& caller) {
+  return "back: " + caller.command("fault " + text_of(FaultRequest{.what = "power-on", .nodes = nodes}));
 }
 
 }  // namespace
@@ -81,20 +82,49 @@ std::vector<Undo> ManualFaults::set(const FaultRequest& request, const FaultKind
   return out;
 }
 
-std::string ManualFaults::begin(const FaultRequest& request) {
+std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
+  const CaseSpec& spec = lab_.spec();
+  if (spec.ready == Ready::booted || spec.ready == Ready::o2cb) return "";
+  if (!stack_of(lab_.topology()).runs_any_case)
+    return fmt::format("; {} has not joined: in user mode you or the cluster manager decide that",
+                       node.name());
+  if (spec.ready == Ready::heartbeat) {
+    if (!stack_of(lab_.topology()).o2cb) return "";
+    lab_.o2cb().start_heartbeat(node);
+    return fmt::format("; {} heartbeats", node.name());
+  }
+  std::string mounts;
+  for (int volume = 0; volume < spec.volumes; ++volume)
+    mounts += (mounts.empty() ? "" : " && ") + lab_.stack().mount_script(volume);
+  const std::string by_hand = caller.command("exec " + node.name()) + " -- " + shell_quoted(mounts);
+  // A mount would wait for a member that it cannot reach, and fail.
+  for (const Held& one : held_)
+    if (check(one.request).hits == FaultKind::Hits::link || one.request.what == "pause")
+      return fmt::format("; {} has not mounted, as fault {} holds: {} && {}", node.name(), one.number,
+                         caller.command("heal"), by_hand);
+  try {
+    node.sh(mounts, lab_.topology().dead_latest() + 120s);
+  } catch (const Error& error) {
+    fail(error.kind(), "{} is on, but has not mounted: {}; try again: {}", node.name(), error.what(),
+         by_hand);
+  }
+  return fmt::format("; {} has mounted again", node.name());
+}
+
+std::string ManualFaults::begin(const FaultRequest& request, const Caller& caller) {
   const std::lock_guard lock(mutex_);
   const FaultKind& kind = check(request);
   if (request.what == "power-cut") {
     const NodeSet on = numbers_of(lab_.survivors());
     lab_.cut_power(request.percent.value_or(100) / 100);
-    return text_of(request) + "; " + back_of({on.begin(), on.end()});
+    return text_of(request) + "; " + back_of({on.begin(), on.end()}, caller);
   }
   const bool boots = request.what == "power-on";
   for (const int number : request.nodes) {
     const Node& node = lab_.node(number);
     if (kind.hits != FaultKind::Hits::link && node.running() == boots)
       fail(ErrorKind::input, "node{} is {}: {}", number, boots ? "on" : "off",
-           boots ? "nothing to do" : fmt::format("o2lab fault power-on node{}", number));
+           boots ? "nothing to do" : caller.command("fault power-on " + node.name()));
   }
   if (!kind.lasts) {
     for (const int number : request.nodes) {
@@ -103,33 +133,35 @@ std::string ManualFaults::begin(const FaultRequest& request) {
       else
         strike(request, lab_.node(number));
     }
-    return text_of(request) +
-           (request.what == "kill" || request.what == "power-down" || request.what == "panic"
-                ? "; " + back_of(request.nodes)
-                : "");
+    std::string out = text_of(request);
+    if (request.what == "expect-death") return out;
+    if (!boots && request.what != "reset") return out + "; " + back_of(request.nodes, caller);
+    if (mounts_ && !request.no_mount)
+      for (const int number : request.nodes) out += rejoin(lab_.node(number), caller);
+    return out;
   }
   std::vector<Undo> undo = set(request, kind);
   held_.push_back({++last_, request, std::move(undo), {}});
   if (request.lasts) held_.back().until = Clock::now() + *request.lasts;
-  return line_of(held_.back());
+  return line_of(held_.back(), caller);
 }
 
-std::string ManualFaults::line_of(const Held& one) {
+std::string ManualFaults::line_of(const Held& one, const Caller& caller) {
   const std::string ends =
       one.until
           ? fmt::format("ends in {}", human(std::max<Duration>(Duration::zero(), *one.until - Clock::now())))
-          : fmt::format("back: o2lab heal {}", one.number);
+          : "back: " + caller.command(fmt::format("heal {}", one.number));
   return fmt::format("{}: {}; {}", one.number, text_of(one.request), ends);
 }
 
-std::vector<std::string> ManualFaults::held() {
+std::vector<std::string> ManualFaults::held(const Caller& caller) {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
-  for (const Held& one : held_) out.push_back(line_of(one));
+  for (const Held& one : held_) out.push_back(line_of(one, caller));
   return out;
 }
 
-std::vector<std::string> ManualFaults::heal(int number) {
+std::vector<std::string> ManualFaults::heal(int number, const Caller& caller) {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
   for (auto one = held_.begin(); one != held_.end();) {
@@ -140,7 +172,8 @@ std::vector<std::string> ManualFaults::heal(int number) {
     out.push_back(fmt::format("ended: {}", text_of(one->request)));
     one = held_.erase(one);
   }
-  if (out.empty() && number != 0) fail(ErrorKind::input, "no fault {} holds: see o2lab faults", number);
+  if (out.empty() && number != 0)
+    fail(ErrorKind::input, "no fault {} holds: see {}", number, caller.command("faults"));
   return out;
 }
 

@@ -29,7 +29,8 @@ void ManualLab::open_to_requests(const CaseSpec& spec) {
   lab_ = std::make_unique<Lab>(spec_, live_.cluster(), live_.o2cb(), context_.hub(), context_.events(),
                                evidence_.oracle, evidence_.record);
   // Forget earlier deaths before each request: they are for the user to look at and must not block a fault.
-  control_ = std::make_unique<LabControl>(context_.runtime_dir(), *lab_, [this] { evidence_.reset(); });
+  control_ = std::make_unique<LabControl>(
+      context_.runtime_dir(), *lab_, [this] { evidence_.reset(); }, true);
 }
 
 fs::path ManualLab::clear() {

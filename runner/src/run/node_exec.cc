@@ -140,7 +140,8 @@ int exec_on_nodes(const NodeCommand& wanted, const StopFd& gone) {
   std::vector<Output> outputs;
   outputs.reserve(wanted.nodes.size());
   for (const SshTarget& node : wanted.nodes) {
-    Output& output = outputs.emplace_back(node.node, wanted.nodes.size() > 1 ? &together : nullptr);
+    Output& output =
+        outputs.emplace_back(node.node, wanted.nodes.size() > 1 || wanted.prefixed ? &together : nullptr);
     streams.push_back(std::make_unique<SshStream>(
         node, limited_on_node(wanted),
         [&output](std::string_view bytes, bool is_error) { output.pass(bytes, is_error); }));

@@ -21,7 +21,8 @@ struct NodeCommand {
   std::vector<SshTarget> nodes;
   std::string command;
   std::optional<Duration> limit;
-  bool input = true;  ///< send stdin of this process to all nodes
+  bool input = true;      ///< send stdin of this process to all nodes
+  bool prefixed = false;  ///< lines begin with the name of their node even if there is only one
 };
 
 /// Runs the command on all nodes at the same time and prints their output as it arrives; with several nodes,

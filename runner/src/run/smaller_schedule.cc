@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/installed.h"
+
 namespace o2lab {
 
 bool still_fails(const CaseResult& again, const FailureSignature& first) {
@@ -10,7 +12,7 @@ bool still_fails(const CaseResult& again, const FailureSignature& first) {
 }
 
 std::string command_of(const ScheduleRun& run) {
-  std::string out = fmt::format("o2lab run {} --schedule {} --seed {} --kernel {}", run.name,
+  std::string out = fmt::format("{} run {} --schedule {} --seed {} --kernel {}", typed_program(), run.name,
                                 run.schedule.native(), run.seed, run.flavour);
   if (!run.topology.empty()) out += " --topology " + run.topology;
   return out;

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/installed.h"
+
 namespace o2lab {
 namespace smaller_schedule_test {
 
@@ -31,7 +33,8 @@ TEST(SmallerSchedule, OnlyTheSameFailureIsStillThere) {
 TEST(SmallerSchedule, TheCommandHasAllThatTheCourseDependsOn) {
   ScheduleRun run{"Nemesis.RandomFaults", "/r/schedule-smallest.json", 42, "debug", ""};
   EXPECT_EQ(command_of(run),
-            "o2lab run Nemesis.RandomFaults --schedule /r/schedule-smallest.json --seed 42 --kernel debug");
+            typed_program() +
+                " run Nemesis.RandomFaults --schedule /r/schedule-smallest.json --seed 42 --kernel debug");
   run.topology = "five-node";
   EXPECT_TRUE(command_of(run).ends_with(" --kernel debug --topology five-node"));
 }

@@ -143,8 +143,8 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
   in.number("expect.rate", bug.rate, 0.0001, 1);
   in.duration("expect.one_run", bug.one_run, 1s, 3600s);
   if (find_case(bug.case_name) == nullptr)
-    in.refuse("case", "{}: there is no such case: `make runner` after adding one, `o2lab list` shows them",
-              bug.case_name);
+    in.refuse("case", "{}: there is no such case: `make runner` after adding one, `{} list` shows them",
+              bug.case_name, typed_program());
   // The template of `o2lab new-bug` has this word.
   if (bug.symptom.verdict == "TODO") in.refuse("symptom.verdict", "still TODO: how does the bug show?");
   return bug;
@@ -164,7 +164,7 @@ Bug load_bug(const fs::path& repository, const std::string& id) {
   for (const fs::path& cases : case_folders(repository))
     if (const fs::path file = cases / "bugs" / id / "bug.toml"; fs::exists(file))
       return parse_bug(read_text(file), file);
-  fail(ErrorKind::input, "{}: no such folder in cases/bugs: `o2lab repro` lists them", id);
+  fail(ErrorKind::input, "{}: no such folder in cases/bugs: `{} repro` lists them", id, typed_program());
 }
 
 std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
