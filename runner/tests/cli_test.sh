@@ -52,6 +52,20 @@ refused 'unknown command' 2 'frobnicate: no such command' frobnicate
 refused 'unknown flag' 2 '--frobnicate: see o2lab run --help' run --frobnicate
 refused 'unknown case pattern' 2 'no case matches Nope\.\*: .*o2lab list.' run 'Nope.*'
 refused 'one of two case patterns unknown' 2 'no case matches Nope' run "$any" Nope
+refused 'a letter is missing' 2 'did you mean Storage\.AdjacentSectorsOfAllNodesAreAllKept\?' run Storage.AdjacentSectrsOfAllNodesAreAllKept
+refused 'small letters' 2 'did you mean Fencing\?' run 'fencing.*'
+refused 'a case without its suite' 2 "did you mean $any" bisect "${any#*.}"
+refused 'a file of cases' 2 'its cases are in Storage' run "$repository/cases/storage.cc"
+echo 'node1 true' >"$tmp/steps.txt"
+refused 'a script with another ending' 2 'its name ends in \.sh' run "$tmp/steps.txt"
+check 'the name of a suite means its cases' test "$(lab list Fencing)" = "$(lab list 'Fencing.*')"
+refused 'a suggested command names the program as it was called' 2 "$O2LAB up three-node" down
+refused 'a version as flavour' 2 'make kernel KERNEL=stock KERNEL_SRC=6\.1' run --kernel 6.1 "$any"
+for header in 'Kernel: nope' 'Kernels: node2=nope' 'Topology: nope'; do
+  printf '# %s\nnode1 true\n' "$header" >"$tmp/wrong.sh"
+  refused "a script with $header" 2 "wrong\\.sh: ${header%%:*}: .*nope" run "$tmp/wrong.sh" --results "$tmp/no-run"
+done
+check 'such a script leaves no run' test ! -e "$tmp/no-run"
 printf '# a comment\rnode1 false\r' >"$tmp/dos.sh"
 printf '# Node: 3\nnode1 true\n' >"$tmp/header.sh"
 refused 'run: a script that is not there' 2 'none\.sh: no such script' run "$tmp/none.sh"

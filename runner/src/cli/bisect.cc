@@ -15,6 +15,7 @@
 #include "base/shell_words.h"
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
+#include "cli/case_names.h"
 #include "cli/make_ready.h"
 #include "cli/selection.h"
 #include "run/ask.h"
@@ -35,7 +36,7 @@ const RegisteredCase& the_case(const std::string& name) {
       fail(ErrorKind::input, "{}: more than one case has such a name: a bisection is of one", name);
     out = &one;
   }
-  if (out == nullptr) fail(ErrorKind::input, "{}: no case has such a name: see o2lab list", name);
+  if (out == nullptr) refuse_case_name(name);
   return *out;
 }
 

@@ -9,6 +9,7 @@
 #include "base/pattern.h"
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
+#include "cli/case_names.h"
 #include "cli/commands.h"
 #include "cli/last_durations.h"
 #include "cli/options.h"
@@ -40,9 +41,7 @@ static int run_list(const Options& options) {
         fmt::format("{:<48} {} nodes  {:<8} {:>7}  {}\n", name, one.spec.nodes, name_of(one.spec.selection),
                     known == last.end() ? "-" : human(known->second), one.spec.guards);
   }
-  if (out.empty() && !options.patterns.empty())
-    fail(ErrorKind::input, "no case matches {}: `o2lab list` shows them all",
-         fmt::join(options.patterns, " "));
+  if (out.empty() && !options.patterns.empty()) refuse_case_name(options.patterns.front());
   fmt::print("{}", options.json ? json_text(out, 2) + "\n" : text);
   return out.empty() ? 4 : 0;
 }

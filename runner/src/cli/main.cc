@@ -16,6 +16,7 @@
 #include "base/shell_words.h"
 #include "base/signals.h"
 #include "base/supervisor.h"
+#include "cli/case_names.h"
 #include "cli/commands.h"
 #include "cli/gtest_flags.h"
 #include "cli/options.h"
@@ -153,6 +154,8 @@ int main_inside(int argc, char** argv) {
   if (const fs::path own = own_cases(); !own.empty() && uses_cases(command))
     load_cases_of(own, options.run.repository);
   if (command == "run" || command == "series" || command == "bisect") register_scripts(options.patterns);
+  if (uses_cases(command) && command != "repro") expand_suites(options.patterns);
+  if (command == "run" || command == "series" || command == "bisect") check_scripts(options);
   if (command == "run" || command == "series" || command == "bisect" || command == "list")
     select_by_stack(options, command == "list");
   if (!options.plan.empty() && command == "run") apply_plan(options);

@@ -8,7 +8,9 @@
 #include "base/pattern.h"
 #include "caseapi/case_stacks.h"
 #include "caseapi/servers.h"
+#include "cli/case_names.h"
 #include "cli/inputs.h"
+#include "cluster/builds.h"
 #include "run/kernel_choice.h"
 #include "vm/accel.h"
 #include "vm/node_clock.h"
@@ -19,7 +21,25 @@ void refuse_unknown(const std::vector<std::string>& patterns) {
   for (const std::string& pattern : patterns)
     if (std::none_of(all_cases().begin(), all_cases().end(),
                      [&](const RegisteredCase& one) { return pattern_matches(pattern, one.full_name()); }))
-      fail(ErrorKind::input, "no case matches {}: `o2lab list` shows them all", pattern);
+      refuse_case_name(pattern);
+}
+
+void check_scripts(const Options& options) {
+  for (const RegisteredCase& one : all_cases()) {
+    if (!one.spec.file.ends_with(".sh") || !is_wanted(options, one)) continue;
+    const auto check_kernel = [&](const char* key, const std::string& kernel) {
+      if (const std::string wrong = flavour_problem(options.run.repository, kernel); !wrong.empty())
+        fail(ErrorKind::input, "{}: {}: {}: {}", one.spec.file, key, kernel, wrong);
+    };
+    if (!one.spec.flavour.empty()) check_kernel("Kernel", one.spec.flavour);
+    for (const auto& [node, kernel] : one.spec.kernels)
+      if (!kernel.starts_with('@')) check_kernel("Kernels", kernel);
+    try {
+      if (!one.spec.topology.empty()) find_topology(one.spec.topology);
+    } catch (const Error& error) {
+      fail(error.kind(), "{}: Topology: {}", one.spec.file, error.what());
+    }
+  }
 }
 
 bool is_wanted(const Options& options, const RegisteredCase& one) {

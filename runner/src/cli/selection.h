@@ -11,6 +11,8 @@ namespace o2lab {
 
 /// Throws an input error if a pattern matches no case.
 void refuse_unknown(const std::vector<std::string>& patterns);
+/// Throws an input error if a script that is to run names a kernel or topology that does not exist.
+void check_scripts(const Options& options);
 /// True if the case should run. A case that is named in full always runs, others only if they are in the
 /// selection.
 bool is_wanted(const Options& options, const RegisteredCase& one);

@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/shell_words.h"
 
 namespace o2lab {
 
@@ -32,14 +33,9 @@ bool is_there(const fs::path& path) {
   return fs::exists(path, error) || error == std::errc::permission_denied;
 }
 
-/// Throws for an unknown flavour, unless it is built: KERNEL_LINK of kernel-config/build.sh gives builds
-/// names of their own.
 void refuse_unknown(const fs::path& repository, const std::string& flavour) {
-  if (is_there(repository / "build/kernel" / flavour / "vmlinux")) return;
-  const std::string base = flavour.substr(0, flavour.find('@'));
-  if (std::find(kFlavours.begin(), kFlavours.end(), base) == kFlavours.end())
-    fail(ErrorKind::input, "--kernel {}: no such flavour: use one of {}", flavour,
-         fmt::join(kFlavours, ", "));
+  if (const std::string wrong = flavour_problem(repository, flavour); !wrong.empty())
+    fail(ErrorKind::input, "--kernel {}: {}", flavour, wrong);
 }
 
 fs::path readable(const fs::path& file, const std::string& remedy) {
@@ -65,6 +61,23 @@ nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
 }
 
 }  // namespace
+
+std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
+  const bool is_path = flavour.find('/') != std::string::npos;
+  // KERNEL_LINK of kernel-config/build.sh gives builds names of their own.
+  if (is_there(repository / "build/kernel" / flavour / "vmlinux")) return "";
+  const std::string base = flavour.substr(0, flavour.find('@'));
+  if (std::find(kFlavours.begin(), kFlavours.end(), base) != kFlavours.end()) return "";
+  if (!is_path && base.find_first_of("0123456789") != (base.starts_with('v') ? 1U : 0U))
+    return fmt::format("no such flavour: use one of {}", fmt::join(kFlavours, ", "));
+  const std::string source = "KERNEL_SRC=" + shell_line({base});
+  const char* built = is_path ? "lab" : "stock";
+  return fmt::format(
+      "no such flavour, but a {}: {}", is_path ? "source" : "version",
+      is_installed()
+          ? fmt::format("put {} before the command instead", source)
+          : fmt::format("`make kernel KERNEL={0} {1}` builds the flavour {0} from it", built, source));
+}
 
 bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
   refuse_unknown(repository, flavour);

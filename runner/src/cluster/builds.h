@@ -47,6 +47,8 @@ std::string lacks_part(const KernelBuild& build, const std::string& part);
 
 /// Whether this image is built here; unknown names are allowed.
 bool image_is_built(const fs::path& repository, const std::string& flavour);
+/// Why there is no such flavour, and what to do; empty if there is one, built or not.
+std::string flavour_problem(const fs::path& repository, const std::string& flavour);
 /// Whether the flavour is built here; throws like load_kernel for an unknown flavour.
 bool kernel_is_built(const fs::path& repository, const std::string& flavour);
 

@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "base/error.h"
+#include "base/nearest_name.h"
 
 namespace o2lab {
 
@@ -71,7 +72,9 @@ const FaultKind& check(const FaultRequest& request) {
   if (kind == kinds.end()) {
     std::vector<std::string> names;
     for (const FaultKind& one : kinds) names.emplace_back(one.name);
-    fail(ErrorKind::input, "fault {}: there is none: use {}", request.what, fmt::join(names, ", "));
+    const std::string nearest = nearest_name(request.what, names);
+    fail(ErrorKind::input, "fault {}: there is none{}: use {}", request.what,
+         nearest.empty() ? "" : " (" + nearest + "?)", fmt::join(names, ", "));
   }
   if (kind->hits == Hits::all && !request.nodes.empty())
     fail(ErrorKind::input, "fault {}: it hits all nodes: name none", request.what);
