@@ -595,6 +595,7 @@ E
   limit=200 lab run "$tmp/fails.sh" --bundles 0 --results "$results" >"$results.out" 2>"$results.err" || code=$?
   code_is 'a script that fails: 1' 1 "$code"
   check 'a script that fails: its line' grep -q 'fails.sh:3' "$results.out"
+  check 'a script that fails: the page links its output' grep -q 'href="[^"]*/steps.log"' "$results/latest/index.html"
   check 'a script that fails: its last words' grep -q 'ended with 1: no such thing' "$results.out"
   start run "$tmp/stays.sh"
   until_true 60 pgrep -f "$results.*/steps.sh" >/dev/null

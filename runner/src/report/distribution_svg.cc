@@ -81,12 +81,13 @@ std::string spread_html(const Row& row, const std::string& timeouts, const std::
                        : part == 1 ? " last"
                                    : "",
                        most * part * scale, most * part);
-  return out +
-         fmt::format(
-             "</svg></td><td class=\"num\">{}</td><td class=\"num\">{:.2f} s</td><td class=\"num\">{:.2f} to "
-             "{:.2f} s</td><td class=\"num soft\">{}</td></tr>\n",
-             values.size(), middle, q1, q3,
-             before.empty() ? "" : fmt::format("{:.2f} s ({})", median(before), before.size()));
+  return out + fmt::format(
+                   "</svg></td><td class=\"num\" data-title=\"Times\">{}</td><td class=\"num\" "
+                   "data-title=\"Median\">{:.2f} s</td>"
+                   "<td class=\"num\" data-title=\"Middle half\">{:.2f} to {:.2f} s</td><td class=\"num "
+                   "soft\" data-title=\"Earlier median\">{}</td></tr>\n",
+                   values.size(), middle, q1, q3,
+                   before.empty() ? "" : fmt::format("{:.2f} s ({})", median(before), before.size()));
 }
 
 }  // namespace

@@ -104,6 +104,15 @@ std::string parts_html(const std::vector<RunPart>& parts) {
   return out + "</tbody></table></div>\n";
 }
 
+/// A line for each thing that is known of the host, its name first.
+std::string host_html(std::map<std::string, std::string> host) {
+  if (host.empty()) return "";
+  std::string out = "<dt>Host</dt><dd>" + html(host["name"]) + "<dl class=\"facts small\">\n";
+  host.erase("name");
+  for (const auto& [name, value] : host) fact(out, html(name).c_str(), value);
+  return out + "</dl></dd>\n";
+}
+
 std::string facts_html(const RunResult& run) {
   const std::vector<RunPart> parts = parts_of(run);
   std::string out = "<h2>What ran</h2><dl class=\"facts\">\n";
@@ -121,10 +130,7 @@ std::string facts_html(const RunResult& run) {
   if (parts.empty()) fact(out, "Seed", std::to_string(run.seed));
   if (run.shard.total > 1) fact(out, "Shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
   fact(out, "Image", run.image_hash);
-  std::string host;
-  for (const auto& [name, value] : run.host)
-    host += fmt::format("{}{} {}", host.empty() ? "" : ", ", name, value);
-  fact(out, "Host", host);
+  out += host_html(run.host);
   fact(out, "Run", run.id);
   out += "</dl>\n";
   if (!parts.empty()) return out + parts_html(parts);

@@ -35,7 +35,8 @@ std::string intervals_html(const std::vector<Interval>& intervals) {
       "<tr><th>Interval</th><th class=\"num\">Measured</th><th>Allowed</th><th></th><th></th></tr>\n";
   for (const Interval& i : intervals)
     out += fmt::format(
-        "<tr><td>{}</td><td class=\"num\">{}</td><td>{}</td><td>{}</td><td class=\"late\">{}</td></tr>\n",
+        "<tr><td>{}</td><td class=\"num\" data-title=\"Measured\">{}</td><td "
+        "data-title=\"Allowed\">{}</td><td>{}</td><td class=\"late\">{}</td></tr>\n",
         html(i.name), i.measured ? human(*i.measured) : "none", bounds_of(i), interval_svg(i),
         interval_problem(i));
   return out + "</table></div>\n";
@@ -68,8 +69,9 @@ std::string timeline_html(const CaseResult& c, const std::vector<Event>& events,
   size_t all = static_cast<size_t>(
       std::count_if(events.begin(), events.end(), [](const Event& e) { return mark_of(e) != Mark::hidden; }));
   if (view.shown.empty()) return "";
-  std::string out = "<h3>Timeline, seconds from the start of the case</h3><div class=\"zoomed\">" +
-                    timeline_svg(c, view) + "</div>";
+  std::string out =
+      "<h3>Timeline, seconds of lab time from the start of the case</h3><div class=\"zoomed\">" +
+      timeline_svg(c, view) + "</div>";
   out += clocks_html(events);
   out += fmt::format(
       "<details><summary class=\"soft\">{} {} events as a list</summary><table class=\"events\">\n",

@@ -85,6 +85,19 @@ svg text.mark { text-anchor: middle; } svg text.head { font-weight: 600; } svg .
 svg text.good, svg text.info { fill: var(--soft); } svg text.step { fill: var(--text); }
 .legend { display: flex; margin: 6px 0 10px; flex-wrap: wrap; gap: 4px 18px; font-size: 12px; color: var(--soft); } .legend span { display: flex; gap: 5px; align-items: center; }
 .events td { font-size: 13px; padding: 2px 14px 2px 0; overflow-wrap: anywhere; }
+@media (max-width: 720px) {
+  body { padding: 12px 10px 40px; } header { padding: 12px 14px; } h1 { font-size: 22px; }
+  details.case { padding: 0 10px; } details.case > summary { margin: 0 -10px; padding: 9px 10px; gap: 8px; }
+  dl.story { display: block; } dl.story dt { margin-top: 8px; } dl.facts { gap: 4px 12px; }
+  table.cases, table.intervals, table.audits, table.spreads, :is(.cases, .intervals, .audits, .spreads) tbody { display: block; width: 100%; }
+  :is(.cases, .intervals, .audits, .spreads) tr { display: flex; flex-wrap: wrap; gap: 2px 10px; padding: 7px 0; border-bottom: 1px solid var(--line); }
+  :is(.cases, .intervals, .audits, .spreads) tr:has(th) { display: none; }
+  table:is(.cases, .intervals, .audits, .spreads) tr td { padding: 0; border: 0; width: auto; min-width: 0; max-width: 100%; text-align: left;
+    white-space: normal; overflow-wrap: anywhere; }
+  table.cases td:nth-child(2) { flex: 1 0 70%; } td:empty { display: none; }
+  table:is(.cases, .audits) tr td:last-child, table:is(.intervals, .spreads) tr td:first-child { flex-basis: 100%; }
+  td[data-title] { font-size: 13px; } td[data-title]::before { content: attr(data-title) " "; color: var(--soft); }
+  td svg { max-width: 100%; height: auto; } }
 @media print { button, label.only { display: none; } }
 )css";
 

@@ -46,6 +46,13 @@ TEST(Html, VerdictComesFirst) {
   EXPECT_THAT(page, HasSubstr("three-node: 3 nodes, shared disks: 1, dead threshold 4 samples of 2 s"));
 }
 
+TEST(Html, ExplainsLabTimeAndListsTheHostLineByLine) {
+  const std::string page = example_page();
+  EXPECT_THAT(page, HasSubstr("Lab time: by the clock of the nodes"));
+  EXPECT_THAT(page, HasSubstr("<dt>Host</dt><dd>build7<dl"));
+  EXPECT_THAT(page, HasSubstr("<dt>cpus</dt><dd>2</dd>"));
+}
+
 TEST(Html, EscapesTextsOfTheRun) {
   const std::string page = example_page();
   EXPECT_THAT(page, Not(HasSubstr("<script>alert")));
@@ -108,8 +115,10 @@ TEST(Html, SeparatesTimesByTimeouts) {
   const std::string page = distributions_html(now, {{"detect", "A.B", 64, "threshold 31, idle 30 s"}});
   EXPECT_EQ(times(page, "<svg"), 2U);
   EXPECT_THAT(page, HasSubstr("<b>Detect</b> threshold 4, idle 4 s<br>"));
-  EXPECT_THAT(page, HasSubstr("<td class=\"num\">2</td><td class=\"num\">8.50 s</td>"));
-  EXPECT_THAT(page, HasSubstr("<td class=\"num\">1</td><td class=\"num\">62.00 s</td>"));
+  EXPECT_THAT(page,
+              HasSubstr("data-title=\"Times\">2</td><td class=\"num\" data-title=\"Median\">8.50 s</td>"));
+  EXPECT_THAT(page,
+              HasSubstr("data-title=\"Times\">1</td><td class=\"num\" data-title=\"Median\">62.00 s</td>"));
   EXPECT_EQ(times(page, "64.00 s (1)"), 1U) << "compared with earlier runs with the same timeouts";
 }
 
