@@ -255,12 +255,14 @@ LAB_CASE(FailoverUser, QuorumIsNotTheKernelsBusiness, Nightly(), UserMode(), Par
 }
 
 LAB_CASE(FailoverUser, DownBeforeFencingCorrupts, Nodes(2), UserMode(), Part("10"), WithoutUmount(),
-         Guards("negative control: removing the link of a running node replays a journal that is in use, "
-                "which the audit reports")) {
+         Guards("negative control: removing the link of a running node that is cut off replays a journal "
+                "that is in use, which the audit reports")) {
   lab.expect_audit("no_write_after_fence", "node2 wrote to shared0 after node1");
   const std::string uuid = lab.o2cb().uuid();
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);
+  // A node that hears of its eviction fences itself.
+  const Undo cut = lab.cut({1}, {2});
   const size_t before = lab.events().position();
   EXPECT_EQ(lab.region(lab.node(1), uuid).unlink(2), fmt::format("ok, {0} 2 down, global 2 down", uuid));
   lab.wait_event("node 1 to replay the journal of the living node 2", before, kRecovery,
@@ -269,6 +271,7 @@ LAB_CASE(FailoverUser, DownBeforeFencingCorrupts, Nodes(2), UserMode(), Part("10
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(2)), (NodeSet{1, 2})) << "node 2 must not notice";
   writer->wait_for(1, 30s);
   EXPECT_EQ(lab.survivors().size(), 2u);
+  lab.kill(lab.nodes());
 }
 
 }  // namespace failover_user_cases

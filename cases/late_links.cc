@@ -45,6 +45,42 @@ LAB_CASE(
   keep_working(lab);
 }
 
+/// Node 1 removes its link to node 2, which has the volume mounted and writes.
+void evict_living_node(Lab& lab) {
+  const auto writer = lab.append(lab.node(2), "/mnt/log2");
+  writer->wait_for(10, 60s);
+  const size_t before = lab.events().position();
+  lab.step("node 1 removes the old link");
+  auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));
+  ASSERT_EQ(lab.region(lab.node(1), lab.o2cb().uuid()).unlink(2).substr(0, 2), "ok");
+  fence.wait();
+  wait_replayed(lab, 2, before, 60s);
+  lab.check_appended(lab.node(1), *writer);
+}
+
+LAB_CASE(LateLinks, NodeBackWithoutARebootStopsBeforeItsReplay, Nodes(2), UserMode(), Part("10"),
+         Guards("a node that has left and mounted again fences itself when a peer removes its old link, and "
+                "loses no acknowledged write")) {
+  Node& node = lab.node(2);
+  lab.o2cb().umount(node);
+  lab.o2cb().stop_heartbeat(node);
+  lab.o2cb().start_heartbeat(node);
+  lab.o2cb().mount(node);
+  evict_living_node(lab);
+}
+
+LAB_CASE(LateLinks, NodeLinkedAfterItsDeathStopsBeforeItsReplay, Nodes(2), Until(Ready::o2cb), UserMode(),
+         Part("10"), Nightly(),
+         Guards("a node that has mounted through a link made while it was dead fences itself when that link "
+                "is removed, and loses no acknowledged write")) {
+  lab.kill(lab.node(2));
+  lab.o2cb().start_heartbeat(lab.node(1));
+  lab.restart(lab.node(2));
+  lab.o2cb().start_heartbeat(lab.node(2));
+  for (Node* node : lab.nodes()) lab.o2cb().mount(*node);
+  evict_living_node(lab);
+}
+
 LAB_CASE(LateLinks, MemberLeavesDuringAMount, Nodes(2), Until(Ready::heartbeat), UserMode(), Part("10"),
          Nightly(), Guards("a mount succeeds when a member that it waits for is removed from the region")) {
   Node& node = lab.node(1);

@@ -27,6 +27,16 @@ void expect_refused(Lab& lab, Node& node, const std::string& command, int teller
   lab.wait_event("the reason for the refusal", before, 10s, line_of(teller, reason));
 }
 
+/// Gives the node a region with its own link alone.
+void link_only_itself(Lab& lab, Node& node) {
+  UserRegion region = lab.region(node, lab.o2cb().uuid());
+  ASSERT_EQ(region.make(), "ok");
+  ASSERT_EQ(region.link(node.number()).substr(0, 2), "ok");
+}
+
+/// fsck.ocfs2 and tunefs.ocfs2 take their locks there.
+constexpr const char* kMountDlmfs = "modprobe ocfs2_dlmfs && mkdir -p /dlm && mount -t ocfs2_dlmfs none /dlm";
+
 /// Sectors that the node has written to the volume since its boot.
 std::string sectors_written(Node& node) {
   return node.sh("set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/stat); echo ${7:?}");
@@ -53,7 +63,7 @@ LAB_CASE(ModeGuard, DiskModeIsRefused, Nodes(2), UserMode(), Part("10"),
     set_mode(lab, forgotten, HeartbeatMode::disk, known);
     ASSERT_NO_FATAL_FAILURE(expect_refused(lab, forgotten, o2cb_script::mount(0), 1, reason));
   }
-  forgotten.sh("modprobe ocfs2_dlmfs && mkdir -p /dlm && mount -t ocfs2_dlmfs none /dlm");
+  forgotten.sh(kMountDlmfs);
   for (const char* tool : {"fsck.ocfs2 -fy /dev/shared0", "tunefs.ocfs2 -N 6 /dev/shared0"})
     expect_refused(lab, forgotten, tool, 1, reason);
   forgotten.sh("umount /dlm && modprobe -r ocfs2_dlmfs");
@@ -71,6 +81,43 @@ LAB_CASE(ModeGuard, UserModeIsRefused, Nodes(2), Until(Ready::o2cb), Part("10"),
   set_mode(lab, lab.node(1), HeartbeatMode::user, 1);
   expect_refused(lab, lab.node(1), o2cb_script::mount(0), 1, "in use by node 2 with heartbeat_mode disk");
   EXPECT_EQ(sectors_written(lab.node(1)), written);
+}
+
+LAB_CASE(ModeGuard, OneOfTwoModesThatStartTogetherIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(),
+         Part("10"), Nightly(),
+         Guards("a node in disk mode is refused when a node in user mode, which it does not know, mounts "
+                "between its first look at the volume and its first heartbeat")) {
+  Node& late = lab.node(1);
+  set_mode(lab, late, HeartbeatMode::disk, 1);
+  ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, lab.node(2)));
+  const size_t before = lab.events().position();
+  Undo held = lab.fault_disk(late, disk_hang().writes());
+  const auto mounting = lab.o2cb().begin_mount(late);
+  lab.wait_until("the first heartbeat of node 1 to be held", 30s, [&] {
+    const CommandResult writes = late.run(
+        "set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/inflight); [ $2 -gt 0 ]");
+    return Seen{writes.ok(), "no write is under way"};
+  });
+  lab.o2cb().mount(lab.node(2));
+  held.now();
+  ASSERT_FALSE(mounting->wait(Deadline::in(120s)).ok()) << "both nodes have the volume mounted";
+  lab.wait_event("the reason for the refusal", before, 10s,
+                 line_of(1, "in use by node 2 with heartbeat_mode user"));
+}
+
+LAB_CASE(ModeGuard, NodeWithoutLinksToTheMembersIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(),
+         Part("10"), Nightly(),
+         Guards("in user mode, a node that links only itself cannot mount a volume that another node has "
+                "mounted, and can once that one is dead")) {
+  for (Node* node : lab.nodes()) ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, *node));
+  lab.o2cb().mount(lab.node(2));
+  const auto writer = lab.append(lab.node(2), "/mnt/log2");
+  writer->wait_for(5, 60s);
+  ASSERT_NO_FATAL_FAILURE(
+      expect_refused(lab, lab.node(1), o2cb_script::mount(0), 1, "in use by node 2, which is not linked"));
+  lab.kill(lab.node(2));
+  lab.o2cb().mount(lab.node(1));
+  lab.check_appended(lab.node(1), *writer);
 }
 
 LAB_CASE(ModeGuard, UnpatchedNodeIsRefused, Nodes(2), KernelOf(2, "@none"), Until(Ready::o2cb),
