@@ -39,6 +39,7 @@ class Against : public Question {
 
  private:
   bool compare_tests(RunResult& result, const fs::path& run_dir) const;
+  std::vector<std::string> answer_lines(std::vector<std::string> of_tests) const;
 
   const Options& options_;
   const std::array<std::string, 2> kernels_;
@@ -120,6 +121,23 @@ bool Against::compare_tests(RunResult& result, const fs::path& run_dir) const {
   return !all.new_failures.empty();
 }
 
+/// What the summary and the page begin with: the surest difference first, and of several cases only those
+/// that failed.
+std::vector<std::string> Against::answer_lines(std::vector<std::string> of_tests) const {
+  Rounds::Cases told = cases_;
+  const auto of = [this](const RegisteredCase* one) -> const KernelComparison& {
+    return comparisons_.at(one->full_name());
+  };
+  if (told.size() > 1) std::erase_if(told, [&](const RegisteredCase* one) { return of(one).all_passed(); });
+  std::ranges::stable_sort(told, {}, [&](const RegisteredCase* one) { return -of(one).confidence(); });
+  std::vector<std::string> out = std::move(of_tests);
+  for (const RegisteredCase* one : told) out.push_back(one->full_name() + " " + of(one).answer());
+  if (out.empty())
+    out.push_back(
+        fmt::format("None of {} cases fails on {} or on {}", cases_.size(), kernels_[0], kernels_[1]));
+  return out;
+}
+
 Question::Answer Against::answer(Labs& labs) {
   RunResult& result = labs.result();
   result.kernel.flavour = fmt::format("{} against {}", kernels_[0], kernels_[1]);
@@ -133,6 +151,8 @@ Question::Answer Against::answer(Labs& labs) {
     differ = differ || comparison.differ();
   }
   differ = compare_tests(result, labs.run_dir()) || differ;
+  result.statistics["answer"] =
+      answer_lines({result.answers.begin() + std::ssize(cases_), result.answers.end()});
   if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";
   result.statistics["comparisons"] = comparisons;
   const bool told = std::ranges::any_of(result.cases, &CaseResult::has_verdict);

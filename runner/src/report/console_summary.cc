@@ -92,12 +92,12 @@ void add_failures(Printer& out, const RunResult& run, const fs::path& run_dir) {
     if (!c.failed()) continue;
     if (is_test(c)) {
       if (++tests > tests_shown) continue;
-      out.alarm("failed", display_name(c));
+      out.alarm("failed", name_in_run(c, run));
       out.line("", one_line(c.messages.front().text, 160));
       continue;
     }
-    if (++times_shown[display_name(c)] > shown) continue;
-    out.alarm(c.verdict == Verdict::error ? "error" : "failed", display_name(c));
+    if (++times_shown[name_in_run(c, run)] > shown) continue;
+    out.alarm(c.verdict == Verdict::error ? "error" : "failed", name_in_run(c, run));
     if (const std::string reason = one_line(c.reason(), 160); !reason.empty()) out.line("", reason);
     if (c.failure == FailureClass::expectation && !c.messages.empty())
       add_message_details(out, c.messages.front().text);
@@ -129,6 +129,8 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   Printer out(color);
   const Counts n = count(run.cases);
   out.out += "\n";
+  const std::vector<std::string> answer = comparison_answer(run);
+  for (const std::string& line : answer) out.line(&line == &answer.front() ? "answer" : "", line);
   add_slowest(out, run.cases);
   add_skips(out, run.cases);
   for (const CaseResult& c : run.cases)

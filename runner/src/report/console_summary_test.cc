@@ -37,6 +37,16 @@ TEST(ConsoleSummary, LastLineHasTheCounts) {
   EXPECT_THAT(text, Not(HasSubstr("repeat")));
 }
 
+TEST(ConsoleSummary, OfAComparisonBeginsWithItsAnswerAndNamesKernels) {
+  RunResult run = run_with_failure(FailureClass::kernel, "node 3 died");
+  run.cases[0].flavour = "stock@none";
+  run.statistics = {{"comparisons", nlohmann::json::array()},
+                    {"answer", {"A.B fails on stock@none", "A.C too"}}};
+  const std::string text = console_summary(run, "r");
+  EXPECT_THAT(text, testing::StartsWith("\nanswer    A.B fails on stock@none\n          A.C too\n"));
+  EXPECT_THAT(text, HasSubstr("failed    " + run.cases[0].full_name() + " on stock@none\n"));
+}
+
 TEST(ConsoleSummary, ShowsTheMessageOfAnAssertion) {
   RunResult run =
       run_with_failure(FailureClass::expectation,

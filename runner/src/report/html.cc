@@ -43,9 +43,11 @@ std::string started_text(const RunResult& run) {
 std::string header_html(const RunResult& run) {
   const Counts n = count(run.cases);
   const char* state = n.failed > 0 ? "fail" : n.passed + n.expected > 0 ? "pass" : "none";
-  std::string out =
-      fmt::format("<header class=\"{}\"><h1>{}</h1><p class=\"soft\">{} in {}, started {}</p>\n", state,
-                  headline(n), summary_line(n), took(run), started_text(run));
+  const std::vector<std::string> answer = comparison_answer(run);
+  std::string out = fmt::format(
+      "<header class=\"{}\"><h1>{}</h1><p class=\"soft\">{} in {}, started {}</p>\n", state,
+      answer.empty() ? headline(n) : html(answer.front()), summary_line(n), took(run), started_text(run));
+  for (size_t i = 1; i < answer.size(); ++i) out += "<p>" + html(answer[i]) + "</p>\n";
   if (n.errors > 0)
     out +=
         fmt::format("<p>{} of the failed {} of the lab (INFRA), which says nothing about the kernel.</p>\n",
@@ -54,8 +56,8 @@ std::string header_html(const RunResult& run) {
   out += "<ul>";
   for (const CaseResult& c : run.cases) {
     if (c.failed())
-      out += fmt::format("<li><a href=\"#{}\">{}</a><br>{}</li>\n", href(anchor_of(c)), html(display_name(c)),
-                         html(one_line(full_reason(c), 300)));
+      out += fmt::format("<li><a href=\"#{}\">{}</a><br>{}</li>\n", href(anchor_of(c)),
+                         html(name_in_run(c, run)), html(one_line(full_reason(c), 300)));
   }
   return out + "</ul></header>\n";
 }

@@ -53,6 +53,14 @@ TEST(Html, ExplainsLabTimeAndListsTheHostLineByLine) {
   EXPECT_THAT(page, HasSubstr("<dt>cpus</dt><dd>2</dd>"));
 }
 
+TEST(Html, HeadingOfAComparisonIsItsAnswer) {
+  RunResult run = example_run();
+  run.statistics = {{"comparisons", nlohmann::json::array()}, {"answer", {"A.B fails on <a>", "A.C too"}}};
+  const std::string page = index_html(run, split_events(run, {}), {});
+  EXPECT_THAT(page, HasSubstr("<h1>A.B fails on &lt;a&gt;</h1>"));
+  EXPECT_THAT(page, HasSubstr("<p>A.C too</p>"));
+}
+
 TEST(Html, EscapesTextsOfTheRun) {
   const std::string page = example_page();
   EXPECT_THAT(page, Not(HasSubstr("<script>alert")));

@@ -36,4 +36,13 @@ std::string repetitions_html(const RunResult& run) {
                      sampling_of(run) == Sampling::fixed ? "interval by Wilson" : "confidence sequence");
 }
 
+std::vector<std::string> comparison_answer(const RunResult& run) {
+  if (!run.statistics.contains("answer")) return {};
+  return run.statistics.at("answer").get<std::vector<std::string>>();
+}
+
+std::string name_in_run(const CaseResult& result, const RunResult& run) {
+  return display_name(result) + (run.statistics.contains("comparisons") ? " on " + result.flavour : "");
+}
+
 }  // namespace o2lab

@@ -9,6 +9,15 @@
 
 namespace o2lab {
 
+namespace {
+
+/// In percent, rounded down, so that it never shows "100 %".
+double percent_sure(double confidence) {
+  return std::min(std::floor(1000 * confidence) / 10, 99.9);
+}
+
+}  // namespace
+
 size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half) {
   // Finaliser of splitmix64, so that the order in one pair does not depend on its neighbours.
   uint64_t x = seed + static_cast<uint64_t>(pair + 1) * 0x9e3779b97f4a7c15ULL;
@@ -47,11 +56,9 @@ bool KernelComparison::similar() const {
 }
 
 std::string KernelComparison::text() const {
-  // Rounded down, so that it never shows "100 %".
-  const double known = std::floor(1000 * confidence()) / 10;
   std::string out = fmt::format("{} of {} failed on {}, {} of {} on {}; {:.4g} % sure that the rates differ",
                                 rates_[0].failed, rates_[0].ran, options_.a, rates_[1].failed, rates_[1].ran,
-                                options_.b, std::min(known, 99.9));
+                                options_.b, percent_sure(confidence()));
   if (similar())
     out += fmt::format("; {} % sure that they differ by at most {} points", percent(options_.confidence),
                        percent(options_.within));
@@ -60,6 +67,33 @@ std::string KernelComparison::text() const {
                                     pairs_without_verdict_)
                       : "; no answer yet";
   return out;
+}
+
+int64_t KernelComparison::pairs_needed() const {
+  const auto failed = [&](size_t kernel, int64_t pairs) {
+    return std::llround(rates_[kernel].share() * static_cast<double>(pairs));
+  };
+  for (int64_t pairs = std::max(rates_[0].ran, rates_[1].ran) + 1; pairs <= 1000; ++pairs)
+    if (1 - fisher(failed(0, pairs), pairs, failed(1, pairs), pairs) >= options_.confidence) return pairs;
+  return 0;
+}
+
+std::string KernelComparison::answer() const {
+  const auto on = [&](size_t kernel) {
+    return fmt::format("on {} ({} of {})", kernel == 0 ? options_.a : options_.b, rates_[kernel].failed,
+                       rates_[kernel].ran);
+  };
+  if (rates_[0].ran == 0 || rates_[1].ran == 0)
+    return fmt::format("has no verdict on {}", rates_[0].ran == 0 ? options_.a : options_.b);
+  if (all_passed()) return fmt::format("fails neither {} nor {}", on(0), on(1));
+  const size_t worse = rates_[1].share() > rates_[0].share() ? 1 : 0;
+  const std::string out = fmt::format("fails {}{} {}", on(worse),
+                                      rates_[1 - worse].failed == 0 ? ", not" : " and", on(1 - worse));
+  if (differ())
+    return fmt::format("{}; {:.4g} % sure that the rates differ", out, percent_sure(confidence()));
+  const int64_t pairs = similar() ? 0 : pairs_needed();
+  if (pairs == 0) return out + "; no difference shows";
+  return out + "; too few to be sure" + (options_.until_confident ? "" : fmt::format(": --repeat {}", pairs));
 }
 
 nlohmann::json KernelComparison::json() const {

@@ -44,9 +44,18 @@ class KernelComparison {
   bool answered() const { return differ() || similar() || given_up(); }
   /// "3 of 200 failed on lab@none, 0 of 600 on lab; 99.9 % sure that the rates differ".
   std::string text() const;
+  /// "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat 4".
+  std::string answer() const;
+  /// True if both kernels have verdicts, and none is a failure.
+  bool all_passed() const {
+    return rates_[0].ran > 0 && rates_[1].ran > 0 && rates_[0].failed + rates_[1].failed == 0;
+  }
   nlohmann::json json() const;
 
  private:
+  /// Pairs that would show a difference if the rates stayed as they are; 0 if a thousand would not.
+  int64_t pairs_needed() const;
+
   const Options options_;
   enum class Trial { outstanding, passed, failed, no_verdict };
   struct Pair {

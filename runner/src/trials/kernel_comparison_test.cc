@@ -38,6 +38,25 @@ TEST(KernelComparison, ShowsRatesAndConfidence) {
   EXPECT_EQ(comparison.json()["test"], "fisher");
 }
 
+std::string answer_of(int pairs, int failed_on_a, int failed_on_b) {
+  KernelComparison comparison = made(false);
+  for (int i = 0; i < pairs; ++i) {
+    comparison.add(i, 0, result(i < failed_on_a ? Verdict::fail : Verdict::pass));
+    comparison.add(i, 1, result(i < failed_on_b ? Verdict::fail : Verdict::pass));
+  }
+  return comparison.answer();
+}
+
+TEST(KernelComparison, AnswersWhereItFailsAndHowOftenToRepeat) {
+  EXPECT_EQ(answer_of(2, 2, 0),
+            "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat 4");
+  EXPECT_EQ(answer_of(4, 0, 4),
+            "fails on lab (4 of 4), not on lab@none (0 of 4); 97.1 % sure that the rates differ");
+  EXPECT_EQ(answer_of(3, 3, 3), "fails on lab@none (3 of 3) and on lab (3 of 3); no difference shows");
+  EXPECT_EQ(answer_of(3, 0, 0), "fails neither on lab@none (0 of 3) nor on lab (0 of 3)");
+  EXPECT_EQ(answer_of(0, 0, 0), "has no verdict on lab@none");
+}
+
 TEST(KernelComparison, NeverShowsHundredPercent) {
   KernelComparison comparison = made(false);
   for (int i = 0; i < 60; ++i) {
