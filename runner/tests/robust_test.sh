@@ -464,6 +464,7 @@ bundle() {
   code_is "repro: exit 0" 0 "$code"
   answer=$(tail -n 1 "$results.out")
   check "repro: the failure comes again" test "${answer%%:*}" = reproduced
+  check "repro: the line to repeat it names the bundle" grep -qF "repeat    $O2LAB repro $first" "$results.out"
   clean repro
 }
 

@@ -8,10 +8,13 @@
 
 #include "base/archive.h"
 #include "base/error.h"
+#include "base/installed.h"
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/temporary_dir.h"
+#include "base/valid_text.h"
 #include "caseapi/case_spec.h"
+#include "cli/resume.h"
 #include "cli/schedule_file.h"
 #include "judge/failure_signature.h"
 #include "report/json.h"
@@ -119,7 +122,10 @@ int run_by_its_own(const fs::path& root, const Options& options, const StopFd& s
       std::to_string(options.repeat), "--results", run_options.results.native()};
   if (!run_options.connect.empty()) argv.insert(argv.end(), {"--connect", run_options.connect});
   std::fflush(stdout);
-  Process process = Process::start({argv, {}, {}});
+  // That program is removed afterwards, so the commands that it suggests must be this one's.
+  const TypedCommand typed{{}, fs::current_path(), run_options.command};
+  Process process = Process::start(
+      {argv, {{kTypedVariable, json_text(nlohmann::json(typed))}, {kCalledAs, program_invocation_name}}, {}});
   std::optional<ExitStatus> status;
   while (!status && !stop.raised()) status = process.wait(Deadline::in(200ms));
   if (!status) {
