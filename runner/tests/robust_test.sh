@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What the program leaves on the host, whatever ends it, with real nodes. A minute on two idle cores.
-# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
+# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success terminal one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -74,6 +74,20 @@ success() {
   clean success
 }
 
+# A terminal has the verdict without GoogleTest's lines, and no message of a lab inside the progress line.
+terminal() {
+  local code=0 command
+  results=$tmp/results-terminal
+  : >"$results.err"
+  command=$(printf '%q ' "$O2LAB" run "$short" --naive-disk --clock real --accel tcg --bundles 1 --repeat 2 --results "$results")
+  env -u GTEST_BRIEF "${env_of_lab[@]}" timeout -k 5 300 script -qec "$command" /dev/null >"$results.out" </dev/null || code=$?
+  code_is 'terminal: exit 1' 1 "$code"
+  check 'terminal: the verdict' grep -q "case 1 of 2 over: $short: fail" "$results.out"
+  check "terminal: none of GoogleTest's lines" test -z "$(grep -F '[ RUN' "$results.out")"
+  check 'terminal: a message of the lab begins on a clear line' grep -qE $'(^|\r\e\\[K)o2lab: [^ ]*: no bundle' "$results.out"
+  clean terminal
+}
+
 # `o2lab up … -- COMMAND`: its output, its exit code, and no lab.
 one_command() {
   local code=0
@@ -144,6 +158,7 @@ signals() {
     wait_exit 10
     code_is "SIG${signal%:*}: ends within 10 s with ${signal#*:}" "${signal#*:}" "$code"
     reports_written "SIG${signal%:*}"
+    check "SIG${signal%:*}: it says how to go on" grep -qF "to go on: $O2LAB run --resume $results/" "$results.err"
     clean "SIG${signal%:*}"
   done
   start up two-node --ready booted
@@ -609,7 +624,7 @@ nodes_there() { pgrep --ns "$far" --nslist pid qemu-system >/dev/null; }
 
 parts=("$@")
 if ((${#parts[@]} == 0)); then
-  parts=(success one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
+  parts=(success terminal one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
 fi
 for part in "${parts[@]}"; do
   before=$SECONDS
