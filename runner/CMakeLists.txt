@@ -59,6 +59,9 @@ set_source_files_properties(
   src/cluster/topology_test.cc src/console/kernel_report_test.cc src/caseapi/case_spec_test.cc src/report/console_summary_test.cc src/report/ktap_test.cc
   PROPERTIES COMPILE_DEFINITIONS O2LAB_TESTDATA="${CMAKE_SOURCE_DIR}/testdata")
 
+# CLI11 is compiled once, and not again with each change of a command.
+set_source_files_properties(src/cli/args.cc PROPERTIES COMPILE_DEFINITIONS O2LAB_ALONE)
+
 # The test looks up its own lines by libdw, which finds none in what clang writes by default.
 set_source_files_properties(src/console/stack_lines_test.cc PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:Clang>:-gdwarf-4;-gdwarf-aranges>")
 

@@ -47,9 +47,10 @@ topology() {
 
 any=Storage.AdjacentSectorsOfAllNodesAreAllKept # on the run's own kernel
 
-refused 'no command' 2 'A subcommand is required: see o2lab --help'
+refused 'no command' 2 "A subcommand is required: see .*o2lab --help"
 refused 'unknown command' 2 'frobnicate: no such command' frobnicate
-refused 'unknown flag' 2 '--frobnicate: see o2lab run --help' run --frobnicate
+refused 'misspelt command' 2 'bisekt: no such command: did you mean bisect' bisekt
+refused 'unknown flag' 2 "--frobnicate: see .*o2lab run --help" run --frobnicate
 refused 'unknown case pattern' 2 'no case matches Nope\.\*: .*o2lab list.' run 'Nope.*'
 refused 'one of two case patterns unknown' 2 'no case matches Nope' run "$any" Nope
 refused 'a letter is missing' 2 'did you mean Storage\.AdjacentSectorsOfAllNodesAreAllKept\?' run Storage.AdjacentSectrsOfAllNodesAreAllKept
@@ -142,7 +143,7 @@ refused "morning: what was merged counts there" 2 "in the run that it is merged 
 refused "morning: mail and JSON" 2 "excludes" morning --mail --json
 refused "morning: against nothing" 2 "--against" morning --against 0
 refused "morning: nothing ran" 4 "nothing ran: no stored run has a case" morning --out "$tmp/morning.html"
-refused "series: unknown flag" 2 "--frobnicate: see o2lab series --help" series --frobnicate
+refused "series: unknown flag" 2 "--frobnicate: see .*o2lab series --help" series --frobnicate
 refused "series: no such series file" 2 "build\\.sh --parts: SERIES=.*nowhere: no such series file" series --series "$tmp/nowhere"
 refused "series: unknown part" 2 "--at 99: the series has no such part: use none, 00" series --at 99
 printf "%s\n" "# part 00 without a colon" >"$tmp/series"

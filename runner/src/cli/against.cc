@@ -28,7 +28,7 @@ namespace {
 /// Compares two kernels by the same cases. Two rounds make a pair, which has one seed.
 class Against : public Question {
  public:
-  Against(const Options& options, int labs);
+  Against(const RunArguments& options, int labs);
   void begin(Labs& labs) override {
     fmt::print("o2lab: {}, kernels {} and {}, {}\n", labs.run_dir().native(), kernels_[0], kernels_[1],
                labs.result().accel);
@@ -41,14 +41,14 @@ class Against : public Question {
   bool compare_tests(RunResult& result, const fs::path& run_dir) const;
   std::vector<std::string> answer_lines(std::vector<std::string> of_tests) const;
 
-  const Options& options_;
+  const RunArguments& options_;
   const std::array<std::string, 2> kernels_;
   Rounds::Cases cases_;
   std::map<std::string, KernelComparison> comparisons_;  ///< by case
   std::optional<Rounds> rounds_;
 };
 
-Against::Against(const Options& options, int labs)
+Against::Against(const RunArguments& options, int labs)
     : options_(options), kernels_{options.run.flavour, options.against} {
   const bool until_confident = options.until_confident > 0;
   for (const RegisteredCase* one : wanted_cases(options)) {
@@ -161,11 +161,11 @@ Question::Answer Against::answer(Labs& labs) {
 
 }  // namespace
 
-int run_against(const Options& options, const StopFd& stop) {
+int run_against(const RunArguments& options, const StopFd& stop) {
   refuse_gtest_choice("--against");
   if (!options.expected.empty()) fail(ErrorKind::input, "--against: --expected has no effect");
   refuse_unknown(options.patterns);
-  make_ready(options, stop);
+  make_ready(options.run, stop);
   for (const std::string& kernel : {options.run.flavour, options.against})
     ensure_kernel_built(options.run.repository, kernel, stop, stdout);
   const Labs::Limits limits = limits_of(options);

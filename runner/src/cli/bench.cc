@@ -15,14 +15,21 @@
 #include "bench/bench_reset.h"
 #include "bench/bench_rounds.h"
 #include "bench/bench_scale.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/make_ready.h"
-#include "cli/options.h"
 #include "report/json.h"
+#include "run/ask.h"
 
 namespace o2lab {
 
 namespace {
+
+struct BenchOptions {
+  std::vector<std::string> parts;  ///< empty: all
+  RunOptions run = default_run_options();
+  int rounds = 10;
+  bool json = false;
+};
 
 using Figures = std::vector<BenchFigure>;
 
@@ -85,7 +92,7 @@ int pairs_of(int rounds) {
   return (rounds + 1) / 2;
 }
 
-std::string bench_boot(ManualLab& lab, const Options& options, const StopFd& stop, Figures& figures) {
+std::string bench_boot(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Figures& figures) {
   BareSpec bare;
   bare.kernel = lab.context().kernel(options.run.flavour).boot;
   bare.initrd = load_image(options.run.repository, "default").dir / "bare.cpio";
@@ -96,35 +103,36 @@ std::string bench_boot(ManualLab& lab, const Options& options, const StopFd& sto
   return rounds.stages();
 }
 
-std::string bench_peers(ManualLab& lab, const Options& options, const StopFd& stop, Figures& figures) {
+std::string bench_peers(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Figures& figures) {
   BenchPeers peers(lab, options.run, machine_of_a_node(lab), stop);
   if (peers.any()) peers.warm_up();
   measure("peers", peers.any() ? pairs_of(options.rounds) : 0, peers, figures);
   return {};
 }
 
-std::string bench_reset(ManualLab& lab, const Options& options, const StopFd&, Figures& figures) {
+std::string bench_reset(ManualLab& lab, const BenchOptions& options, const StopFd&, Figures& figures) {
   BenchReset reset(lab);
   reset.warm_up();
   measure("reset", options.rounds, reset, figures);
   return {};
 }
 
-std::string bench_scale(ManualLab& lab, const Options& options, const StopFd&, Figures& figures) {
+std::string bench_scale(ManualLab& lab, const BenchOptions& options, const StopFd&, Figures& figures) {
   BenchScale scale(lab);
   scale.warm_up();
   measure("scale", pairs_of(options.rounds), scale, figures);
   return {};
 }
 
-std::string bench_clock(ManualLab& lab, const Options& options, const StopFd& stop, Figures& figures) {
+std::string bench_clock(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Figures& figures) {
   BenchClock clock(lab, options.run, stop);
   clock.warm_up();
   measure("clock", pairs_of(options.rounds), clock, figures);
   return {};
 }
 
-std::string bench_recorders(ManualLab& lab, const Options& options, const StopFd& stop, Figures& figures) {
+std::string bench_recorders(ManualLab& lab, const BenchOptions& options, const StopFd& stop,
+                            Figures& figures) {
   BenchRecorders recorders(lab, stop);
   measure("recorders", pairs_of(options.rounds), recorders, figures);
   return recorders.medians();
@@ -133,27 +141,27 @@ std::string bench_recorders(ManualLab& lab, const Options& options, const StopFd
 /// A measurement that boots nodes. `measure` returns medians of single steps, as text for the user.
 struct BenchPart {
   const char* name;
-  std::string (*measure)(ManualLab&, const Options&, const StopFd&, Figures&);
+  std::string (*measure)(ManualLab&, const BenchOptions&, const StopFd&, Figures&);
 };
 constexpr std::array kParts{BenchPart{"boot", bench_boot},   BenchPart{"peers", bench_peers},
                             BenchPart{"reset", bench_reset}, BenchPart{"scale", bench_scale},
                             BenchPart{"clock", bench_clock}, BenchPart{"recorders", bench_recorders}};
 constexpr const char* kOfRun = "run";
 
-bool wanted(const Options& options, const char* part) {
-  return options.patterns.empty() ||
-         std::find(options.patterns.begin(), options.patterns.end(), part) != options.patterns.end();
+bool wanted(const BenchOptions& options, const char* part) {
+  return options.parts.empty() ||
+         std::find(options.parts.begin(), options.parts.end(), part) != options.parts.end();
 }
 
 /// Boots nothing if none of these measurements is wanted.
-std::string boot_and_measure(const Options& given, const StopFd& stop, Figures& figures) {
+std::string boot_and_measure(const BenchOptions& given, const StopFd& stop, Figures& figures) {
   if (std::none_of(kParts.begin(), kParts.end(),
                    [&](const BenchPart& part) { return wanted(given, part.name); }))
     return {};
-  build_for_run(given, stop);
+  build_for_run(given.run, stop);
   // The run directories of the bench are not kept.
   const TemporaryDir scratch(state_dir() / "bench");
-  Options options = given;
+  BenchOptions options = given;
   options.run.results = scratch.path();
   ManualLab lab(options.run, stop);
   std::string medians;
@@ -173,7 +181,7 @@ static std::vector<std::string> bench_parts() {
   return out;
 }
 
-static int run_bench(const Options& options, const StopFd& stop) {
+static int run_bench(const BenchOptions& options, const StopFd& stop) {
   if (wanted(options, "peers")) find_vng();  // reports a wrong $VNG before anything boots
   try {
     Figures figures;
@@ -193,24 +201,20 @@ static int run_bench(const Options& options, const StopFd& stop) {
   }
 }
 
-void declare_bench(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* bench =
-      app.add_subcommand("bench", "The performance table, each figure a ratio taken in one run");
-  bench
-      ->add_option("FIGURES", options.patterns,
-                   "Only these: boot, reset, scale, clock, recorders, peers (other programs), run (the "
-                   "newest stored run)")
-      ->check(CLI::IsMember(bench_parts()));
-  bench->add_option("--kernel", options.run.flavour, "Kernel flavour")->capture_default_str();
-  bench->add_option("--accel", options.accel, "auto, kvm or tcg")->capture_default_str();
-  bench
-      ->add_option(
-          "--rounds", options.rounds,
-          "Measurements of each figure; half as many of the recorders, the clock, sixteen nodes and peers")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
-  bench->add_flag("--json", options.json, "Machine-readable");
-  bench->footer(
+int bench_command(Args& args) {
+  BenchOptions options;
+  args.add("FIGURES", options.parts,
+           "Only these: boot, reset, scale, clock, recorders, peers (other programs), run (the "
+           "newest stored run)")
+      .one_of(bench_parts());
+  args.add("--kernel", options.run.flavour, "Kernel flavour").shows_default();
+  add_accel_option(args, options.run);
+  args.add("--rounds", options.rounds,
+           "Measurements of each figure; half as many of the recorders, the clock, sixteen nodes and peers")
+      .from(1, 1000)
+      .shows_default();
+  args.flag("--json", options.json, "Machine-readable");
+  args.footer(
       "Peers run on the RAM, CPUs and accelerator of a node: virtme-ng, where PATH or VNG has its vng,\n"
       "whole processes on one kernel (stock where the bench's has neither 9p nor virtiofs); and a plain\n"
       "Debian as clouds have it, until it answers over SSH. `make bench-peers` makes that image and that\n"
@@ -219,7 +223,9 @@ void declare_bench(CLI::App& app, Options& options, Chosen& chosen) {
       "  o2lab bench peers --rounds 4     two of each\n"
       "\n"
       "Exit: 0 all goals met, 1 one is not.");
-  bench->callback([&chosen] { chosen.supervised = run_bench; });
+  if (!args.parse()) return 0;
+  settle(options.run, args.line());
+  return supervised([&](const StopFd& stop) { return run_bench(options, stop); });
 }
 
 }  // namespace o2lab

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // o2lab bisect: which patch of a series brought a failure, or cured it.
+#include "cli/bisect.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,7 +45,7 @@ const RegisteredCase& the_case(const std::string& name) {
 /// NoisyBisect numbers the steps from the end that passes to the end that fails; BisectLine counts patches.
 class Bisection : public Question {
  public:
-  Bisection(const Options& options, const StopFd& stop);
+  Bisection(const BisectOptions& options, const StopFd& stop);
   int run();
 
   void begin(Labs&) override {}
@@ -68,7 +70,7 @@ class Bisection : public Question {
   std::string answer_text(const NoisyBisect::Answer& answer) const;
   Answer conclude(std::string& line);
 
-  const Options& options_;
+  const BisectOptions& options_;
   const StopFd& stop_;
   const RegisteredCase* case_ = nullptr;
   fs::path run_dir_;
@@ -88,13 +90,13 @@ class Bisection : public Question {
   std::set<size_t> lost_;  ///< steps (patch counts) to skip in this run, as trials had no verdict
 };
 
-Bisection::Bisection(const Options& options, const StopFd& stop) : options_(options), stop_(stop) {
-  if (options.bisect.resume.empty() && options.patterns.size() != 1)
+Bisection::Bisection(const BisectOptions& options, const StopFd& stop) : options_(options), stop_(stop) {
+  if (options.resume.empty() && options.patterns.size() != 1)
     fail(ErrorKind::input, "o2lab bisect CASE: name one case");
 }
 
 void Bisection::read_request() {
-  const BisectOptions& wanted = options_.bisect;
+  const BisectOptions& wanted = options_;
   run_dir_ = options_.run.results / new_run_id();
   if (!wanted.resume.empty()) record_ = BisectRecord::read(wanted.resume);
   case_ = &the_case(record_ ? asked().test : options_.patterns.front());
@@ -341,7 +343,7 @@ Question::Answer Bisection::answer(Labs& labs) {
 }
 
 int Bisection::run() {
-  make_ready(options_, stop_);
+  make_ready(options_.run, stop_);
   read_request();
   require_image(options_.run, asked().topology, case_->spec);
   fs::create_directories(run_dir_);
@@ -370,8 +372,7 @@ int Bisection::run() {
 
 }  // namespace
 
-int run_bisect(const Options& options, const StopFd& stop) {
-  if (options.bisect.step) return run_bisect_step(options, stop);
+int run_bisect(const BisectOptions& options, const StopFd& stop) {
   return Bisection(options, stop).run();
 }
 

@@ -1,76 +1,65 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <fmt/format.h>
 
-#include "cli/commands.h"
+#include "cli/bisect.h"
 #include "trials/bug.h"
 
 namespace o2lab {
 
 namespace {
 
-const CLI::Validator kPattern(
-    [](const std::string& text) {
-      if (text.empty()) return std::string("is empty");
-      const std::string wrong = pattern_error(text);
-      return wrong.empty() ? wrong : text + " " + wrong;
-    },
-    "REGEX");
+std::string wrong_in_pattern(const std::string& text) {
+  if (text.empty()) return "is empty";
+  const std::string wrong = pattern_error(text);
+  return wrong.empty() ? wrong : text + " " + wrong;
+}
 
 }  // namespace
 
-static void add_bisect_options(CLI::App& bisect, Options& options) {
-  BisectOptions& own = options.bisect;
-  bisect.add_option("CASE", options.patterns, "The case that fails")->expected(1);
-  bisect.add_option(
-      "--series", options.series,
-      "Series file, folder that holds one, or folder of *.patch files, each a step; default: SERIES, "
-      "else kernel-config/patches/series");
-  bisect.add_option("--find", own.find, "What is sought: the defect, or the fix of one")
-      ->check(CLI::IsMember({"defect", "fix"}))
-      ->capture_default_str();
-  bisect.add_option(
-      "--good", own.good,
+static void add_bisect_options(Args& args, BisectOptions& options) {
+  args.add("CASE", options.patterns, "The case that fails").takes(1, 1);
+  args.add("--series", options.series,
+           "Series file, folder that holds one, or folder of *.patch files, each a step; default: SERIES, "
+           "else kernel-config/patches/series");
+  args.add("--find", options.find, "What is sought: the defect, or the fix of one")
+      .one_of({"defect", "fix"})
+      .shows_default();
+  args.add(
+      "--good", options.good,
       "End where the case passes: a part (its end), a patch (or how its name begins), a number of patches, "
       "or none; default: none, of a fix the whole series");
-  bisect.add_option("--bad", own.bad, "End where it fails, alike; default: the whole series, of a fix none");
-  bisect
-      .add_option(
-          "--verdict", own.symptom.verdict,
-          "How the failure shows: a line of what the verdict of the case says, as in bug.toml; default: "
-          "as the end that should fail has it")
-      ->check(kPattern);
-  bisect.add_option("--console", own.symptom.console, "The same on the console of any node")->check(kPattern);
-  bisect.add_flag("--parts", own.parts_only, "Only the ends of parts are steps");
-  bisect.add_option("--confidence", own.confidence, "That the answer is right")
-      ->check(CLI::Range(0.5, 0.999999))
-      ->capture_default_str();
-  bisect
-      .add_option("--background", own.background,
-                  "Failure rate of the case where what is sought is not at work")
-      ->check(CLI::Range(0.0, 0.9))
-      ->capture_default_str();
-  bisect
-      .add_option("--give-up", own.give_up,
-                  "After so many passes and no failure of the end that should fail, it is not reproduced")
-      ->check(CLI::Range(1, 1000000))
-      ->capture_default_str();
-  bisect
-      .add_option("--resume", own.resume,
-                  "Go on with the bisection of this run directory, in a new one; the source of the case must "
-                  "be as it was")
-      ->check(CLI::ExistingDirectory);
-  bisect.add_option("--seed", options.run.seed, "Seed of everything random; each trial takes the next one");
-  CLI::Option* step = bisect.add_flag(
-      "--step", own.step,
-      "Judge the kernel tree in the current directory, as `git bisect run` asks: build "
-      "it, run the case until it fails as --verdict or --console says, or has passed often enough");
-  bisect
-      .add_option("--rate", own.rate,
-                  "With --step: failure rate at the bad end, which says how often is enough")
-      ->needs(step)
-      ->check(CLI::Range(0.001, 1.0))
-      ->capture_default_str();
-  bisect.footer(
+  args.add("--bad", options.bad, "End where it fails, alike; default: the whole series, of a fix none");
+  args.add("--verdict", options.symptom.verdict,
+           "How the failure shows: a line of what the verdict of the case says, as in bug.toml; default: "
+           "as the end that should fail has it")
+      .checked_by(wrong_in_pattern, "REGEX");
+  args.add("--console", options.symptom.console, "The same on the console of any node")
+      .checked_by(wrong_in_pattern, "REGEX");
+  args.flag("--parts", options.parts_only, "Only the ends of parts are steps");
+  args.add("--confidence", options.confidence, "That the answer is right")
+      .from(0.5, 0.999999)
+      .shows_default();
+  args.add("--background", options.background, "Failure rate of the case where what is sought is not at work")
+      .from(0.0, 0.9)
+      .shows_default();
+  args.add("--give-up", options.give_up,
+           "After so many passes and no failure of the end that should fail, it is not reproduced")
+      .from(1, 1000000)
+      .shows_default();
+  args.add("--resume", options.resume,
+           "Go on with the bisection of this run directory, in a new one; the source of the case must "
+           "be as it was")
+      .existing_folder();
+  args.add("--seed", options.run.seed, "Seed of everything random; each trial takes the next one");
+  const Args::Option step =
+      args.flag("--step", options.step,
+                "Judge the kernel tree in the current directory, as `git bisect run` asks: build "
+                "it, run the case until it fails as --verdict or --console says, or has passed often enough");
+  args.add("--rate", options.rate, "With --step: failure rate at the bad end, which says how often is enough")
+      .needs(step)
+      .from(0.001, 1.0)
+      .shows_default();
+  args.footer(
       "Each trial counts by Bayes' rule: a failure says that the patch sought is at or before the step that "
       "was\n"
       "tried (one failure is enough, without --background), a pass that it is more likely after it, by as "
@@ -104,13 +93,18 @@ static void add_bisect_options(CLI::App& bisect, Options& options) {
       "end of node2'");
 }
 
-void declare_bisect(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* bisect =
-      app.add_subcommand("bisect", "Which patch brought a failure, or cured it; failures may be rare");
-  add_run_options(*bisect, options);
-  add_stack_options(*bisect, options);
-  add_bisect_options(*bisect, options);
-  bisect->callback([&chosen] { chosen.supervised = run_bisect; });
+int bisect_command(Args& args) {
+  BisectOptions options;
+  add_run_options(args, options.run);
+  add_stack_options(args, options.stacks, options.file_systems);
+  add_bisect_options(args, options);
+  if (!args.parse()) return 0;
+  choose_cases(options, options.run);
+  const bool has_topology = !options.run.topology.empty();
+  settle(options.run, args.line());
+  if (!has_topology) options.run.topology = default_topology(options, options.run);
+  return supervised(
+      [&](const StopFd& stop) { return (options.step ? run_bisect_step : run_bisect)(options, stop); });
 }
 
 }  // namespace o2lab

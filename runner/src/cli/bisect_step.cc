@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "base/error.h"
+#include "cli/bisect.h"
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
 #include "cli/selection.h"
@@ -34,10 +35,10 @@ int passes_needed(double rate, double confidence) {
   return rate >= 1 ? 1 : static_cast<int>(std::ceil(std::log((1 - confidence) / steps) / std::log1p(-rate)));
 }
 
-const RegisteredCase& the_case(const Options& options) {
+const RegisteredCase& the_case(const BisectOptions& options) {
   for (const RegisteredCase& one : all_cases())
     if (options.patterns.size() == 1 && one.full_name() == options.patterns.front()) return one;
-  fail(ErrorKind::input, "o2lab bisect --step CASE: name one case in full: see o2lab list");
+  fail(ErrorKind::input, "o2lab bisect --step CASE: name one case in full: see {} list", typed_program());
 }
 
 /// A link in build/kernel that the destructor deletes; the build stays in the cache.
@@ -60,7 +61,7 @@ class BuildLink {
 };
 
 /// Builds the commit and returns the name of the build; empty if it does not build.
-std::string build(const Options& options, const std::string& flavour, const std::string& link,
+std::string build(const BisectOptions& options, const std::string& flavour, const std::string& link,
                   const StopFd& stop) {
   try {
     run_build_script(options.run.repository, {"kernel-config/build.sh"},
@@ -133,10 +134,10 @@ class GoodOrBad : public Question {
   std::optional<int> code_;
 };
 
-int judge_commit(const Options& options, const StopFd& stop) {
+int judge_commit(const BisectOptions& options, const StopFd& stop) {
   const RegisteredCase& one = the_case(options);
   // git asks about one commit at a time, so there is no failure of the bad end to compare with.
-  const Symptom& symptom = options.bisect.symptom;
+  const Symptom& symptom = options.symptom;
   if (symptom == Symptom())
     fail(ErrorKind::input, "o2lab bisect --step: say by --verdict or --console how the failure shows");
   require_host(options.run.results);
@@ -147,14 +148,14 @@ int judge_commit(const Options& options, const StopFd& stop) {
   RunOptions run_options = options.run;
   run_options.flavour = link;
   run_options.shrink = 0;
-  GoodOrBad question(one.full_name(), link, options.bisect);
+  GoodOrBad question(one.full_name(), link, options);
   const int code = ask(question, run_options, {}, stop);
   return code == 3 ? kAbort : code;
 }
 
 }  // namespace
 
-int run_bisect_step(const Options& options, const StopFd& stop) {
+int run_bisect_step(const BisectOptions& options, const StopFd& stop) {
   try {
     return judge_commit(options, stop);
   } catch (const std::exception& error) {

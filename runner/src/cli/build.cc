@@ -2,15 +2,23 @@
 // o2lab build: what `make kernel` and `make image` are in a checkout.
 #include <fmt/format.h>
 
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "run/node_builds.h"
 
 namespace o2lab {
 
-static int run_build(const Options& options, const StopFd& stop) {
+namespace {
+
+struct BuildOptions {
+  std::vector<std::string> names;
+  RunOptions run = default_run_options();
+};
+
+}  // namespace
+
+static int run_build(const BuildOptions& options, const StopFd& stop) {
   const fs::path& repository = options.run.repository;
-  std::vector<std::string> wanted = options.patterns;
+  std::vector<std::string> wanted = options.names;
   if (wanted.empty()) wanted = {options.run.flavour, "default"};
   for (const std::string& one : wanted) {
     const bool image = fs::exists(repository / "images" / (one + ".packages"));
@@ -20,14 +28,13 @@ static int run_build(const Options& options, const StopFd& stop) {
   return 0;
 }
 
-void declare_build(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* build =
-      app.add_subcommand("build", "Build kernels and images for the nodes; prints where they are");
-  build->add_option(
-      "NAME", options.patterns,
-      "Kernel (stock, lab, debug, kasan, gcov, or FLAVOUR@PART) or image (default, stack); default: "
-      "what `o2lab run` needs. KERNEL_SRC, SERIES and RELEASE are as for make");
-  build->callback([&chosen] { chosen.supervised = run_build; });
+int build_command(Args& args) {
+  BuildOptions options;
+  args.add("NAME", options.names,
+           "Kernel (stock, lab, debug, kasan, gcov, or FLAVOUR@PART) or image (default, stack); default: "
+           "what `o2lab run` needs. KERNEL_SRC, SERIES and RELEASE are as for make");
+  if (!args.parse()) return 0;
+  return supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }
 
 }  // namespace o2lab

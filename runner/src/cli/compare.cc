@@ -6,8 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/valid_text.h"
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "report/history.h"
 #include "report/json.h"
 #include "report/run_events.h"
@@ -17,6 +16,13 @@
 namespace o2lab {
 
 namespace {
+
+struct CompareOptions {
+  std::vector<std::string> runs;
+  std::vector<std::string> patterns;  ///< of cases
+  fs::path results = default_run_options().results;
+  bool json = false;
+};
 
 using nlohmann::ordered_json;
 
@@ -125,9 +131,9 @@ void print(const Comparison& c, size_t a, size_t b) {
 
 }  // namespace
 
-static int run_compare(const Options& options) {
-  RunHistory a_history = history_with(options.runs.at(0), options.run.results);
-  RunHistory b_history = history_with(options.runs.at(1), options.run.results);
+static int run_compare(const CompareOptions& options) {
+  RunHistory a_history = history_with(options.runs.at(0), options.results);
+  RunHistory b_history = history_with(options.runs.at(1), options.results);
   const std::string cases = options.patterns.empty() ? "*" : options.patterns.front();
   std::vector<std::string> a_ids, b_ids;
   const std::vector<Sample> a =
@@ -143,19 +149,15 @@ static int run_compare(const Options& options) {
   return c.new_failures.empty() ? 0 : 1;
 }
 
-void declare_compare(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* compare = app.add_subcommand(
-      "compare",
-      "Two runs, or sets of runs: new failures, what was mended, and for each interval by how much "
-      "its median moved, with a confidence interval");
-  compare
-      ->add_option("RUNS", options.runs, "Two of: a run directory, the id of a stored run, a pattern of ids")
-      ->required()
-      ->expected(2);
-  compare->add_option("--case", options.patterns, "Only cases with such names, * and ? allowed")->expected(1);
-  add_history_option(*compare, options);
-  compare->add_flag("--json", options.json, "Machine-readable");
-  compare->footer(
+int compare_command(Args& args) {
+  CompareOptions options;
+  args.add("RUNS", options.runs, "Two of: a run directory, the id of a stored run, a pattern of ids")
+      .required()
+      .takes(2, 2);
+  args.add("--case", options.patterns, "Only cases with such names, * and ? allowed").takes(1, 1);
+  add_history_option(args, options.results);
+  args.flag("--json", options.json, "Machine-readable");
+  args.footer(
       "Exit: 0 no case fails in the second that never failed in the first, 1 one does, 4 no case is in "
       "both.\n"
       "The interval is that of Hodges and Lehmann at 95 %; it needs 4 measurements on each side, which\n"
@@ -163,7 +165,8 @@ void declare_compare(CLI::App& app, Options& options, Chosen& chosen) {
       "\n"
       "  o2lab compare results/20261122T155003Z-3f9a results/latest\n"
       "  o2lab compare '20261121T*' '20261122T*' --case 'Fencing.*'");
-  compare->callback([&chosen] { chosen.plain = run_compare; });
+  if (!args.parse()) return 0;
+  return run_compare(options);
 }
 
 }  // namespace o2lab

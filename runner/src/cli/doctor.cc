@@ -9,8 +9,7 @@
 #include "base/paths.h"
 #include "base/process.h"
 #include "base/valid_text.h"
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "cluster/builds.h"
 #include "disk/nbdkit_disk_path.h"
 #include "vm/accel.h"
@@ -18,6 +17,11 @@
 namespace o2lab {
 
 namespace {
+
+struct DoctorOptions {
+  fs::path results = default_run_options().results;
+  bool json = false;
+};
 
 enum class Level { good, slower, bad };
 
@@ -98,8 +102,8 @@ const char* word(Level level) {
 
 }  // namespace
 
-static int run_doctor(const Options& options) {
-  const std::vector<Check> findings = examine(options.run.repository, options.run.results);
+static int run_doctor(const DoctorOptions& options) {
+  const std::vector<Check> findings = examine(repository_root(), options.results);
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   bool bad = false;
   for (const Check& finding : findings) {
@@ -111,10 +115,11 @@ static int run_doctor(const Options& options) {
   return bad ? 3 : 0;
 }
 
-void declare_doctor(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* doctor = app.add_subcommand("doctor", "Say what this host can do, one line each with the remedy");
-  doctor->add_flag("--json", options.json, "Machine-readable");
-  doctor->callback([&chosen] { chosen.plain = run_doctor; });
+int doctor_command(Args& args) {
+  DoctorOptions options;
+  args.flag("--json", options.json, "Machine-readable");
+  if (!args.parse()) return 0;
+  return run_doctor(options);
 }
 
 }  // namespace o2lab

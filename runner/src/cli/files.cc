@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/process.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/lab_state.h"
 #include "run/lab_record.h"
 
@@ -16,18 +16,23 @@ namespace o2lab {
 
 namespace {
 
+struct FileOptions {
+  std::vector<std::string> paths;
+  std::string lab;
+};
+
 bool names_a_node(const std::string& path) {
   const size_t colon = path.find(':');
   return colon != std::string::npos && path.find('/') > colon;
 }
 
-int run_cp(const Options& options) {
-  const std::vector<std::string>& paths = options.patterns;
+int run_cp(const FileOptions& options) {
+  const std::vector<std::string>& paths = options.paths;
   if (paths.size() < 2)
     fail(ErrorKind::input, "cp: name a source and a target: {} cp steps.sh node1:/root/", typed_program());
   if (std::none_of(paths.begin(), paths.end(), names_a_node))
     fail(ErrorKind::input, "cp: no path is on a node: write node1:/PATH");
-  const LabRecord lab = lab_to_enter(options.lab, options.run.repository);
+  const LabRecord lab = lab_to_enter(options.lab, repository_root());
   for (const std::string& path : paths)
     if (names_a_node(path) &&
         say_if_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
@@ -42,24 +47,28 @@ int run_cp(const Options& options) {
   fail_errno("exec scp");
 }
 
-int run_ssh_config(const Options& options) {
-  fmt::print("{}", read_file(ssh_config(lab_to_enter(options.lab, options.run.repository))));
+int run_ssh_config(const FileOptions& options) {
+  fmt::print("{}", read_file(ssh_config(lab_to_enter(options.lab, repository_root()))));
   return 0;
 }
 
 }  // namespace
 
-void declare_files(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* cp = app.add_subcommand("cp", "Copy files to and from nodes of a running lab");
-  cp->add_option("PATH", options.patterns, "Sources, then the target; on a node as node1:/PATH")->required();
-  add_lab_option(*cp, options);
-  cp->footer("  o2lab cp -- test.sh node1:/root/\n  o2lab cp node2:/var/log .");
-  cp->callback([&chosen] { chosen.plain = run_cp; });
+int cp_command(Args& args) {
+  FileOptions options;
+  args.add("PATH", options.paths, "Sources, then the target; on a node as node1:/PATH").required();
+  add_lab_option(args, options.lab);
+  args.footer("  o2lab cp -- test.sh node1:/root/\n  o2lab cp node2:/var/log .");
+  if (!args.parse()) return 0;
+  return run_cp(options);
+}
 
-  CLI::App* config = app.add_subcommand("ssh-config", "Configuration by which ssh and scp reach the nodes");
-  add_lab_option(*config, options);
-  config->footer("  o2lab ssh-config >lab.cfg && scp -F lab.cfg test.sh node1:/root/");
-  config->callback([&chosen] { chosen.plain = run_ssh_config; });
+int ssh_config_command(Args& args) {
+  FileOptions options;
+  add_lab_option(args, options.lab);
+  args.footer("  o2lab ssh-config >lab.cfg && scp -F lab.cfg test.sh node1:/root/");
+  if (!args.parse()) return 0;
+  return run_ssh_config(options);
 }
 
 }  // namespace o2lab

@@ -77,6 +77,27 @@ void check_gtest_flag(std::string_view flag) {
          flag.substr(0, equals), value);
 }
 
+std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args) {
+  std::vector<std::string> ours;
+  std::vector<char*> theirs{program.data()};
+  bool behind_dashes = false, help = false;
+  for (std::string& arg : args) {
+    behind_dashes = behind_dashes || arg == "--";
+    if (behind_dashes || !arg.starts_with("--gtest_")) {
+      ours.push_back(arg);
+      continue;
+    }
+    check_gtest_flag(arg);
+    help = help || arg == "--gtest_help";
+    theirs.push_back(arg.data());
+  }
+  int count = static_cast<int>(theirs.size());
+  theirs.push_back(nullptr);
+  testing::InitGoogleTest(&count, theirs.data());
+  if (help) return std::nullopt;
+  return ours;
+}
+
 Shard gtest_shard() {
   const char* total = std::getenv("GTEST_TOTAL_SHARDS");
   const char* index = std::getenv("GTEST_SHARD_INDEX");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,10 @@ namespace o2lab {
 /// Throws an input error if GoogleTest (1.12) would not accept the `--gtest_…` flag or its value. GoogleTest
 /// itself would print two screens of help, or a warning and then use another value.
 void check_gtest_flag(std::string_view flag);
+
+/// Passes GoogleTest's own flags to it and returns the other words; nothing if it has printed its help. It
+/// must not see those, as it would answer --help itself. Words behind "--" are a command for the nodes.
+std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args);
 
 /// Returns the shard set by GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX, or the only shard if they are not set.
 /// Throws an input error if they are invalid: GoogleTest itself would exit with 1, which means that a case

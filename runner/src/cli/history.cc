@@ -9,8 +9,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/valid_text.h"
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "report/json.h"
 #include "report/stored_runs.h"
 #include "report/text.h"
@@ -20,6 +19,13 @@
 namespace o2lab {
 
 namespace {
+
+struct HistoryOptions {
+  std::vector<std::string> patterns;
+  std::vector<std::string> runs;  ///< to import
+  fs::path results = default_run_options().results;
+  bool json = false;
+};
 
 using nlohmann::ordered_json;
 
@@ -106,8 +112,8 @@ void print_one(const CaseKey& key, const std::vector<const StoredCase*>& all) {
 
 }  // namespace
 
-static int run_history(const Options& options) {
-  RunHistory history = history_of(options.run.results);
+static int run_history(const HistoryOptions& options) {
+  RunHistory history = history_of(options.results);
   if (!options.runs.empty()) {
     int added = 0;
     for (const std::string& dir : options.runs) {
@@ -162,17 +168,16 @@ static int run_history(const Options& options) {
   return 0;
 }
 
-void declare_history(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* history = app.add_subcommand(
-      "history", "How a case went over all runs: verdicts, failure rate with its 95 % interval, times");
-  history->add_option("CASE", options.patterns, "Names, * and ? allowed; default: a line for each case");
-  history
-      ->add_option("--import", options.runs,
-                   "First store these run directories; runs store themselves, and none is stored twice")
-      ->expected(1, -1);
-  add_history_option(*history, options);
-  history->add_flag("--json", options.json, "Machine-readable");
-  history->callback([&chosen] { chosen.plain = run_history; });
+int history_command(Args& args) {
+  HistoryOptions options;
+  args.add("CASE", options.patterns, "Names, * and ? allowed; default: a line for each case");
+  args.add("--import", options.runs,
+           "First store these run directories; runs store themselves, and none is stored twice")
+      .takes(1, -1);
+  add_history_option(args, options.results);
+  args.flag("--json", options.json, "Machine-readable");
+  if (!args.parse()) return 0;
+  return run_history(options);
 }
 
 }  // namespace o2lab

@@ -10,15 +10,20 @@
 #include "base/signals.h"
 #include "base/valid_text.h"
 #include "base/wait.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/lab_state.h"
-#include "cli/options.h"
 #include "run/node_exec.h"
 #include "run/remote_command.h"
 
 namespace o2lab {
 
 namespace {
+
+struct LabOptions : ExecOptions {
+  std::string node;
+  std::string lab;
+  bool json = false;
+};
 
 std::string ssh_line(const LabRecord& lab, int node) {
   return shell_line({"ssh", "-F", ssh_config(lab).native(), fmt::format("node{}", node)});
@@ -39,17 +44,17 @@ std::string text_of(const LabRecord& lab, int node, const NodeState& state) {
 
 }  // namespace
 
-static int run_status(const Options& options) {
+static int run_status(const LabOptions& options) {
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::string text;
   const std::vector<LabRecord> labs = running_labs();
   for (const LabRecord& lab : labs) {
-    const std::string named = labs.size() > 1 || !is_of(lab, options.run.repository) ? lab.id : "";
+    const std::string named = labs.size() > 1 || !is_of(lab, repository_root()) ? lab.id : "";
     const std::map<int, NodeState> states = node_states(lab);
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
     text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.what, lab.started, lab.pid,
                         lab.run_dir.native());
-    if (!is_of(lab, options.run.repository))
+    if (!is_of(lab, repository_root()))
       text += fmt::format("  of the checkout {}\n", lab.repository.native());
     for (const auto& node : lab.nodes) {
       const NodeState& state = states.at(node.number);
@@ -75,8 +80,8 @@ static int run_status(const Options& options) {
   return 0;
 }
 
-static int run_shell(const Options& options) {
-  const LabRecord lab = lab_to_enter(options.lab, options.run.repository);
+static int run_shell(const LabOptions& options) {
+  const LabRecord lab = lab_to_enter(options.lab, repository_root());
   const auto node = find_node(lab, options.node);
   if (say_if_off(lab, node.number, options.lab)) return kNoConnection;
   const fs::path ssh = find_program("ssh");
@@ -88,8 +93,8 @@ static int run_shell(const Options& options) {
   fail_errno("exec ssh");
 }
 
-static int run_exec(const Options& options) {
-  const LabRecord lab = lab_to_enter(options.lab, options.run.repository);
+static int run_exec(const LabOptions& options) {
+  const LabRecord lab = lab_to_enter(options.lab, repository_root());
   NodeCommand wanted;
   wanted.command = remote_command(options.command);
   wanted.limit = options.limit;
@@ -126,8 +131,8 @@ static int run_exec(const Options& options) {
   return signals.received() != 0 ? 128 + signals.received() : code;
 }
 
-static int run_down(const Options& options) {
-  const LabRecord lab = find_lab(options.lab, options.run.repository);
+static int run_down(const LabOptions& options) {
+  const LabRecord lab = find_lab(options.lab, repository_root());
   if (!lab.by_hand)
     fail(ErrorKind::input, "lab {} belongs to a run ({}): end that with Ctrl-C", lab.id, lab.what);
   const std::vector<std::string> reports = report_lines(told_states(lab.events));
@@ -143,18 +148,21 @@ static int run_down(const Options& options) {
   return 0;
 }
 
-void declare_labs(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* shell = app.add_subcommand("shell", "Open a root shell on a node of a running lab");
-  shell->add_option("NODE", options.node, "node1, node2, … or 1, 2, …")->required();
-  add_lab_option(*shell, options);
-  shell->callback([&chosen] { chosen.plain = run_shell; });
+int shell_command(Args& args) {
+  LabOptions options;
+  args.add("NODE", options.node, "node1, node2, … or 1, 2, …").required();
+  add_lab_option(args, options.lab);
+  if (!args.parse()) return 0;
+  return run_shell(options);
+}
 
-  CLI::App* exec = app.add_subcommand("exec", "Run a command on a node: o2lab exec node2 -- uname -r");
-  exec->add_option("NODE", options.node, "node1, node2, … or all")->required();
-  exec->add_option("CMD", options.command, "Command and arguments")->required();
-  add_command_options(*exec, options);
-  add_lab_option(*exec, options);
-  exec->footer(
+int exec_command(Args& args) {
+  LabOptions options;
+  args.add("NODE", options.node, "node1, node2, … or all").required();
+  args.add("CMD", options.command, "Command and arguments").required();
+  add_exec_options(args, options);
+  add_lab_option(args, options.lab);
+  args.footer(
       "Stdin goes to CMD, and what it prints comes at once. With all, nodes run it side by side, each gets "
       "the\n"
       "same stdin, and each line begins with its node.\n"
@@ -165,15 +173,22 @@ void declare_labs(CLI::App& app, Options& options, Chosen& chosen) {
       "\n"
       "  o2lab exec node1 -- 'cat >/root/test.sh' <test.sh\n"
       "  o2lab exec all --timeout 60 -- sh /root/test.sh");
-  exec->callback([&chosen] { chosen.plain = run_exec; });
+  if (!args.parse()) return 0;
+  return run_exec(options);
+}
 
-  CLI::App* status = app.add_subcommand("status", "Labs that run, with their nodes");
-  status->add_flag("--json", options.json, "Machine-readable");
-  status->callback([&chosen] { chosen.plain = run_status; });
+int status_command(Args& args) {
+  LabOptions options;
+  args.flag("--json", options.json, "Machine-readable");
+  if (!args.parse()) return 0;
+  return run_status(options);
+}
 
-  CLI::App* down = app.add_subcommand("down", "End a lab that `o2lab up` left running");
-  add_lab_option(*down, options);
-  down->callback([&chosen] { chosen.plain = run_down; });
+int down_command(Args& args) {
+  LabOptions options;
+  add_lab_option(args, options.lab);
+  if (!args.parse()) return 0;
+  return run_down(options);
 }
 
 }  // namespace o2lab

@@ -10,14 +10,23 @@
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "cli/case_names.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/last_durations.h"
-#include "cli/options.h"
+#include "cli/selection.h"
 
 namespace o2lab {
 
-static int run_list(const Options& options) {
-  const std::map<std::string, Duration> last = last_durations(options.run.results);
+namespace {
+
+struct ListOptions : CaseChoice {
+  fs::path results = default_run_options().results;
+  bool json = false;
+};
+
+}  // namespace
+
+static int run_list(const ListOptions& options) {
+  const std::map<std::string, Duration> last = last_durations(options.results);
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::string text;
   for (const RegisteredCase& one : all_cases()) {
@@ -46,12 +55,16 @@ static int run_list(const Options& options) {
   return out.empty() ? 4 : 0;
 }
 
-void declare_list(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* list = app.add_subcommand("list", "Cases with family, nodes, what each guards, last durations");
-  list->add_option("PATTERN", options.patterns, "Names, * and ? allowed; default: all");
-  add_stack_options(*list, options);
-  list->add_flag("--json", options.json, "Machine-readable");
-  list->callback([&chosen] { chosen.plain = run_list; });
+int list_command(Args& args) {
+  ListOptions options;
+  args.add("PATTERN", options.patterns, "Names, * and ? allowed; default: all");
+  add_stack_options(args, options.stacks, options.file_systems);
+  args.flag("--json", options.json, "Machine-readable");
+  if (!args.parse()) return 0;
+  load_cases();
+  expand_suites(options.patterns);
+  select_by_stack(options, "", true);
+  return run_list(options);
 }
 
 }  // namespace o2lab

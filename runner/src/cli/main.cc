@@ -1,191 +1,85 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <fmt/format.h>
-#include <gtest/gtest.h>
-#include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
-#include <array>
-#include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "base/fd.h"
-#include "base/installed.h"
-#include "base/leftovers.h"
-#include "base/paths.h"
-#include "base/shell_words.h"
-#include "base/signals.h"
-#include "base/supervisor.h"
-#include "cli/case_names.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/gtest_flags.h"
-#include "cli/options.h"
-#include "cli/other_host.h"
-#include "cli/plan.h"
 #include "cli/resume.h"
-#include "cli/selection.h"
-#include "cli/suite.h"
-#include "cluster/builds.h"
-#include "run/case_library.h"
-#include "run/script_case.h"
 
 namespace o2lab {
+
+using Command = int(Args&);
+Command doctor_command, build_command, list_command, run_command, up_command, shell_command, exec_command,
+    status_command, down_command, fault_command, heal_command, faults_command, cp_command, ssh_config_command,
+    series_command, bisect_command, bench_command, plan_command, merge_command, repro_command,
+    new_case_command, new_bug_command, report_command, history_command, compare_command, morning_command;
+
 namespace {
 
-/// The number of words before "--"; those behind it are a command for the nodes.
-int own_words(int argc, char** argv) {
-  return static_cast<int>(std::find(argv, argv + argc, std::string_view("--")) - argv);
-}
+struct CommandRow {
+  const char* name;
+  Command* run;
+  const char* help;
+};
 
-/// Registers scripts that were given as cases, and replaces each path by the name of the case.
-void register_scripts(std::vector<std::string>& patterns) {
-  for (std::string& pattern : patterns)
-    if (pattern.ends_with(".sh")) pattern = register_script(pattern);
-}
+/// In the order of `o2lab --help`.
+constexpr CommandRow kCommands[] = {
+    {"doctor", doctor_command, "Say what this host can do, one line each with the remedy"},
+    {"build", build_command, "Build kernels and images for the nodes; prints where they are"},
+    {"list", list_command, "Cases with family, nodes, what each guards, last durations"},
+    {"run", run_command, "Run cases; all --gtest_… flags and GTEST_… variables work as GoogleTest documents"},
+    {"up", up_command,
+     "Boot a lab and leave it running, `o2lab down` ends it; or run one command in it and end it"},
+    {"shell", shell_command, "Open a root shell on a node of a running lab"},
+    {"exec", exec_command, "Run a command on a node: o2lab exec node2 -- uname -r"},
+    {"status", status_command, "Labs that run, with their nodes"},
+    {"down", down_command, "End a lab that `o2lab up` left running"},
+    {"fault", fault_command, "Break a node, a link or a disk path of a running lab"},
+    {"heal", heal_command, "Take faults back: one by its number, or all"},
+    {"faults", faults_command, "The faults that hold in a running lab"},
+    {"cp", cp_command, "Copy files to and from nodes of a running lab"},
+    {"ssh-config", ssh_config_command, "Configuration by which ssh and scp reach the nodes"},
+    {"series", series_command, "Cases at every prefix of the patch series: which part turns what green"},
+    {"bisect", bisect_command, "Which patch brought a failure, or cured it; failures may be rare"},
+    {"bench", bench_command, "The performance table, each figure a ratio taken in one run"},
+    {"plan", plan_command,
+     "Deal the cases of a night to shards by how long they have taken, for `o2lab run --plan`"},
+    {"merge", merge_command, "Shards and legs of a night as one run directory, and once in the history"},
+    {"repro", repro_command,
+     "A reported bug, on the kernel that has it, until it shows; or the case of a bundle, until it fails as "
+     "it did"},
+    {"new-case", new_case_command, "Write cases/NAME.cc, a case that runs, to begin from"},
+    {"new-bug", new_bug_command, "Make cases/bugs/ID from a template: bug.toml and case.cc"},
+    {"report", report_command,
+     "Write the reports of a stored run anew (index.html, junit.xml, results.ktap), running nothing"},
+    {"history", history_command,
+     "How a case went over all runs: verdicts, failure rate with its 95 % interval, times"},
+    {"compare", compare_command,
+     "Two runs, or sets of runs: new failures, what was mended, and for each interval by how much its median "
+     "moved, with a confidence interval"},
+    {"morning", morning_command,
+     "What a night brought: new failures, what goes on, flakes, slower times, kernel reports; one page"},
+};
 
-/// Whether to compile the cases of the working directory for this command.
-bool uses_cases(const std::string& command) {
-  constexpr std::array users{"list", "run", "series", "bisect", "repro", "plan"};
-  return std::ranges::find(users, command) != users.end();
-}
-
-/// Passes GoogleTest's own flags to it and returns the others. GoogleTest must not see those, as it would
-/// answer --help itself.
-std::vector<std::string> without_gtest_flags(int argc, char** argv) {
-  std::vector<std::string> ours;
-  std::vector<char*> theirs{argv[0]};
-  const int own = own_words(argc, argv);
-  for (int i = 1; i < argc; ++i) {
-    const std::string_view arg(argv[i]);
-    if (i > own || arg.rfind("--gtest_", 0) != 0) {
-      ours.emplace_back(arg);
-      continue;
-    }
-    check_gtest_flag(arg);
-    theirs.push_back(argv[i]);
-  }
-  int count = static_cast<int>(theirs.size());
-  theirs.push_back(nullptr);
-  testing::InitGoogleTest(&count, theirs.data());
-  return ours;
-}
-
-int dispatch(const Chosen& chosen, const Options& options) {
-  if (chosen.plain != nullptr) return chosen.plain(options);
-  for (const std::string& ended : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", ended);
-  return run_under_supervisor([&] {
-    const SignalStop signals;
-    const auto ended = [&](int code) { return signals.received() != 0 ? 128 + signals.received() : code; };
-    try {
-      const int code = chosen.supervised(options, signals.stop());
-      return code == kInterrupted ? ended(code) : code;
-    } catch (const Error& error) {
-      fmt::print(stderr, "o2lab: {}\n", error.what());
-      return ended(exit_code(error.kind()));
-    }
-  });
-}
-
-int main_inside(int argc, char** argv) {
-  Options options;
-  options.run.command = shell_line({argv, argv + argc});
-  options.args.assign(argv + 1, argv + argc);
-  const std::optional<Resumed> resumed = resumed_run(options.args);
-  if (resumed) {
-    options.args = resumed->args;
-    options.run.command = resumed->command;
-    options.resume = resumed->run_dir;
-  }
-  std::vector<char*> words{argv[0]};
-  for (std::string& arg : options.args) words.push_back(arg.data());
-  std::vector<std::string> args = without_gtest_flags(static_cast<int>(words.size()), words.data());
-  options.shard = gtest_shard();
-  const std::string shard = options.shard.total > 1 && !resumed
-                                ? fmt::format("GTEST_TOTAL_SHARDS={} GTEST_SHARD_INDEX={} ",
-                                              options.shard.total, options.shard.index)
-                                : "";
-  options.run.command.insert(0, shard);
-  if (std::any_of(argv, argv + own_words(argc, argv),
-                  [](std::string_view arg) { return arg == "--gtest_help"; }))
-    return 0;
-  options.run.repository = repository_root();
-  options.run.flavour = default_kernel(options.run.repository);
-  options.run.results = default_results(options.run.repository);
-  Chosen chosen;
-
-  CLI::App app{
+int run_command_line(int argc, char** argv) {
+  CommandLine line{argv[0], {argv + 1, argv + argc}, {}, {}};
+  recall_resumed_run(line);
+  const std::optional<std::vector<std::string>> words = take_gtest_flags(line.program, line.args);
+  line.shard = gtest_shard();
+  if (!words) return 0;
+  std::vector<std::pair<const char*, const char*>> helps;
+  for (const CommandRow& row : kCommands) helps.emplace_back(row.name, row.help);
+  Args args(
       "o2lab boots several QEMU nodes over one shared disk and judges cluster-filesystem kernel work.\n"
       "Exit: 0 all passed, 1 a case failed, 2 bad usage or input, 3 the host could not carry the run, 4 "
       "nothing ran.",
-      "o2lab"};
-  app.require_subcommand(1);
-  app.fallthrough(false);
-
-  for (const auto declare :
-       {declare_doctor,  declare_build,  declare_list,    declare_run,     declare_up,
-        declare_labs,    declare_fault,  declare_files,   declare_series,  declare_bisect,
-        declare_bench,   declare_plan,   declare_merge,   declare_repro,   declare_new_case,
-        declare_new_bug, declare_report, declare_history, declare_compare, declare_morning})
-    declare(app, options, chosen);
-
-  const auto commands = app.get_subcommands([](const CLI::App*) { return true; });
-  const std::string command = args.empty() ? "" : args.front();
-  const bool known = std::any_of(commands.begin(), commands.end(),
-                                 [&](const CLI::App* one) { return one->get_name() == command; });
-  if (!known && !command.empty() && command[0] != '-')
-    fail(ErrorKind::input, "{}: no such command: see o2lab --help", command);
-  take_suite_command(args, options);
-  std::reverse(args.begin(), args.end());  // CLI11 takes them from the back
-  try {
-    app.parse(args);
-    options.run.accel = accel_from(options.accel);
-  } catch (const CLI::Success& asked) {
-    return app.exit(asked);
-  } catch (const CLI::ParseError& error) {
-    fail(ErrorKind::input, "{}: see o2lab {}--help", error.what(), known ? command + " " : "");
-  }
-  if (command != "run" && other_host(options.run.connect))
-    fail(ErrorKind::input,
-         "--connect {}: only `o2lab run` goes to another host: run this on that one, by ssh",
-         options.run.connect);
-  check_suite(options);
-  load_cases_beside_program();
-  register_scripts_of(options.run.repository);
-  if (const fs::path own = own_cases(); !own.empty() && uses_cases(command))
-    load_cases_of(own, options.run.repository);
-  if (command == "run" || command == "series" || command == "bisect") register_scripts(options.patterns);
-  if (uses_cases(command) && command != "repro") expand_suites(options.patterns);
-  if (command == "run" || command == "series" || command == "bisect") check_scripts(options);
-  if (command == "run" || command == "series" || command == "bisect" || command == "list")
-    select_by_stack(options, command == "list");
-  if (!options.plan.empty() && command == "run") apply_plan(options);
-  if (options.run.seed == 0) {
-    options.run.seed = 1 + static_cast<uint64_t>(to_ns(Clock::now()) + wall_offset_ns()) % 999999;
-    options.args.insert(std::find(options.args.begin(), options.args.end(), "--"),
-                        {"--seed", std::to_string(options.run.seed)});
-    std::vector<std::string> typed = options.args;
-    typed.insert(typed.begin(), argv[0]);
-    options.run.command = shard + shell_line(typed);
-  }
-  if (resumed)
-    options.run.topology = resumed->topology;
-  else if (options.run.topology == kShortTimeouts)
-    options.run.topology.clear();
-  else if (options.run.topology.empty() && options.plan.empty() && options.script.empty() &&
-           (command == "run" || command == "bisect"))
-    options.run.topology = default_topology(options);
-  if ((options.until_fail || options.until_confident > 0) && options.repeat == 1) options.repeat = 1000000;
-  // Such a run counts failures. Smaller fault schedules would not help to answer its question.
-  if ((options.until_confident > 0 || !options.against.empty()) &&
-      app.get_subcommand("run")->count("--shrink") == 0)
-    options.run.shrink = 0;
-  options.run.results = fs::absolute(options.run.results);
-  if (resumed) {
-    options.run.results = resumed->run_dir.parent_path();
-    options.run.run_id = resumed->run_dir.filename();
-  }
-  if (const std::optional<TypedCommand> typed = typed_on_other_host()) options.run.command = typed->command;
-  return dispatch(chosen, options);
+      helps, *words, line);
+  for (const CommandRow& row : kCommands)
+    if (!words->empty() && words->front() == row.name) return row.run(args);
+  if (args.parse()) fail(ErrorKind::input, "the command stands first: see {} --help", typed_program());
+  return 0;
 }
 
 }  // namespace
@@ -193,12 +87,12 @@ int main_inside(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   try {
-    return o2lab::main_inside(argc, argv);
+    return o2lab::run_command_line(argc, argv);
   } catch (const o2lab::Error& error) {
     fmt::print(stderr, "o2lab: {}\n", error.what());
     // `git bisect run` would take 2 and 3 as verdicts on the commit.
-    const bool of_git = std::any_of(argv, argv + o2lab::own_words(argc, argv),
-                                    [](std::string_view arg) { return arg == "--step"; });
+    char** const own_end = std::find(argv, argv + argc, std::string_view("--"));
+    const bool of_git = std::find(argv, own_end, std::string_view("--step")) != own_end;
     return o2lab::exit_code(error.kind()) + (of_git ? 200 : 0);
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: {}\n", error.what());

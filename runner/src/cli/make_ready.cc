@@ -37,14 +37,13 @@ void announce_first_build(const RunOptions& run, const std::string& image) {
 
 }  // namespace
 
-void make_ready(const Options& options, const StopFd& stop, const std::string& image) {
-  require_host(options.run.results);
-  build_for_run(options, stop, image);
+void make_ready(const RunOptions& run, const StopFd& stop, const std::string& image) {
+  require_host(run.results);
+  build_for_run(run, stop, image);
 }
 
-void build_for_run(const Options& options, const StopFd& stop, const std::string& image) {
+void build_for_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
   if (!is_installed()) return;
-  const RunOptions& run = options.run;
   const std::string kernel = without_variant(run.flavour);
   announce_first_build(run, image);
   build_kernel(run.repository, kernel, stop, stderr);
@@ -52,12 +51,11 @@ void build_for_run(const Options& options, const StopFd& stop, const std::string
   build_image(run.repository, image, stop, stderr);
 }
 
-void build_for_cases(const Options& options, const StopFd& stop) {
+void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
   if (!is_installed()) return;
-  const RunOptions& run = options.run;
   std::set<std::string> kernels, images;
   for (const RegisteredCase& one : all_cases()) {
-    if (!is_wanted(options, one)) continue;
+    if (!is_wanted(cases, one)) continue;
     kernels.merge(flavours_of(run, one.spec));
     images.insert(find_topology(topology_in(one.spec, run.topology)).image);
   }

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/event_file.h"
 #include "base/paths.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/plan.h"
 #include "report/console_summary.h"
 #include "report/json.h"
@@ -19,6 +19,12 @@
 namespace o2lab {
 
 namespace {
+
+struct MergeOptions {
+  std::vector<std::string> runs;
+  std::string plan;
+  fs::path results = default_run_options().results;
+};
 
 /// Copies the folder of a case to another name, by hard links if both are on the same file system.
 void take_over(const fs::path& from, const fs::path& to) {
@@ -63,7 +69,7 @@ void remember_merged(const MergedRun& merged, const std::vector<MergePart>& part
 
 }  // namespace
 
-static int run_merge(const Options& options) {
+static int run_merge(const MergeOptions& options) {
   std::vector<MergePart> parts;
   for (const std::string& dir : options.runs) parts.push_back(read_part(dir));
   std::vector<ExpectedCase> expected;
@@ -75,7 +81,7 @@ static int run_merge(const Options& options) {
     expected = expected_of(plan);
   }
   const MergedRun merged = merge_runs(parts, expected);
-  const fs::path dir = options.run.results / merged.run.id;
+  const fs::path dir = options.results / merged.run.id;
   std::error_code error;
   fs::remove_all(dir, error);
   fs::create_directories(dir / "cases", error);
@@ -88,7 +94,7 @@ static int run_merge(const Options& options) {
   remember_merged(merged, parts, dir, events, extras);
   write_run_reports(merged.run, events, dir, std::move(extras));
   for (const MergePart& part : parts) write_file(part.dir / kMergedName, dump({{"into", merged.run.id}}));
-  link_latest(options.run.results, merged.run.id);
+  link_latest(options.results, merged.run.id);
 
   fmt::print("{}", console_summary(merged.run, dir, ::isatty(STDOUT_FILENO) == 1));
   for (const std::string& line : merged.lost) fmt::print(stderr, "o2lab: {}\n", line);
@@ -97,22 +103,20 @@ static int run_merge(const Options& options) {
   return n.passed + n.expected == 0 ? 4 : 0;
 }
 
-void declare_merge(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* merge =
-      app.add_subcommand("merge", "Shards and legs of a night as one run directory, and once in the history");
-  merge->add_option("RUN", options.runs, "Run directories, ended or not")->required()->expected(1, -1);
-  merge->add_option("--plan", options.plan, "What should be in them; else what each was asked for")
-      ->check(CLI::ExistingFile);
-  merge->add_option("--results", options.run.results, "Folder for the new run directory")
-      ->capture_default_str();
-  merge->footer(
+int merge_command(Args& args) {
+  MergeOptions options;
+  args.add("RUN", options.runs, "Run directories, ended or not").required().takes(1, -1);
+  args.add("--plan", options.plan, "What should be in them; else what each was asked for").existing_file();
+  add_results_option(args, options.results, "Folder for the new run directory");
+  args.footer(
       "Runs on one kernel and topology are shards of a leg, which may hold a case once: cases that two of\n"
       "them have are named, and nothing is written. A case that should be there and is not is lost: it is\n"
       "named, has the verdict error, and the exit code is 1. Parts that are still on their way can be "
       "merged\n"
       "too, and again with those that come late: the history has each case once. Files of cases are linked\n"
       "into the new directory, or copied from another file system; the parts may be removed afterwards.");
-  merge->callback([&chosen] { chosen.plain = run_merge; });
+  if (!args.parse()) return 0;
+  return run_merge(options);
 }
 
 }  // namespace o2lab

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "report/history.h"
 #include "report/json.h"
 #include "report/morning_html.h"
@@ -19,6 +19,16 @@
 namespace o2lab {
 
 namespace {
+
+struct MorningOptions {
+  std::vector<std::string> runs;
+  int max_age = 24;  ///< hours since the newest run ended
+  int against_runs = 20;
+  fs::path results = default_run_options().results;
+  std::string page;
+  bool mail = false;
+  bool json = false;
+};
 
 /// Returns the runs with these IDs or directories, oldest first.
 std::vector<StoredRun> runs_asked_for(RunHistory& history, const std::vector<std::string>& asked) {
@@ -58,8 +68,8 @@ void write_page(const fs::path& file, const std::string& text) {
 
 }  // namespace
 
-static int run_morning(const Options& options) {
-  RunHistory history = history_with(options.runs.empty() ? "" : options.runs.front(), options.run.results);
+static int run_morning(const MorningOptions& options) {
+  RunHistory history = history_with(options.runs.empty() ? "" : options.runs.front(), options.results);
   const std::vector<StoredRun> all = history.stored_runs();
   const std::vector<StoredRun> night =
       options.runs.empty()
@@ -77,7 +87,7 @@ static int run_morning(const Options& options) {
   const Morning morning = morning_of(night, tonight, history.earlier_cases(begin, options.against_runs),
                                      history.reports_before(begin));
   const fs::path page =
-      fs::absolute(options.page.empty() ? options.run.results / "morning.html" : fs::path(options.page));
+      fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
   write_page(page, morning_html(morning, MorningLinks(all, page)));
   if (options.json)
     fmt::print("{}", dump(morning_json(morning)));
@@ -88,38 +98,29 @@ static int run_morning(const Options& options) {
   return morning.anything_new() ? 1 : 0;
 }
 
-void declare_morning(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* morning = app.add_subcommand(
-      "morning",
-      "What a night brought: new failures, what goes on, flakes, slower times, kernel reports; one page");
-  CLI::Option* night =
-      morning
-          ->add_option(
-              "--night", options.runs,
-              "Run directories, ids of stored runs or patterns of ids; default: what began in the 24 "
-              "hours before "
-              "the newest run ended")
-          ->expected(1, -1);
-  morning
-      ->add_option(
-          "--max-age", options.max_age,
-          "Hours since the newest run ended after which no night ran: more for nights that are not daily")
-      ->check(CLI::Range(1, 10000))
-      ->capture_default_str()
-      ->excludes(night);
-  morning
-      ->add_option(
-          "--against", options.against_runs,
-          "Compare each case with the last N runs before that had it, on the same flavour and topology")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
-  add_history_option(*morning, options);
-  morning->add_option("--out", options.page,
-                      "The page; default: morning.html in the folder for run directories");
-  CLI::Option* mail = morning->add_flag("--mail", options.mail,
-                                        "Print one paragraph of plain text, and nothing else: for cron");
-  morning->add_flag("--json", options.json, "Machine-readable")->excludes(mail);
-  morning->footer(
+int morning_command(Args& args) {
+  MorningOptions options;
+  const Args::Option night =
+      args.add("--night", options.runs,
+               "Run directories, ids of stored runs or patterns of ids; default: what began in the 24 "
+               "hours before "
+               "the newest run ended")
+          .takes(1, -1);
+  args.add("--max-age", options.max_age,
+           "Hours since the newest run ended after which no night ran: more for nights that are not daily")
+      .from(1, 10000)
+      .shows_default()
+      .excludes(night);
+  args.add("--against", options.against_runs,
+           "Compare each case with the last N runs before that had it, on the same flavour and topology")
+      .from(1, 1000)
+      .shows_default();
+  add_history_option(args, options.results);
+  args.add("--out", options.page, "The page; default: morning.html in the folder for run directories");
+  const Args::Option mail =
+      args.flag("--mail", options.mail, "Print one paragraph of plain text, and nothing else: for cron");
+  args.flag("--json", options.json, "Machine-readable").excludes(mail);
+  args.footer(
       "Runs made with `o2lab run --results DIR` have a history in DIR: `o2lab morning --results DIR`.\n"
       "Every run is in the history, so this needs no run directory to be kept; the page links to those that "
       "are.\n"
@@ -146,7 +147,8 @@ void declare_morning(CLI::App& app, Options& options, Chosen& chosen) {
       "  0 7 * * *  o2lab morning --mail --out /srv/www/o2lab.html       in a crontab: mails the paragraph\n"
       "  o2lab morning --night results/latest --against 50\n"
       "  o2lab morning --night '20261122T*' --json | jq '.cases[] | select(.new)'");
-  morning->callback([&] { chosen.plain = run_morning; });
+  if (!args.parse()) return 0;
+  return run_morning(options);
 }
 
 }  // namespace o2lab

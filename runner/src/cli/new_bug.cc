@@ -5,13 +5,17 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/user_text.h"
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "run/script_case.h"
 
 namespace o2lab {
 
 namespace {
+
+struct NewBugOptions {
+  std::vector<std::string> ids;  ///< one
+  std::string script;            ///< with the steps; empty: a C++ case
+};
 
 constexpr const char* kToml = R"(# SPDX-License-Identifier: GPL-2.0-or-later
 # One line: what goes wrong for whom.
@@ -75,10 +79,10 @@ std::string filled(std::string text, const std::string& name) {
 
 }  // namespace
 
-static int run_new_bug(const Options& options) {
-  const std::string& id = options.patterns.front();
+static int run_new_bug(const NewBugOptions& options) {
+  const std::string& id = options.ids.front();
   require_new_name("new-bug", id);
-  const fs::path dir = folder_for_new_cases(options.run.repository) / "bugs" / id;
+  const fs::path dir = folder_for_new_cases(repository_root()) / "bugs" / id;
   if (fs::exists(dir)) fail(ErrorKind::input, "{}: is there already", dir.native());
   std::string steps;
   if (!options.script.empty()) {
@@ -101,17 +105,13 @@ static int run_new_bug(const Options& options) {
   return 0;
 }
 
-void declare_new_bug(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* create =
-      app.add_subcommand("new-bug", "Make cases/bugs/ID from a template: bug.toml and case.cc");
-  create->add_option("ID", options.patterns, "Name of the folder: small letters, digits and dashes")
-      ->required()
-      ->expected(1);
-  create
-      ->add_option("--from-script", options.script,
-                   "Steps of the report as a bash script: copied to steps.sh")
-      ->check(CLI::ExistingFile);
-  create->callback([&chosen] { chosen.plain = run_new_bug; });
+int new_bug_command(Args& args) {
+  NewBugOptions options;
+  args.add("ID", options.ids, "Name of the folder: small letters, digits and dashes").required().takes(1, 1);
+  args.add("--from-script", options.script, "Steps of the report as a bash script: copied to steps.sh")
+      .existing_file();
+  if (!args.parse()) return 0;
+  return run_new_bug(options);
 }
 
 }  // namespace o2lab

@@ -4,13 +4,17 @@
 
 #include "base/error.h"
 #include "base/installed.h"
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "run/script_case.h"
 
 namespace o2lab {
 
 namespace {
+
+struct NewCaseOptions {
+  std::vector<std::string> names;  ///< one
+  bool as_script = false;
+};
 
 constexpr const char* kNewCase = R"(// SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
@@ -40,10 +44,10 @@ expect hello node2 cat /mnt/file
 
 }  // namespace
 
-static int run_new_case(const Options& options) {
-  const std::string& name = options.patterns.front();
+static int run_new_case(const NewCaseOptions& options) {
+  const std::string& name = options.names.front();
   require_new_name("new-case", name);
-  const fs::path dir = folder_for_new_cases(options.run.repository);
+  const fs::path dir = folder_for_new_cases(repository_root());
   const fs::path file = dir / (name + (options.as_script ? ".sh" : ".cc"));
   std::error_code error;
   if (fs::exists(fs::symlink_status(file, error)))
@@ -52,18 +56,19 @@ static int run_new_case(const Options& options) {
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
   write_file(file, fmt::format(fmt::runtime(options.as_script ? kNewScript : kNewCase), camel_case(name)),
              options.as_script ? 0755 : 0644);
-  const fs::path guide = fs::weakly_canonical(options.run.repository / "cases/README.md");
+  const fs::path guide = fs::weakly_canonical(repository_root() / "cases/README.md");
   fmt::print("{}\nnext: {}{} run {}.{}\nmore: {}\n", file.native(),
              options.as_script || is_installed() ? "" : "make runner && ", typed_program(),
              options.as_script ? "Script" : "Case", camel_case(name), guide.native());
   return 0;
 }
 
-void declare_new_case(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* create = app.add_subcommand("new-case", "Write cases/NAME.cc, a case that runs, to begin from");
-  create->add_option("NAME", options.patterns, "Small letters, digits and dashes")->required()->expected(1);
-  create->add_flag("--script", options.as_script, "Write cases/NAME.sh instead, a bash script");
-  create->callback([&chosen] { chosen.plain = run_new_case; });
+int new_case_command(Args& args) {
+  NewCaseOptions options;
+  args.add("NAME", options.names, "Small letters, digits and dashes").required().takes(1, 1);
+  args.flag("--script", options.as_script, "Write cases/NAME.sh instead, a bash script");
+  if (!args.parse()) return 0;
+  return run_new_case(options);
 }
 
 }  // namespace o2lab

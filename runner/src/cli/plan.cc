@@ -13,7 +13,8 @@
 #include "base/user_text.h"
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
-#include "cli/commands.h"
+#include "cli/case_names.h"
+#include "cli/command.h"
 #include "cli/selection.h"
 #include "report/json.h"
 #include "run/lab_context.h"
@@ -24,6 +25,14 @@
 namespace o2lab {
 
 namespace {
+
+struct PlanOptions : CaseChoice {
+  RunOptions run = default_run_options();
+  std::vector<std::string> legs;  ///< KERNEL:SELECTION
+  int shards = 1;
+  std::string out;   ///< empty: stdout
+  std::string plan;  ///< to check
+};
 
 using nlohmann::ordered_json;
 
@@ -77,12 +86,12 @@ class Known {
   std::map<std::pair<std::string, std::string>, std::optional<std::map<std::string, Duration>>> tables_;
 };
 
-void add_cases(NightPlan& plan, const Options& options) {
+void add_cases(NightPlan& plan, const PlanOptions& options) {
   Known known;
   // Skip a case that an earlier leg runs on the same kernel and topology.
   std::set<std::tuple<std::string, std::string, std::string>> taken;
   for (PlannedLeg& leg : plan.legs) {
-    Options of_leg = options;
+    PlanOptions of_leg = options;
     of_leg.selection = leg.selection;
     of_leg.run.flavour = leg.kernel;
     std::vector<const RegisteredCase*> cases;
@@ -129,7 +138,7 @@ std::string outdated(const PlannedLeg& leg, RunOptions session) {
   return differs(leg.inputs, run_inputs(session, all));
 }
 
-int check_plan(const Options& options) {
+int check_plan(const PlanOptions& options) {
   for (const PlannedLeg& leg : read_plan(options.plan).legs)
     if (const std::string what = outdated(leg, options.run); !what.empty()) {
       fmt::print("{}: leg {}: {}\n", options.plan, leg.name, what);
@@ -185,10 +194,10 @@ std::map<std::string, Duration> durations_of(const PlannedLeg& leg) {
   return out;
 }
 
-void apply_plan(Options& options) {
+void apply_plan(RunArguments& options) {
   const NightPlan plan = read_plan(options.plan);
   const PlannedLeg& leg = planned_leg(plan, options.leg);
-  const Shard& shard = options.shard;
+  const Shard& shard = options.line.shard;
   if (shard.total != plan.shards)
     fail(ErrorKind::input, "--plan: has {} shards, GTEST_TOTAL_SHARDS says {}", plan.shards, shard.total);
   ::unsetenv("GTEST_TOTAL_SHARDS");
@@ -205,7 +214,7 @@ void apply_plan(Options& options) {
   options.planned = durations_of(leg);
 }
 
-static int run_plan(const Options& options) {
+static int run_plan(const PlanOptions& options) {
   if (!options.plan.empty()) return check_plan(options);
   refuse_unknown(options.patterns);
   NightPlan plan{new_run_id(), options.run.seed, options.shards, {}};
@@ -233,24 +242,20 @@ static int run_plan(const Options& options) {
   return std::all_of(cases.begin(), cases.end(), [](int n) { return n == 0; }) ? 4 : 0;
 }
 
-void declare_plan(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* plan = app.add_subcommand(
-      "plan", "Deal the cases of a night to shards by how long they have taken, for `o2lab run --plan`");
-  plan->add_option("PATTERN", options.patterns, "Names, * and ? allowed; default: the selection of each leg");
-  plan->add_option("--leg", options.legs,
-                   "KERNEL:SELECTION, one run of the night; may be repeated; default: stock:all")
-      ->allow_extra_args(false);
-  plan->add_option("--shards", options.shards, "Hosts that share the night")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
-  plan->add_option("--seed", options.run.seed, "Seed of all runs of the night; default: from the clock");
-  plan->add_option("--out", options.out, "File to write; default: standard output");
-  plan->add_option(
-          "--check", options.plan,
-          "Make none, but say whether this one still holds: exit 0, or 1 when kernels, image or cases "
-          "are others by now, and its night cannot go on")
-      ->check(CLI::ExistingFile);
-  plan->footer(
+int plan_command(Args& args) {
+  PlanOptions options;
+  args.add("PATTERN", options.patterns, "Names, * and ? allowed; default: the selection of each leg");
+  args.add("--leg", options.legs,
+           "KERNEL:SELECTION, one run of the night; may be repeated; default: stock:all")
+      .repeatable();
+  args.add("--shards", options.shards, "Hosts that share the night").from(1, 1000).shows_default();
+  args.add("--seed", options.run.seed, "Seed of all runs of the night; default: from the clock");
+  args.add("--out", options.out, "File to write; default: standard output");
+  args.add("--check", options.plan,
+           "Make none, but say whether this one still holds: exit 0, or 1 when kernels, image or cases "
+           "are others by now, and its night cannot go on")
+      .existing_file();
+  args.footer(
       "A plan names every case with its shard, so that all hosts go by one partition, a shard that starts\n"
       "anew has what it had, and `o2lab merge --plan` knows what is lost. The longest cases are dealt "
       "first,\n"
@@ -264,7 +269,11 @@ void declare_plan(CLI::App& app, Options& options, Chosen& chosen) {
       "  o2lab merge --plan night.json shard-*/*/latest\n"
       "\n"
       "lab/nightly/ does this on one host and on a fleet.");
-  plan->callback([&chosen] { chosen.plain = run_plan; });
+  if (!args.parse()) return 0;
+  load_cases();
+  expand_suites(options.patterns);
+  settle(options.run, args.line());
+  return run_plan(options);
 }
 
 }  // namespace o2lab

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/inputs.h"
-#include "cli/options.h"
+#include "cli/run.h"
 #include "report/merge.h"
 
 namespace o2lab {
@@ -51,6 +51,6 @@ std::map<std::string, Duration> durations_of(const PlannedLeg& leg);
 /// topology, seed and cases. GoogleTest's sharding variables select the shard and are then removed from the
 /// environment, because the plan has already divided the cases. Throws an input error if they do not fit the
 /// plan, and an environment error if this host has other kernels.
-void apply_plan(Options& options);
+void apply_plan(RunArguments& options);
 
 }  // namespace o2lab

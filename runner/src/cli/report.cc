@@ -5,8 +5,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "cli/commands.h"
-#include "cli/options.h"
+#include "cli/command.h"
 #include "report/console_summary.h"
 #include "report/history.h"
 #include "report/html.h"
@@ -59,8 +58,7 @@ RunResult report_anew(const fs::path& dir) {
   return run;
 }
 
-static int run_report(const Options& options) {
-  const fs::path dir = options.runs.at(0);
+static int run_report(const fs::path& dir) {
   const RunResult run = report_anew(dir);
   fmt::print("{}", console_summary(run, dir, ::isatty(STDOUT_FILENO) == 1));
   const Counts n = count(run.cases);
@@ -68,12 +66,11 @@ static int run_report(const Options& options) {
   return n.passed + n.expected == 0 ? 4 : 0;
 }
 
-void declare_report(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* report = app.add_subcommand(
-      "report",
-      "Write the reports of a stored run anew (index.html, junit.xml, results.ktap), running nothing");
-  report->add_option("RUN", options.runs, "Run directory, e.g. results/latest")->required()->expected(1);
-  report->callback([&chosen] { chosen.plain = run_report; });
+int report_command(Args& args) {
+  std::vector<std::string> runs;
+  args.add("RUN", runs, "Run directory, e.g. results/latest").required().takes(1, 1);
+  if (!args.parse()) return 0;
+  return run_report(runs.front());
 }
 
 }  // namespace o2lab

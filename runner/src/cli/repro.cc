@@ -8,9 +8,8 @@
 
 #include "base/error.h"
 #include "caseapi/case_spec.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/make_ready.h"
-#include "cli/options.h"
 #include "cli/repro_bundle.h"
 #include "cli/repro_each.h"
 #include "cluster/builds.h"
@@ -25,6 +24,16 @@ namespace o2lab {
 
 namespace {
 
+struct ReproOptions {
+  std::vector<std::string> patterns;  ///< bugs, or one bundle
+  RunOptions run = default_run_options();
+  bool all = false;
+  bool both = false;       ///< also run the kernel without the bug
+  std::string bug_kernel;  ///< flavour; empty: the first that bug.toml names
+  int bug_runs = 0;        ///< 0: until the bug shows
+  int jobs = 1;
+};
+
 const char* side(bool bad) {
   return bad ? "bad" : "good";
 }
@@ -36,7 +45,7 @@ std::string link_of(const Bug& bug, const std::string& flavour, bool bad) {
 /// Reproduces one bug, from building its kernels to the answer.
 class Repro : public Question {
  public:
-  Repro(const Options& options, const StopFd& stop, const Bug& bug, bool both)
+  Repro(const ReproOptions& options, const StopFd& stop, const Bug& bug, bool both)
       : options_(options),
         stop_(stop),
         trial_(bug, both, options.bug_runs),
@@ -54,7 +63,7 @@ class Repro : public Question {
   void build_kernels();
   nlohmann::json evidence(bool bad) const;
 
-  const Options& options_;
+  const ReproOptions& options_;
   const StopFd& stop_;
   BugTrial trial_;
   const std::string flavour_;
@@ -166,7 +175,7 @@ bool shows_on(const Bug& bug, const std::string& kernel) {
 }
 
 /// Checks all bugs before the first kernel is built. With --all, an incomplete one does not hide the others.
-std::vector<Bug> wanted_bugs(const Options& options) {
+std::vector<Bug> wanted_bugs(const ReproOptions& options) {
   const fs::path& repository = options.run.repository;
   std::vector<Bug> out;
   for (const std::string& id : options.all ? bug_ids(repository) : options.patterns) {
@@ -187,19 +196,17 @@ std::vector<Bug> wanted_bugs(const Options& options) {
 
 }  // namespace
 
-static int run_repro(const Options& options, const StopFd& stop) {
-  if (options.patterns.size() == 1 && is_bundle(options.patterns.front())) {
-    Options of_bundle = options;
-    of_bundle.repeat = options.bug_runs > 0 ? options.bug_runs : kDefaultBundleRuns;
-    return repro_bundle(options.patterns.front(), of_bundle, stop);
-  }
+static int run_repro(const ReproOptions& options, const StopFd& stop) {
+  if (options.patterns.size() == 1 && is_bundle(options.patterns.front()))
+    return repro_bundle(options.patterns.front(), options.run,
+                        options.bug_runs > 0 ? options.bug_runs : kDefaultBundleRuns, stop);
   if (options.all && !options.patterns.empty())
     fail(ErrorKind::input, "repro: either --all or names, not both");
   if (options.patterns.empty() && !options.all) return list_bugs(options.run.repository);
   const std::vector<Bug> wanted = wanted_bugs(options);
   if (wanted.empty())
     fail(ErrorKind::input, "--kernel {}: no bug of cases/bugs shows on it", options.bug_kernel);
-  make_ready(options, stop);
+  make_ready(options.run, stop);
   return repro_each(
       wanted,
       [&](const Bug& bug) {
@@ -210,37 +217,27 @@ static int run_repro(const Options& options, const StopFd& stop) {
       [&] { return stop.raised(); }, stdout);
 }
 
-void declare_repro(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* repro = app.add_subcommand("repro",
-                                       "A reported bug, on the kernel that has it, until it shows; or the "
-                                       "case of a bundle, until it fails as it did");
-  repro->add_option(
-      "ID|BUNDLE", options.patterns,
-      "Folders of cases/bugs/ (none: list them); or one bundle.tar.zst of a failed case, or the "
-      "folder it was extracted to");
-  repro->add_flag("--all", options.all, "Every bug, each on the kernel that has it and the one that has not");
-  repro->add_flag("--both", options.both,
-                  "Also run the kernel that does not have it, in turns with the one that has");
-  repro->add_option("--kernel", options.bug_kernel,
-                    "Kernel flavour, one that bug.toml names; default: the first. With --all: only bugs that "
-                    "name it");
-  repro
-      ->add_option(
-          "--repeat", options.bug_runs,
-          "Run N times whatever shows, to measure the rate; default: until the bug shows, at most as "
-          "often as gives 99 % at the rate that bug.toml expects (3 times at least); so often the other "
-          "kernel "
-          "must be clean. Of a bundle: until it fails as it did, at most N times (21)")
-      ->check(CLI::Range(1, 1000000));
-  repro->add_option("--jobs", options.jobs, "Run N at a time, each with nodes of its own")
-      ->check(CLI::Range(1, 16))
-      ->capture_default_str();
-  repro->add_option("--accel", options.accel, "auto, kvm or tcg")->capture_default_str();
-  add_clock_option(*repro, options);
-  repro->add_option("--connect", options.run.connect, "libvirt URI; default: embedded driver");
-  repro->add_option("--results", options.run.results, "Folder for run directories")->capture_default_str();
-  repro->add_option("--seed", options.run.seed, "Seed of everything random; default: from the clock");
-  repro->footer(
+int repro_command(Args& args) {
+  ReproOptions options;
+  args.add("ID|BUNDLE", options.patterns,
+           "Folders of cases/bugs/ (none: list them); or one bundle.tar.zst of a failed case, or the "
+           "folder it was extracted to");
+  args.flag("--all", options.all, "Every bug, each on the kernel that has it and the one that has not");
+  args.flag("--both", options.both,
+            "Also run the kernel that does not have it, in turns with the one that has");
+  args.add("--kernel", options.bug_kernel,
+           "Kernel flavour, one that bug.toml names; default: the first. With --all: only bugs that "
+           "name it");
+  args.add("--repeat", options.bug_runs,
+           "Run N times whatever shows, to measure the rate; default: until the bug shows, at most as "
+           "often as gives 99 % at the rate that bug.toml expects (3 times at least); so often the other "
+           "kernel "
+           "must be clean. Of a bundle: until it fails as it did, at most N times (21)")
+      .from(1, 1000000);
+  args.add("--jobs", options.jobs, "Run N at a time, each with nodes of its own").from(1, 16).shows_default();
+  add_host_options(args, options.run);
+  args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
+  args.footer(
       "cases/bugs/ID/bug.toml says what was reported, how it shows, on which kernel, and by which case;\n"
       "patches beside it make that kernel (a fix taken back, or a fix). Both kernels share one vmlinux, "
       "only\n"
@@ -255,7 +252,10 @@ void declare_repro(CLI::App& app, Options& options, Chosen& chosen) {
       "  o2lab repro quorum-lock-softirq --both\n"
       "  o2lab repro results/latest/cases/Suite.Name/bundle.tar.zst\n"
       "  o2lab repro --all --kernel debug     all that show on that flavour; a table at the end");
-  repro->callback([&chosen] { chosen.supervised = run_repro; });
+  if (!args.parse()) return 0;
+  load_cases();
+  settle(options.run, args.line());
+  return supervised([&](const StopFd& stop) { return run_repro(options, stop); });
 }
 
 }  // namespace o2lab

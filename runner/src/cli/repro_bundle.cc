@@ -115,15 +115,14 @@ std::string lacks_program(const nlohmann::json& manifest) {
 }
 
 /// Runs repro.sh of the bundle, which reports what is missing on this host.
-int run_by_its_own(const fs::path& root, const Options& options, const StopFd& stop) {
-  const RunOptions& run_options = options.run;
+int run_by_its_own(const fs::path& root, const RunOptions& options, int most, const StopFd& stop) {
   std::vector<std::string> argv{
-      (root / "repro.sh").native(),   "--accel",   name_of(run_options.accel),  "--repeat",
-      std::to_string(options.repeat), "--results", run_options.results.native()};
-  if (!run_options.connect.empty()) argv.insert(argv.end(), {"--connect", run_options.connect});
+      (root / "repro.sh").native(), "--accel",   name_of(options.accel),  "--repeat",
+      std::to_string(most),         "--results", options.results.native()};
+  if (!options.connect.empty()) argv.insert(argv.end(), {"--connect", options.connect});
   std::fflush(stdout);
   // That program is removed afterwards, so the commands that it suggests must be this one's.
-  const TypedCommand typed{{}, fs::current_path(), run_options.command};
+  const TypedCommand typed{{}, fs::current_path(), options.command};
   Process process = Process::start(
       {argv, {{kTypedVariable, json_text(nlohmann::json(typed))}, {kCalledAs, program_invocation_name}}, {}});
   std::optional<ExitStatus> status;
@@ -144,7 +143,7 @@ bool is_bundle(const std::string& argument) {
          fs::exists(fs::path(argument) / kManifestName);
 }
 
-int repro_bundle(const fs::path& bundle, const Options& options, const StopFd& stop) {
+int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, const StopFd& stop) {
   std::error_code error;
   if (!fs::exists(bundle, error)) fail(ErrorKind::input, "{}: no such bundle", bundle.native());
   std::unique_ptr<TemporaryDir> extracted;
@@ -159,7 +158,7 @@ int repro_bundle(const fs::path& bundle, const Options& options, const StopFd& s
   // The case is part of the program, and another program may have a different version of it, or none.
   const std::string why = lacks_program(manifest);
   if (why.empty() && !fs::equivalent("/proc/self/exe", root / kProgram, error))
-    return run_by_its_own(root, options, stop);
+    return run_by_its_own(root, options, most, stop);
   if (find_case(wanted.name) == nullptr)
     fail(ErrorKind::input, "{}: this program has no case {}, and the bundle not its own program{}",
          bundle.native(), wanted.name, why.empty() ? "" : ": " + why);
@@ -168,9 +167,9 @@ int repro_bundle(const fs::path& bundle, const Options& options, const StopFd& s
                why);
   // Topologies and builds are then looked up in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
-  require_host(options.run.results);
-  SameFailure question(wanted, options.repeat);
-  return ask(question, options_for(options.run, wanted, root), {}, stop);
+  require_host(options.results);
+  SameFailure question(wanted, most);
+  return ask(question, options_for(options, wanted, root), {}, stop);
 }
 
 }  // namespace o2lab

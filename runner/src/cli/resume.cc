@@ -50,8 +50,9 @@ CaseResult given_up(const RegisteredCase& one, int times, uint64_t seed) {
 
 }  // namespace
 
-std::optional<Resumed> resumed_run(const std::vector<std::string>& args) {
-  if (args.empty() || args[0] != "run") return std::nullopt;
+void recall_resumed_run(CommandLine& line) {
+  std::vector<std::string>& args = line.args;
+  if (args.empty() || args[0] != "run") return;
   constexpr std::string_view flag = "--resume";
   std::string dir;
   if (args.size() == 3 && args[1] == flag) dir = args[2];
@@ -61,7 +62,7 @@ std::optional<Resumed> resumed_run(const std::vector<std::string>& args) {
                     [&](const std::string& arg) { return arg.rfind(flag, 0) == 0; }))
       fail(ErrorKind::input,
            "--resume wants the run directory and nothing beside it: all else is as the run was begun");
-    return std::nullopt;
+    return;
   }
   std::error_code error;
   const fs::path run_dir = fs::canonical(dir, error);
@@ -75,8 +76,8 @@ std::optional<Resumed> resumed_run(const std::vector<std::string>& args) {
   fs::current_path(where, error);
   if (error) fail(ErrorKind::input, "--resume: {}, where the run was begun: {}", where, error.message());
   const std::string& topology = progress.run().topology;
-  return Resumed{sent ? asked.typed->args : asked.args, progress.run().command, run_dir,
-                 topology == kTopologyPerCase ? "" : topology};
+  args = sent ? asked.typed->args : asked.args;
+  line.resumed = {run_dir, progress.run().command, topology == kTopologyPerCase ? "" : topology};
 }
 
 std::optional<TypedCommand> typed_on_other_host() {
@@ -89,13 +90,13 @@ std::optional<TypedCommand> typed_on_other_host() {
   }
 }
 
-RunRequest asked_of(const Options& options) {
+RunRequest asked_of(const RunArguments& options) {
   RunRequest out;
   const std::vector<const RegisteredCase*> cases = wanted_cases(options);
   const RunInputs inputs = run_inputs(options.run, cases);
-  out.args = options.args;
+  out.args = options.line.args;
   out.dir = fs::current_path().native();
-  out.shard = options.shard;
+  out.shard = options.line.shard;
   out.cases = names_of(cases);
   out.kernels = inputs.kernels;
   out.image = inputs.image;
@@ -105,7 +106,7 @@ RunRequest asked_of(const Options& options) {
   return out;
 }
 
-ResumeState load_resume_state(const Options& options) {
+ResumeState load_resume_state(const RunArguments& options) {
   ResumeState out{RunProgress::read(options.resume), {}};
   const RunRequest& was = out.progress.asked();
   const RunRequest is = asked_of(options);

@@ -6,22 +6,15 @@
 #include <vector>
 
 #include "base/fd.h"
-#include "cli/options.h"
+#include "cli/run.h"
 #include "report/progress.h"
 
 namespace o2lab {
 
-/// How a run was started, so that `o2lab run --resume DIR` can continue it.
-struct Resumed {
-  std::vector<std::string> args;
-  std::string command;  ///< command line that repeats the run
-  fs::path run_dir;
-  std::string topology;  ///< as in RunOptions
-};
-/// Returns the original arguments for `o2lab run --resume DIR`; empty for any other command line. Changes the
+/// Replaces `o2lab run --resume DIR` by the command line that began that run; leaves any other. Changes the
 /// working directory and the variables GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX of this process to those of
 /// the original start. Throws an input error if there are other arguments than DIR, or nothing to resume.
-std::optional<Resumed> resumed_run(const std::vector<std::string>& args);
+void recall_resumed_run(CommandLine& line);
 
 /// Environment variable in which `o2lab run --connect` passes the command as typed to o2lab on the other
 /// host, as JSON.
@@ -30,7 +23,7 @@ inline constexpr const char* kTypedVariable = "O2LAB_TYPED";
 std::optional<TypedCommand> typed_on_other_host();
 
 /// Returns the request for a run, which --resume needs later. Throws as load_kernel() does.
-RunRequest asked_of(const Options& options);
+RunRequest asked_of(const RunArguments& options);
 
 /// Progress of an interrupted run, and its results that still count: their cases do not run again.
 struct ResumeState {
@@ -39,7 +32,7 @@ struct ResumeState {
 };
 /// Loads the results from earlier starts of the run. Throws an input error if the cases, the kernels or the
 /// image have changed.
-ResumeState load_resume_state(const Options& options);
+ResumeState load_resume_state(const RunArguments& options);
 /// Converts `result`, which includes the kept results, to the ID, start time and clock of the resumed run.
 void merge_into_resumed(const RunProgress& progress, RunResult& result);
 

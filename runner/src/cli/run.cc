@@ -33,7 +33,7 @@ namespace o2lab {
 
 namespace {
 
-ExpectedFailures expected_failures(const Options& options) {
+ExpectedFailures expected_failures(const RunArguments& options) {
   const fs::path& repository = options.run.repository;
   const fs::path file =
       options.expected.empty() ? repository / "cases/expected.toml" : fs::path(options.expected);
@@ -48,11 +48,11 @@ ExpectedFailures expected_failures(const Options& options) {
 
 /// Takes the durations from the plan, if there is one: each shard of a night has its own folder, which has no
 /// earlier runs.
-std::function<Duration(const RegisteredCase&)> expected_in(const Options& options) {
+std::function<Duration(const RegisteredCase&)> expected_in(const RunArguments& options) {
   return durations_by_name(options.planned.empty() ? last_durations(options.run.results) : options.planned);
 }
 
-int rounds_of(const Options& options) {
+int rounds_of(const RunArguments& options) {
   constexpr int64_t many = 1000000;
   const int by_gtest = testing::GTEST_FLAG(repeat);
   return static_cast<int>(by_gtest < 0 ? many : std::min(many, int64_t{options.repeat} * by_gtest));
@@ -67,7 +67,7 @@ std::string roughly(Duration d) {
 
 class Verdicts : public Question {
  public:
-  Verdicts(const Options& options, const ExpectedFailures& expected, ResumeState earlier);
+  Verdicts(const RunArguments& options, const ExpectedFailures& expected, ResumeState earlier);
   const Labs::Limits& limits() const { return limits_; }
   void begin(Labs& labs) override;
   void work(Labs& labs) override;
@@ -80,7 +80,7 @@ class Verdicts : public Question {
   bool answered(const RegisteredCase& one) const { return rate_ && rate_->answered(one.full_name()); }
   void print_progress(const CaseResult& result);
 
-  const Options& options_;
+  const RunArguments& options_;
   const ExpectedFailures& expected_;
   ResumeState earlier_;
   std::set<std::pair<std::string, unsigned>> kept_;  ///< case and round of the results from before
@@ -91,7 +91,7 @@ class Verdicts : public Question {
   int over_ = 0, total_ = 0;
 };
 
-Verdicts::Verdicts(const Options& options, const ExpectedFailures& expected, ResumeState earlier)
+Verdicts::Verdicts(const RunArguments& options, const ExpectedFailures& expected, ResumeState earlier)
     : options_(options),
       expected_(expected),
       earlier_(std::move(earlier)),
@@ -109,7 +109,7 @@ Verdicts::Verdicts(const Options& options, const ExpectedFailures& expected, Res
 }
 
 void Verdicts::begin(Labs& labs) {
-  labs.result().shard = options_.shard;
+  labs.result().shard = options_.line.shard;
   if (options_.resume.empty()) {
     labs.journal() = RunProgress(labs.run_dir(), asked_of(options_), labs.result());
   } else {
@@ -127,7 +127,7 @@ void Verdicts::work(Labs& labs) {
                 .answered = [this](const RegisteredCase& one) { return answered(one); },
                 .rounds = repeat_,
                 .until_fail = options_.until_fail,
-                .prints = wants_gtest_lines(options_.args)},
+                .prints = wants_gtest_lines(options_.line.args)},
                labs, *this);
 }
 
@@ -203,27 +203,27 @@ bool has_ended(const RunProgress& progress) {
 
 }  // namespace
 
-Labs::Limits limits_of(const Options& options) {
+Labs::Limits limits_of(const RunArguments& options) {
   return {.labs = labs_at_once(options.jobs, options.run.accel),
           .longest = kLongestTrial + options.limit.value_or(Duration::zero())};
 }
 
-int run_cases(const Options& given, const StopFd& stop) {
+int run_cases(const RunArguments& given, const StopFd& stop) {
   std::optional<SuiteOfUser> suite;
-  if (!given.script.empty()) suite.emplace(given, stop);
-  const Options& options = suite ? suite->options() : given;
+  if (!given.suite.empty()) suite.emplace(given, stop);
+  const RunArguments& options = suite ? suite->options() : given;
   if (const std::optional<OtherHost> host = other_host(options.run.connect))
     return run_remote(*host, options, stop);
   if (!options.against.empty()) return run_against(options, stop);
   if (!options.plan.empty() && options.patterns.empty()) {
     fmt::print(stderr, "o2lab: the plan has no case of leg {} for shard {}\n", options.leg,
-               options.shard.index);
+               options.line.shard.index);
     return 4;
   }
   refuse_unknown(options.patterns);
   if (testing::GTEST_FLAG(list_tests)) return list_by_gtest(wanted_cases(options));
-  make_ready(options, stop);
-  build_for_cases(options, stop);
+  make_ready(options.run, stop);
+  build_for_cases(options.run, options, stop);
   ensure_kernel_built(options.run.repository, options.run.flavour, stop, stdout);
   const ExpectedFailures expected = expected_failures(options);
   if (suite)

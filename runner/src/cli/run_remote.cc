@@ -26,6 +26,7 @@
 #include "cli/resume.h"
 #include "cli/selection.h"
 #include "disk/nbdkit_disk_path.h"
+#include "run/ask.h"
 #include "run/case_bundle.h"
 #include "run/case_library.h"
 #include "run/host_info.h"
@@ -68,13 +69,13 @@ exit "$code"
 
 class RemoteRun {
  public:
-  RemoteRun(const OtherHost& host, const Options& options, const StopFd& stop)
+  RemoteRun(const OtherHost& host, const RunArguments& options, const StopFd& stop)
       : host_(host),
         options_(options),
         stop_(stop),
         dir_(fmt::format(".cache/o2lab/from/{}-{}", host_info().at("name"),
                          sha256_of(options.run.repository.native()).substr(0, 8))),
-        arguments_(remote_arguments(options.args)),
+        arguments_(remote_arguments(options.line.args)),
         staging_(options.run.results) {}
 
   int run() {
@@ -158,7 +159,7 @@ class RemoteRun {
 
   /// Runs the cases on the other host. Ctrl-C closes stdin of run.sh, which ends the run there like Ctrl-C.
   int run_there() const {
-    const TypedCommand typed{options_.args, fs::current_path(), options_.run.command};
+    const TypedCommand typed{options_.line.args, fs::current_path(), options_.run.command};
     std::vector<std::string> command{"env",
                                      fmt::format("{}={}", kTypedVariable, json_text(nlohmann::json(typed)))};
     command.push_back(fmt::format("{}={}", kCalledAs, program_invocation_name));
@@ -224,7 +225,7 @@ class RemoteRun {
   }
 
   const OtherHost& host_;
-  const Options& options_;
+  const RunArguments& options_;
   const StopFd& stop_;
   const std::string dir_;  ///< on the other host, below the home directory
   const RemoteArguments arguments_;
@@ -266,15 +267,15 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
   return out;
 }
 
-int run_remote(const OtherHost& host, const Options& options, const StopFd& stop) {
+int run_remote(const OtherHost& host, const RunArguments& options, const StopFd& stop) {
   refuse_unknown(options.patterns);
   if (!options.against.empty())
     fail(ErrorKind::input, "--against builds kernels, which --connect does on no other host: run it there");
   if (!testing::GTEST_FLAG(output).empty())
     fail(ErrorKind::input, "--gtest_output would write on {}: the run directory has the same as junit.xml",
          host.name);
-  build_for_run(options, stop);
-  build_for_cases(options, stop);
+  build_for_run(options.run, stop);
+  build_for_cases(options.run, options, stop);
   return RemoteRun(host, options, stop).run();
 }
 

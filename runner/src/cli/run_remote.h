@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/options.h"
 #include "cli/other_host.h"
+#include "cli/run.h"
 
 namespace o2lab {
 
@@ -23,6 +23,6 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args);
 /// files named on the command line; runs the cases there; and fetches the run directory, even after an
 /// interruption. The sent files stay there (~/.cache/o2lab/from), so that the next run sends only changes.
 /// Returns the exit code of the run; throws an environment error if the host cannot be reached or used.
-int run_remote(const OtherHost& host, const Options& options, const StopFd& stop);
+int run_remote(const OtherHost& host, const RunArguments& options, const StopFd& stop);
 
 }  // namespace o2lab

@@ -9,9 +9,11 @@
 #include "caseapi/case_stacks.h"
 #include "caseapi/servers.h"
 #include "cli/case_names.h"
+#include "cli/command.h"
 #include "cli/inputs.h"
 #include "cluster/builds.h"
 #include "run/kernel_choice.h"
+#include "run/script_case.h"
 #include "vm/accel.h"
 #include "vm/node_clock.h"
 
@@ -24,11 +26,11 @@ void refuse_unknown(const std::vector<std::string>& patterns) {
       refuse_case_name(pattern);
 }
 
-void check_scripts(const Options& options) {
+static void check_scripts(const CaseChoice& asked, const fs::path& repository) {
   for (const RegisteredCase& one : all_cases()) {
-    if (!one.spec.file.ends_with(".sh") || !is_wanted(options, one)) continue;
+    if (!one.spec.file.ends_with(".sh") || !is_wanted(asked, one)) continue;
     const auto check_kernel = [&](const char* key, const std::string& kernel) {
-      if (const std::string wrong = flavour_problem(options.run.repository, kernel); !wrong.empty())
+      if (const std::string wrong = flavour_problem(repository, kernel); !wrong.empty())
         fail(ErrorKind::input, "{}: {}: {}: {}", one.spec.file, key, kernel, wrong);
     };
     if (!one.spec.flavour.empty()) check_kernel("Kernel", one.spec.flavour);
@@ -42,20 +44,20 @@ void check_scripts(const Options& options) {
   }
 }
 
-bool is_wanted(const Options& options, const RegisteredCase& one) {
+bool is_wanted(const CaseChoice& asked, const RegisteredCase& one) {
   const std::string name = one.full_name();
-  const auto& patterns = options.patterns;
+  const auto& patterns = asked.patterns;
   if (std::find(patterns.begin(), patterns.end(), name) != patterns.end()) return true;
-  if (options.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
+  if (asked.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return pattern_matches(pattern, name);
          });
 }
 
-std::vector<const RegisteredCase*> wanted_cases(const Options& options) {
+std::vector<const RegisteredCase*> wanted_cases(const CaseChoice& asked) {
   std::vector<const RegisteredCase*> out;
   for (const RegisteredCase& one : all_cases())
-    if (is_wanted(options, one)) out.push_back(&one);
+    if (is_wanted(asked, one)) out.push_back(&one);
   return out;
 }
 
@@ -96,29 +98,45 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   return lacks_image(run_options, spec);
 }
 
-void select_by_stack(Options& options, bool every_case) {
-  StackChoice choice{options.stacks, options.file_systems};
-  if (!options.run.topology.empty() && options.run.topology != kShortTimeouts && options.plan.empty()) {
-    const Topology topology = find_topology(options.run.topology);
+void select_by_stack(CaseChoice& asked, const std::string& of_run, bool every_case) {
+  StackChoice choice{asked.stacks, asked.file_systems};
+  if (!of_run.empty() && of_run != kShortTimeouts) {
+    const Topology topology = find_topology(of_run);
     if (choice.stacks.empty() && topology.stack != Topology().stack) choice.stacks = {topology.stack};
     if (choice.file_systems.empty() && topology.file_system != Topology().file_system)
       choice.file_systems = {topology.file_system};
   }
-  if (!options.script.empty() && !(choice.stacks.empty() && choice.file_systems.empty()))
-    fail(ErrorKind::input, "--suite runs on o2cb only: the image suite has no other cluster stack");
-  options.patterns = choose_stacks(choice, options.patterns, every_case || options.selection != "lab-test");
+  asked.patterns = choose_stacks(choice, asked.patterns, every_case || asked.selection != "lab-test");
 }
 
-std::string default_topology(const Options& options) {
-  const RunOptions& run = options.run;
+void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems) {
+  args.add("--stack", stacks,
+           "Cluster stack: o2cb, o2cb-user, pacemaker, or dlm (corosync and the kernel's DLM); for cases "
+           "also several, with commas. Default: what the topology or each case says")
+      .with_commas();
+  args.add("--fs", file_systems,
+           "File system: ocfs2, or on the stack dlm gfs2; for cases also both, with a comma")
+      .with_commas();
+}
+
+void choose_cases(CaseChoice& asked, const RunOptions& run) {
+  load_cases();
+  for (std::string& pattern : asked.patterns)
+    if (pattern.ends_with(".sh")) pattern = register_script(pattern);
+  expand_suites(asked.patterns);
+  check_scripts(asked, run.repository);
+  select_by_stack(asked, run.topology, false);
+}
+
+std::string default_topology(const CaseChoice& asked, const RunOptions& run) {
   const auto fast = [&] {
     return !run.clock.value_or(default_pace(resolve(run.accel).accel, run.connect)).real();
   };
   const std::vector<RegisteredCase>& all = all_cases();
   const bool by_lab_clock = std::any_of(all.begin(), all.end(), [&](const RegisteredCase& one) {
-    return !one.spec.real_time && is_wanted(options, one);
+    return !one.spec.real_time && is_wanted(asked, one);
   });
-  return options.selection == "nightly" || (by_lab_clock && fast()) ? "kernel-defaults" : "";
+  return asked.selection == "nightly" || (by_lab_clock && fast()) ? "kernel-defaults" : "";
 }
 
 }  // namespace o2lab

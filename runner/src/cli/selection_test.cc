@@ -14,26 +14,23 @@ bool add(const char* name, bool real_time) {
   return register_case(spec, nullptr, {});
 }
 
-Options asked(const std::string& name, const char* clock) {
+std::string topology_for(const std::string& name, const char* clock, const char* selection = "lab-test") {
   static const bool added = add("Case", false) && add("Script", true);
-  Options options;
   EXPECT_TRUE(added);
-  options.patterns = {"SelectionTest." + name};
-  options.run.clock = pace_from(clock);
-  return options;
+  RunOptions run;
+  run.clock = pace_from(clock);
+  return default_topology({{"SelectionTest." + name}, selection, {}, {}}, run);
 }
 
 TEST(DefaultTopology, HasTheKernelsTimeoutsWhereTheyCostLittle) {
-  EXPECT_EQ(default_topology(asked("Case", "auto")), "kernel-defaults");
-  EXPECT_EQ(default_topology(asked("Case", "real")), "");
-  EXPECT_EQ(default_topology(asked("Script", "auto")), "") << "a script waits in real time";
-  EXPECT_EQ(default_topology(asked("*", "auto")), "kernel-defaults");
+  EXPECT_EQ(topology_for("Case", "auto"), "kernel-defaults");
+  EXPECT_EQ(topology_for("Case", "real"), "");
+  EXPECT_EQ(topology_for("Script", "auto"), "") << "a script waits in real time";
+  EXPECT_EQ(topology_for("*", "auto"), "kernel-defaults");
 }
 
 TEST(DefaultTopology, OfTheNightIsThatOfTheKernel) {
-  Options options = asked("Script", "real");
-  options.selection = "nightly";
-  EXPECT_EQ(default_topology(options), "kernel-defaults");
+  EXPECT_EQ(topology_for("Script", "real", "nightly"), "kernel-defaults");
 }
 
 }  // namespace selection_test

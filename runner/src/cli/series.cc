@@ -10,11 +10,10 @@
 
 #include "base/error.h"
 #include "base/valid_text.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/gtest_flags.h"
 #include "cli/last_durations.h"
 #include "cli/make_ready.h"
-#include "cli/options.h"
 #include "cli/selection.h"
 #include "cluster/builds.h"
 #include "report/matrix_svg.h"
@@ -29,11 +28,21 @@ namespace o2lab {
 
 namespace {
 
+struct SeriesOptions : CaseChoice {
+  RunOptions run = default_run_options();
+  std::string series;           ///< empty: SERIES, else that of the repository
+  std::vector<std::string> at;  ///< parts after which cases run; empty: all
+  bool edges = false;
+  int jobs = 1;
+  bool fresh = false;
+  bool json = false;
+};
+
 /// Runs cases at every prefix of the series. A lab runs a row from its first cell to its last, on the same
 /// nodes.
 class Series : public Question {
  public:
-  Series(const Options& options, const StopFd& stop)
+  Series(const SeriesOptions& options, const StopFd& stop)
       : options_(options), stop_(stop), say_(options.json ? stderr : stdout) {}
 
   int run();
@@ -51,7 +60,7 @@ class Series : public Question {
     bool paused = false;           ///< it has begun, and no lab runs it now
   };
 
-  void choose_cases();
+  void make_rows();
   void check_parts(const std::vector<SeriesPart>& parts) const;
   void load();
   size_t index_of(const std::string& test) const;
@@ -59,7 +68,7 @@ class Series : public Question {
   std::string left_out(const MatrixRow& row, size_t prefix) const;
   Trial next_cell(size_t at);
 
-  const Options& options_;
+  const SeriesOptions& options_;
   const StopFd& stop_;
   std::FILE* say_;  ///< with --json nothing but the matrix goes to stdout
   std::set<std::string> flavours_;
@@ -68,7 +77,7 @@ class Series : public Question {
   std::optional<Rounds> order_;  ///< of the rows
 };
 
-void Series::choose_cases() {
+void Series::make_rows() {
   refuse_unknown(options_.patterns);
   for (const RegisteredCase& one : all_cases()) {
     // A case that sets the kernels of its nodes says nothing about other kernels.
@@ -205,10 +214,10 @@ Question::Answer Series::answer(Labs& labs) {
 }
 
 int Series::run() {
-  choose_cases();
+  make_rows();
   SeriesBuild build(options_.run.repository, options_.series, stop_);
   check_parts(build.parts());
-  make_ready(options_, stop_);
+  make_ready(options_.run, stop_);
   const TimePoint started = Clock::now();
   for (const std::string& flavour : flavours_) build.build(flavour, say_);
   load();
@@ -223,32 +232,30 @@ int Series::run() {
 
 }  // namespace
 
-static int run_series(const Options& options, const StopFd& stop) {
+static int run_series(const SeriesOptions& options, const StopFd& stop) {
   refuse_gtest_choice("o2lab series");
   return Series(options, stop).run();
 }
 
-static void add_series_options(CLI::App& app, Options& options) {
-  app.add_option("PATTERN", options.patterns,
-                 "Names, * and ? allowed, e.g. 'Locking.*'; default: the selection");
-  app.add_option("--selection", options.selection, "lab-test; all: every case")
-      ->check(CLI::IsMember({"lab-test", "all"}))
-      ->capture_default_str();
-  app.add_option("--series", options.series,
-                 "Series file, or folder that holds one; default: SERIES, else kernel-config/patches/series");
-  app.add_option("--at", options.at, "Only after these parts (\"none\": before the first); may be repeated")
-      ->allow_extra_args(false);
-  app.add_flag(
-      "--edges", options.edges,
-      "Only where a case should change, and after the last part: quick, and enough while one patch is "
-      "being worked on");
-  app.add_option("--jobs", options.jobs, "Run N cases side by side, each with nodes of its own")
-      ->check(CLI::Range(1, 16))
-      ->capture_default_str();
-  app.add_flag("--fresh", options.fresh, "Boot the nodes anew for every cell instead of swapping modules");
-  app.add_option("--seed", options.run.seed, "Seed of everything random; default: from the clock");
-  app.add_flag("--json", options.json, "The matrix on stdout; everything else goes to stderr");
-  app.footer(
+static void add_series_options(Args& args, SeriesOptions& options) {
+  args.add("PATTERN", options.patterns, "Names, * and ? allowed, e.g. 'Locking.*'; default: the selection");
+  args.add("--selection", options.selection, "lab-test; all: every case")
+      .one_of({"lab-test", "all"})
+      .shows_default();
+  args.add("--series", options.series,
+           "Series file, or folder that holds one; default: SERIES, else kernel-config/patches/series");
+  args.add("--at", options.at, "Only after these parts (\"none\": before the first); may be repeated")
+      .repeatable();
+  args.flag("--edges", options.edges,
+            "Only where a case should change, and after the last part: quick, and enough while one patch is "
+            "being worked on");
+  args.add("--jobs", options.jobs, "Run N cases side by side, each with nodes of its own")
+      .from(1, 16)
+      .shows_default();
+  args.flag("--fresh", options.fresh, "Boot the nodes anew for every cell instead of swapping modules");
+  args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
+  args.flag("--json", options.json, "The matrix on stdout; everything else goes to stderr");
+  args.footer(
       "The series file groups patches into parts by lines \"# part NAME: TITLE\"; without such lines each\n"
       "patch is a part. A prefix is the series up to the end of a part; the first one, \"none\", is the "
       "source\n"
@@ -273,12 +280,14 @@ static void add_series_options(CLI::App& app, Options& options) {
       "cases/Suite.Name_PART.");
 }
 
-void declare_series(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* series =
-      app.add_subcommand("series", "Cases at every prefix of the patch series: which part turns what green");
-  add_run_options(*series, options);
-  add_series_options(*series, options);
-  series->callback([&chosen] { chosen.supervised = run_series; });
+int series_command(Args& args) {
+  SeriesOptions options;
+  add_run_options(args, options.run);
+  add_series_options(args, options);
+  if (!args.parse()) return 0;
+  choose_cases(options, options.run);
+  settle(options.run, args.line());
+  return supervised([&](const StopFd& stop) { return run_series(options, stop); });
 }
 
 }  // namespace o2lab

@@ -15,8 +15,8 @@ namespace o2lab {
 namespace {
 
 /// The folder of the suite. Throws what is wrong with it or with the host before it is copied.
-fs::path checked_folder(const Options& options) {
-  fs::path dir = suite_folder(options.script);
+fs::path checked_folder(const RunArguments& options) {
+  fs::path dir = suite_folder(options.suite);
   if (other_host(options.run.connect)) fail(ErrorKind::input, "--suite goes to no other host: run it there");
   load_image(options.run.repository, "suite");
   return dir;
@@ -24,44 +24,45 @@ fs::path checked_folder(const Options& options) {
 
 }  // namespace
 
-void add_suite_options(CLI::App& run, Options& options) {
-  CLI::Option* suite = run.add_option(
-      "--suite", options.script,
-      "Run a suite of your own: every node has this folder at the same path, writable, and the "
-      "command behind -- runs there: o2lab run --suite DIR -- ./run-tests -v");
-  for (const char* other : {"--plan", "--selection"}) suite->excludes(run.get_option(other));
-  run.add_option("--on", options.node, "Where that command runs: node1 or all")
-      ->check(CLI::IsMember({"node1", "all"}))
-      ->default_str("node1")
-      ->needs(suite);
-  run.add_option_function<int>(
-         "--timeout", [&options](int seconds) { options.limit = std::chrono::seconds(seconds); },
-         "Seconds that it may take (900)")
-      ->check(CLI::Range(1, 86400 * 7))
-      ->needs(suite);
-}
+void add_suite_options(Args& args, RunArguments& options) {
+  const Args::Option suite =
+      args.add("--suite", options.suite,
+               "Run a suite of your own: every node has this folder at the same path, writable, and the "
+               "command behind -- runs there: o2lab run --suite DIR -- ./run-tests -v");
+  for (const char* other : {"--plan", "--selection"}) suite.excludes(args.option(other));
+  args.add("--on", options.node, "Where that command runs: node1 or all")
+      .one_of({"node1", "all"})
+      .shows_default("node1")
+      .needs(suite);
+  args.add_with<int>(
+          "--timeout", [&options](int seconds) { options.limit = std::chrono::seconds(seconds); },
+          "Seconds that it may take (900)")
+      .from(1, 86400 * 7)
+      .needs(suite);
 
-void take_suite_command(std::vector<std::string>& args, Options& options) {
-  const auto dashes = std::find(args.begin(), args.end(), "--");
-  const bool has_suite = std::any_of(args.begin(), dashes, [](const std::string& arg) {
-    return arg == "--suite" || arg.starts_with("--suite=");
+  std::vector<std::string>& words = args.words();
+  const auto dashes = std::find(words.begin(), words.end(), "--");
+  const bool has_suite = std::any_of(words.begin(), dashes, [](const std::string& word) {
+    return word == "--suite" || word.starts_with("--suite=");
   });
-  if (!has_suite || args.front() != "run" || dashes == args.end()) return;
-  options.command.assign(dashes + 1, args.end());
-  args.erase(dashes, args.end());
+  if (!has_suite || dashes == words.end()) return;
+  options.command.assign(dashes + 1, words.end());
+  words.erase(dashes, words.end());
 }
 
-void check_suite(const Options& options) {
-  if (options.script.empty() || options.args.front() != "run") return;
+void check_suite(const RunArguments& options) {
+  if (options.suite.empty()) return;
   if (!options.patterns.empty())
     fail(ErrorKind::input, "--suite: {}: no case runs beside a suite, and its command stands behind --",
          options.patterns.front());
+  if (!options.stacks.empty() || !options.file_systems.empty())
+    fail(ErrorKind::input, "--suite runs on o2cb only: the image suite has no other cluster stack");
   if (options.command.empty())
-    fail(ErrorKind::input, "--suite {0}: which command? {1} run --suite {0} -- COMMAND", options.script,
+    fail(ErrorKind::input, "--suite {0}: which command? {1} run --suite {0} -- COMMAND", options.suite,
          typed_program());
 }
 
-SuiteOfUser::SuiteOfUser(const Options& given, const StopFd& stop)
+SuiteOfUser::SuiteOfUser(const RunArguments& given, const StopFd& stop)
     : options_(given),
       dir_(checked_folder(given)),
       image_(dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology), stop) {

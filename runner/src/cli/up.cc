@@ -17,12 +17,12 @@
 #include "base/signals.h"
 #include "base/supervisor.h"
 #include "caseapi/case_stacks.h"
-#include "cli/commands.h"
+#include "cli/command.h"
 #include "cli/lab_state.h"
 #include "cli/make_ready.h"
-#include "cli/options.h"
 #include "cluster/stack.h"
 #include "run/activity_line.h"
+#include "run/ask.h"
 #include "run/manual_lab.h"
 #include "run/node_exec.h"
 #include "run/remote_command.h"
@@ -31,24 +31,33 @@ namespace o2lab {
 
 namespace {
 
+struct UpOptions : ExecOptions {
+  RunOptions run = default_run_options();
+  std::vector<std::string> stacks, file_systems;  ///< --stack, --fs
+  std::string ready = "mounted";
+  std::string mode = "disk";
+  std::string format;  ///< further options of mkfs
+  int nodes = 0;       ///< 0: all of the topology
+};
+
 /// Returns the cluster that the user asked for.
-CaseSpec spec_of(const Options& options) {
+CaseSpec spec_of(const UpOptions& options) {
   const Topology topology = find_topology(options.run.topology);
   CaseSpec spec;
   spec.suite = "up";
   spec.name = options.run.topology;
   spec.topology = options.run.topology;
-  if (options.up_nodes > topology.nodes)
-    fail(ErrorKind::input, "--nodes {}: topology {} has {}", options.up_nodes, topology.name, topology.nodes);
-  spec.nodes = options.up_nodes > 0 ? options.up_nodes : topology.nodes;
-  if (const std::string wrong = format_error(options.up_format); !wrong.empty())
-    fail(ErrorKind::input, "--format \"{}\": {}", options.up_format, wrong);
-  spec.format = options.up_format;
+  if (options.nodes > topology.nodes)
+    fail(ErrorKind::input, "--nodes {}: topology {} has {}", options.nodes, topology.name, topology.nodes);
+  spec.nodes = options.nodes > 0 ? options.nodes : topology.nodes;
+  if (const std::string wrong = format_error(options.format); !wrong.empty())
+    fail(ErrorKind::input, "--format \"{}\": {}", options.format, wrong);
+  spec.format = options.format;
   spec.volumes = topology.volumes;
   spec.fence_method = topology.fence_method;
-  spec.ready = ready_named(options.up_ready).value_or(Ready::mounted);
+  spec.ready = ready_named(options.ready).value_or(Ready::mounted);
   // With Pacemaker, the cluster manager controls membership.
-  const bool user = options.up_mode == "user" || has_pacemaker(spec.ready);
+  const bool user = options.mode == "user" || has_pacemaker(spec.ready);
   spec.heartbeat_mode = user ? HeartbeatMode::user : HeartbeatMode::disk;
   if (options.stacks.size() > 1 || options.file_systems.size() > 1)
     fail(ErrorKind::input, "--stack, --fs: a lab has one of each");
@@ -59,15 +68,15 @@ CaseSpec spec_of(const Options& options) {
                             : file_system == "gfs2"    ? "dlm"
                                                        : stack_in(spec);
   put_on_stack(spec, stack, file_system);
-  if (options.up_mode == "user" && spec.heartbeat_mode != HeartbeatMode::user)
+  if (options.mode == "user" && spec.heartbeat_mode != HeartbeatMode::user)
     fail(ErrorKind::input, "--mode user: the stack {} has no user mode", stack);
   if (has_pacemaker(spec.ready) && topology.image != "stack")
     fail(ErrorKind::input, "--ready {}: {} has no Pacemaker in its image: use stack-three-node",
-         options.up_ready, spec.topology);
+         options.ready, spec.topology);
   return spec;
 }
 
-Options with_topology(Options options) {
+UpOptions with_topology(UpOptions options) {
   const bool of_stack =
       (!options.stacks.empty() && std::string_view(stack_named(options.stacks[0]).image) == "stack") ||
       (!options.file_systems.empty() && options.file_systems[0] != "ocfs2");
@@ -135,7 +144,7 @@ Answer hear(int fd, pid_t lab, const StopFd& stop, const std::string& topology) 
 
 /// Main function of the lab process: brings the lab up, publishes it, and keeps it until SIGTERM. Closes
 /// `answer` once the answer is sent.
-int hold_lab(const Options& options, UniqueFd answer) {
+int hold_lab(const UpOptions& options, UniqueFd answer) {
   ::dup2(answer.get(), STDERR_FILENO);
   try {
     const SignalStop signals;
@@ -161,10 +170,10 @@ int hold_lab(const Options& options, UniqueFd answer) {
 
 }  // namespace
 
-static int run_up(const Options& given) {
-  const Options options = with_topology(given);
+static int run_up(const UpOptions& given) {
+  const UpOptions options = with_topology(given);
   spec_of(options);  // report input errors before anything starts
-  make_ready(options, SignalStop().stop(), find_topology(options.run.topology).image);
+  make_ready(options.run, SignalStop().stop(), find_topology(options.run.topology).image);
   for (const std::string& ended : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", ended);
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) fail_errno("pipe");
@@ -203,10 +212,10 @@ static int run_up(const Options& given) {
   return 0;
 }
 
-static int run_up_once(const Options& given, const StopFd& stop) {
-  const Options options = with_topology(given);
+static int run_up_once(const UpOptions& given, const StopFd& stop) {
+  const UpOptions options = with_topology(given);
   const CaseSpec spec = spec_of(options);
-  make_ready(options, stop, find_topology(options.run.topology).image);
+  make_ready(options.run, stop, find_topology(options.run.topology).image);
   try {
     ManualLab lab(options.run, stop);
     Cluster& cluster = lab.restore(spec);
@@ -223,41 +232,32 @@ static int run_up_once(const Options& given, const StopFd& stop) {
   }
 }
 
-void declare_up(CLI::App& app, Options& options, Chosen& chosen) {
-  CLI::App* up = app.add_subcommand(
-      "up", "Boot a lab and leave it running, `o2lab down` ends it; or run one command in it and end it");
-  up->add_option("TOPOLOGY", options.run.topology, "Topology file of lab/ or a path")
-      ->default_str("three-node");
-  up->add_option("CMD", options.command,
-                 "Command for node1; the lab ends with it, and `o2lab up` with its exit status: o2lab up "
-                 "one-node --ready booted -- uname -r");
-  up->add_option(
-        "--ready", options.up_ready,
-        "How far: booted, configured (or o2cb), heartbeat, mounted; on topologies stack-* also pacemaker, or "
-        "managed (it has mounted the volume)")
-      ->check(CLI::IsMember({"booted", "configured", "o2cb", "heartbeat", "mounted", "pacemaker", "managed"}))
-      ->capture_default_str();
-  up->add_option("--mode", options.up_mode, "Where membership comes from: disk (heartbeat) or user (links)")
-      ->check(CLI::IsMember({"disk", "user"}))
-      ->capture_default_str();
-  add_stack_options(*up, options);
-  up->add_flag("--fresh", options.run.fresh,
-               "Boot the nodes instead of letting them go on from a checkpoint");
-  up->add_option("--kernel", options.run.flavour, "Kernel flavour")->capture_default_str();
-  up->add_option("--accel", options.accel, "auto, kvm or tcg")->capture_default_str();
-  add_clock_option(*up, options);
-  up->add_option("--connect", options.run.connect, "libvirt URI; default: embedded driver");
-  up->add_option("--results", options.run.results, "Folder for run directories")->capture_default_str();
-  up->add_option("--nodes", options.up_nodes, "Fewer nodes than the topology has")->check(CLI::Range(1, 16));
-  up->add_option("--format", options.up_format,
-                 "Further options of mkfs: '-b 1024 -C 65536 --fs-features=usrquota'");
-  add_command_options(*up, options);
-  up->callback([&options, &chosen] {
-    if (options.command.empty())
-      chosen.plain = run_up;
-    else
-      chosen.supervised = run_up_once;
-  });
+int up_command(Args& args) {
+  UpOptions options;
+  args.add("TOPOLOGY", options.run.topology, "Topology file of lab/ or a path").shows_default("three-node");
+  args.add("CMD", options.command,
+           "Command for node1; the lab ends with it, and `o2lab up` with its exit status: o2lab up "
+           "one-node --ready booted -- uname -r");
+  args.add("--ready", options.ready,
+           "How far: booted, configured (or o2cb), heartbeat, mounted; on topologies stack-* also pacemaker, "
+           "or "
+           "managed (it has mounted the volume)")
+      .one_of({"booted", "configured", "o2cb", "heartbeat", "mounted", "pacemaker", "managed"})
+      .shows_default();
+  args.add("--mode", options.mode, "Where membership comes from: disk (heartbeat) or user (links)")
+      .one_of({"disk", "user"})
+      .shows_default();
+  add_stack_options(args, options.stacks, options.file_systems);
+  args.flag("--fresh", options.run.fresh, "Boot the nodes instead of letting them go on from a checkpoint");
+  args.add("--kernel", options.run.flavour, "Kernel flavour").shows_default();
+  add_host_options(args, options.run);
+  args.add("--nodes", options.nodes, "Fewer nodes than the topology has").from(1, 16);
+  args.add("--format", options.format, "Further options of mkfs: '-b 1024 -C 65536 --fs-features=usrquota'");
+  add_exec_options(args, options);
+  if (!args.parse()) return 0;
+  settle(options.run, args.line());
+  if (options.command.empty()) return run_up(options);
+  return supervised([&](const StopFd& stop) { return run_up_once(options, stop); });
 }
 
 }  // namespace o2lab

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/command.h"
+
+#include <algorithm>
+
+#include "base/leftovers.h"
+#include "base/shell_words.h"
+#include "base/signals.h"
+#include "base/supervisor.h"
+#include "cli/other_host.h"
+#include "cli/resume.h"
+#include "cluster/builds.h"
+#include "run/ask.h"
+#include "run/case_library.h"
+#include "run/script_case.h"
+
+namespace o2lab {
+
+int supervised(const std::function<int(const StopFd&)>& command) {
+  for (const std::string& ended : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", ended);
+  return run_under_supervisor([&] {
+    const SignalStop signals;
+    const auto ended = [&](int code) { return signals.received() != 0 ? 128 + signals.received() : code; };
+    try {
+      const int code = command(signals.stop());
+      return code == kInterrupted ? ended(code) : code;
+    } catch (const Error& error) {
+      fmt::print(stderr, "o2lab: {}\n", error.what());
+      return ended(exit_code(error.kind()));
+    }
+  });
+}
+
+RunOptions default_run_options() {
+  RunOptions out;
+  out.repository = repository_root();
+  out.flavour = default_kernel(out.repository);
+  out.results = fs::absolute(default_results(out.repository));
+  return out;
+}
+
+void settle(RunOptions& run, CommandLine& line, bool goes_there) {
+  if (!goes_there && other_host(run.connect))
+    fail(ErrorKind::input,
+         "--connect {}: only `o2lab run` goes to another host: run this on that one, by ssh", run.connect);
+  if (run.topology == kShortTimeouts) run.topology.clear();
+  if (run.seed == 0) {
+    run.seed = 1 + static_cast<uint64_t>(to_ns(Clock::now()) + wall_offset_ns()) % 999999;
+    line.args.insert(std::find(line.args.begin(), line.args.end(), "--"),
+                     {"--seed", std::to_string(run.seed)});
+  }
+  std::vector<std::string> words = line.args;
+  words.insert(words.begin(), line.program);
+  run.command = shell_line(words);
+  if (line.shard.total > 1)
+    run.command.insert(
+        0, fmt::format("GTEST_TOTAL_SHARDS={} GTEST_SHARD_INDEX={} ", line.shard.total, line.shard.index));
+  if (line.resumed) {
+    run.command = line.resumed->command;
+    run.topology = line.resumed->topology;
+    run.results = line.resumed->run_dir.parent_path();
+    run.run_id = line.resumed->run_dir.filename();
+  }
+  if (const std::optional<TypedCommand> typed = typed_on_other_host()) run.command = typed->command;
+}
+
+void load_cases() {
+  load_cases_beside_program();
+  register_scripts_of(repository_root());
+  if (const fs::path own = own_cases(); !own.empty()) load_cases_of(own, repository_root());
+}
+
+void add_accel_option(Args& args, RunOptions& run, const char* help) {
+  args.add_with<std::string>(
+          "--accel", [&run](const std::string& text) { run.accel = accel_from(text); }, help)
+      .shows_default("auto");
+}
+
+void add_results_option(Args& args, fs::path& results, const char* help) {
+  args.add("--results", results, help).shows_default().checked_by([](std::string& text) {
+    if (text.empty()) return "is empty";
+    text = fs::absolute(text);
+    return "";
+  });
+}
+
+void add_host_options(Args& args, RunOptions& run) {
+  add_accel_option(args, run);
+  add_clock_option(args, run);
+  args.add("--connect", run.connect, "libvirt URI; default: embedded driver");
+  add_results_option(args, run.results);
+}
+
+void add_run_options(Args& args, RunOptions& run) {
+  args.add(
+      "--topology", run.topology,
+      "Topology file of lab/ (three-node, …) or a path. kernel-defaults: the kernel's own timeouts; short: "
+      "timeouts of some seconds. Default: kernel-defaults for `run` and `bisect` where idle time is skipped, "
+      "else short");
+  args.add("--kernel", run.flavour,
+           "stock (Debian's ready-made kernel, with fs/ocfs2 of the series), lab, debug, kasan or gcov; "
+           "FLAVOUR@PART has the series up to that part, FLAVOUR@none the source as it is")
+      .shows_default();
+  add_accel_option(args, run, "auto (KVM where it works, found out by a probe), kvm or tcg");
+  add_clock_option(args, run);
+  args.add("--connect", run.connect,
+           "libvirt URI: qemu:///session, qemu:///system; default: embedded driver. `o2lab run` also goes "
+           "to another host: qemu+ssh://[USER@]HOST[:PORT], keys by ssh-agent or ?keyfile=FILE");
+  add_results_option(args, run.results);
+}
+
+void add_clock_option(Args& args, RunOptions& run) {
+  args.add_with<std::string>(
+      "--clock", [&run](const std::string& text) { run.clock = pace_from(text); },
+      "The time that nodes, disks, network and judge go by: auto: idle time is skipped, busy time passes as "
+      "on the host; N: N times as fast as the host's; real. Default: auto where nodes run without KVM; "
+      "`o2lab up` has real");
+}
+
+void add_history_option(Args& args, fs::path& results) {
+  add_results_option(
+      args, results,
+      "Folder of the runs meant: what `o2lab run --results` put elsewhere has a history there");
+}
+
+void add_exec_options(Args& args, ExecOptions& options) {
+  args.add_with<double>(
+          "--timeout",
+          [&options](double seconds) {
+            options.limit = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+          },
+          "Seconds that CMD may take; it is ended then, and the exit status is 124")
+      .from(0.001, 1e8);
+  args.flag("-n,--no-input", options.no_input, "Leave stdin alone, as in a loop that reads it; CMD has none");
+}
+
+void add_lab_option(Args& args, std::string& lab) {
+  args.add("--lab", lab,
+           "Which lab, as `o2lab status` names it; default: the only one of this checkout that "
+           "`o2lab up` or --keep has left running");
+}
+
+}  // namespace o2lab
