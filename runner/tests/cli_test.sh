@@ -229,7 +229,7 @@ refused 'topology: no such file' 2 '/none\.toml: no such topology file' run --to
 
 for command in 'shell node1' 'exec node1 -- true' 'down'; do
   # shellcheck disable=SC2086
-  refused "no lab runs: $command" 2 'no lab runs: start one by .o2lab up' $command
+  refused "no lab runs: $command" 2 'no lab runs: start one by .*o2lab up' $command
 done
 # A lab that runs, as far as its record goes: this shell.
 mkdir -p "$tmp/state/o2lab/labs"
@@ -245,7 +245,7 @@ record fake false "$tree"
 refused 'down: the lab of a run' 2 'lab fake belongs to a run' down --lab fake
 refused 'exec: enters the only lab, of a run too' 2 'node7: lab fake has nodes' exec node7 -- true
 refused 'shell: so does it' 2 'node7: lab fake has nodes' shell node7
-refused 'fault: a case that is under way is left in peace' 2 'no lab of this checkout was left running by .o2lab up.: choose one by --lab: fake \(run X\.Y\)' \
+refused 'fault: a case that is under way is left in peace' 2 'no lab of this checkout was left running by .*o2lab up.: choose one by --lab: fake \(run X\.Y\)' \
   fault kill node1
 record second false "$tree"
 record other true "$tmp/elsewhere"
