@@ -57,6 +57,13 @@ bool begins_with_disk_heartbeat(const CaseSpec& spec) {
 }
 
 const std::vector<RegisteredCase>& all_cases() {
+  // Shards must agree on the order, however the files were grouped for the compiler.
+  [[maybe_unused]] static const bool sorted = [] {
+    std::stable_sort(
+        registry().begin(), registry().end(),
+        [](const RegisteredCase& a, const RegisteredCase& b) { return a.spec.file < b.spec.file; });
+    return true;
+  }();
   return registry();
 }
 
