@@ -93,26 +93,37 @@ std::string kernel_text(const KernelInfo& k) {
 /// Table of the runs that a merged run was made of, with the command that repeats each.
 std::string parts_html(const std::vector<RunPart>& parts) {
   std::string out =
-      "<div class=\"scroll\"><table><thead><tr><th>Leg</th><th>Shard</th><th>Host</th><th>Kernel</th>"
+      "<div class=\"scroll\"><table "
+      "class=\"parts\"><thead><tr><th>Leg</th><th>Shard</th><th>Host</th><th>Kernel</th>"
       "<th>Topology</th><th>Seed</th><th class=\"num\">Cases</th><th>Repeat</th></tr></thead><tbody>\n";
   for (const RunPart& one : parts)
     out += fmt::format(
-        "<tr><td>{}</td><td>{} of {}</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td><td "
-        "class=\"num\">{}</td>"
-        "<td><details><summary>command</summary><code>{}</code></details></td></tr>\n",
+        "<tr><td data-title=\"Leg\">{}</td><td data-title=\"Shard\">{} of {}</td><td "
+        "data-title=\"Host\">{}</td><td data-title=\"Kernel\">{}</td><td data-title=\"Topology\">{}</td><td "
+        "data-title=\"Seed\">{}</td><td class=\"num\" "
+        "data-title=\"Cases\">{}</td><td><details><summary>command</summary><code>{}</code></details></td></"
+        "tr>\n",
         html(one.leg.empty() ? "only one" : one.leg), one.shard.index + 1, one.shard.total, html(one.host),
         html(kernel_text(one.kernel)), html(one.topology.empty() ? kTopologyPerCase : one.topology), one.seed,
         one.cases, html(one.command));
   return out + "</tbody></table></div>\n";
 }
 
-/// A line for each thing that is known of the host, its name first.
-std::string host_html(std::map<std::string, std::string> host) {
-  if (host.empty()) return "";
-  std::string out = "<dt>Host</dt><dd>" + html(host["name"]) + "<dl class=\"facts small\">\n";
-  host.erase("name");
-  for (const auto& [name, value] : host) fact(out, html(name).c_str(), value);
-  return out + "</dl></dd>\n";
+/// The name of the host, which opens to a line for each thing that is known of it.
+std::string host_html(const RunResult& run) {
+  if (run.host.empty()) return "";
+  static const std::map<std::string, const char*> words{{"cpu", "CPU"},
+                                                        {"cpus", "CPUs"},
+                                                        {"os", "system"},
+                                                        {"qemu_cpu_s", "CPU seconds of nodes"},
+                                                        {"runner_cpu_s", "CPU seconds of o2lab"},
+                                                        {"wall_s", "seconds of real time"}};
+  const std::string name = host_of(run);
+  std::string out = fmt::format("<dt>Host</dt><dd><details><summary>{}</summary><dl class=\"facts small\">\n",
+                                html(name.empty() ? "unnamed" : name));
+  for (const auto& [key, value] : run.host)
+    if (key != "name") fact(out, words.count(key) > 0 ? words.at(key) : html(key).c_str(), value);
+  return out + "</dl></details></dd>\n";
 }
 
 std::string facts_html(const RunResult& run) {
@@ -132,7 +143,7 @@ std::string facts_html(const RunResult& run) {
   if (parts.empty()) fact(out, "Seed", std::to_string(run.seed));
   if (run.shard.total > 1) fact(out, "Shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
   fact(out, "Image", run.image_hash);
-  out += host_html(run.host);
+  out += host_html(run);
   fact(out, "Run", run.id);
   out += "</dl>\n";
   if (!parts.empty()) return out + parts_html(parts);

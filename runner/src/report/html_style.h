@@ -28,6 +28,7 @@ header.fail { border-left-color: var(--bad); } header.fail h1 { color: var(--bad
 header.pass { border-left-color: var(--good); } header.pass h1 { color: var(--good); }
 header ul { margin: 12px 0 0; padding: 0; list-style: none; } header li { margin: 6px 0; overflow-wrap: anywhere; }
 dl.facts { display: grid; grid-template-columns: max-content 1fr; gap: 4px 20px; margin: 0; }
+dl.facts.small { grid-template-columns: fit-content(50%) 1fr; }
 dl.facts dt { color: var(--soft); } dl.facts dd { margin: 0; overflow-wrap: anywhere; }
 .command { position: relative; margin-top: 14px; } .command pre { padding-right: 84px; }
 button { font: inherit; font-size: 13px; padding: 2px 12px; color: var(--text); background: var(--card); border: 1px solid var(--line);
@@ -89,14 +90,17 @@ svg text.good, svg text.info { fill: var(--soft); } svg text.step { fill: var(--
   body { padding: 12px 10px 40px; } header { padding: 12px 14px; } h1 { font-size: 22px; }
   details.case { padding: 0 10px; } details.case > summary { margin: 0 -10px; padding: 9px 10px; gap: 8px; }
   dl.story { display: block; } dl.story dt { margin-top: 8px; } dl.facts { gap: 4px 12px; }
-  table.cases, table.intervals, table.audits, table.spreads, :is(.cases, .intervals, .audits, .spreads) tbody { display: block; width: 100%; }
-  :is(.cases, .intervals, .audits, .spreads) tr { display: flex; flex-wrap: wrap; gap: 2px 10px; padding: 7px 0; border-bottom: 1px solid var(--line); }
-  :is(.cases, .intervals, .audits, .spreads) tr:has(th) { display: none; }
-  table:is(.cases, .intervals, .audits, .spreads) tr td { padding: 0; border: 0; width: auto; min-width: 0; max-width: 100%; text-align: left;
+  table:not(.events), table:not(.events) tbody { display: block; width: 100%; }
+  table:not(.events) tr { display: flex; flex-wrap: wrap; gap: 2px 10px; padding: 7px 0; border-bottom: 1px solid var(--line); }
+  table:not(.events) tr:has(th) { display: none; }
+  body table:not(.events) tr td { padding: 0; border: 0; width: auto; min-width: 0; max-width: 100%; text-align: left;
     white-space: normal; overflow-wrap: anywhere; }
   table.cases td:nth-child(2) { flex: 1 0 70%; } td:empty { display: none; }
   table:is(.cases, .audits) tr td:last-child, table:is(.intervals, .spreads) tr td:first-child { flex-basis: 100%; }
   td[data-title] { font-size: 13px; } td[data-title]::before { content: attr(data-title) " "; color: var(--soft); }
+  table.morning td:nth-child(2) { flex-basis: 100%; } .badge { white-space: nowrap; }
+  details.case > summary { flex-wrap: wrap; } details.case > summary b { flex: 1 0 100%; order: 1; font-size: 14px; }
+  table.cases td:nth-child(2) { font-size: 14px; } .command pre { padding: 38px 10px 10px; }
   td svg { max-width: 100%; height: auto; } }
 @media print { button, label.only { display: none; } }
 )css";

@@ -49,8 +49,8 @@ TEST(Html, VerdictComesFirst) {
 TEST(Html, ExplainsLabTimeAndListsTheHostLineByLine) {
   const std::string page = example_page();
   EXPECT_THAT(page, HasSubstr("Lab time: by the clock of the nodes"));
-  EXPECT_THAT(page, HasSubstr("<dt>Host</dt><dd>build7<dl"));
-  EXPECT_THAT(page, HasSubstr("<dt>cpus</dt><dd>2</dd>"));
+  EXPECT_THAT(page, HasSubstr("<dt>Host</dt><dd><details><summary>build7</summary><dl"));
+  EXPECT_THAT(page, HasSubstr("<dt>CPUs</dt><dd>2</dd>"));
 }
 
 TEST(Html, HeadingOfAComparisonIsItsAnswer) {

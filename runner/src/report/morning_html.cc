@@ -120,7 +120,7 @@ std::string cases_html(const std::vector<const MorningCase*>& all, const Morning
     if (c->shown.failed()) out += "<pre>" + html(one_line(c->shown.reason, 400)) + "</pre>";
     if (!c->shown.expected.empty())
       out += "<div class=\"why\">Expected: " + html(c->shown.expected) + "</div>";
-    out += fmt::format("</td><td>{}</td><td>{}</td></tr>\n",
+    out += fmt::format("</td><td data-title=\"Since\">{}</td><td>{}</td></tr>\n",
                        c->since ? since_of(links, c->runs[*c->since].id, c->runs[*c->since].started) : "",
                        files_of(links, c->shown.run, c->shown.folder) + bundle_of(links, *c));
   }
@@ -140,11 +140,10 @@ std::string times_html(const std::vector<MorningTime>& all, const MorningLinks& 
       "<th>Shift</th><th>Since</th><th>Look at</th></tr>\n";
   for (const MorningTime& t : all)
     out += fmt::format(
-        "<tr><td>{}</td><td><b>{}</b><br>{}{}</td><td class=\"num\">{:.2f} s<br><span "
-        "class=\"soft\">{}</span></td>"
-        "<td class=\"num\">{:.2f} s<br><span class=\"soft\">{}</span></td><td>{:+.2f} s<br><span "
-        "class=\"soft\">[{:.2f} "
-        "to {:.2f}]</span></td><td>{}</td><td>{}</td></tr>\n",
+        "<tr><td>{}</td><td><b>{}</b><br>{}{}</td><td class=\"num\" data-title=\"Before\">{:.2f} s<br><span "
+        "class=\"soft\">{}</span></td><td class=\"num\" data-title=\"Now\">{:.2f} s<br><span "
+        "class=\"soft\">{}</span></td><td data-title=\"Shift\">{:+.2f} s<br><span class=\"soft\">[{:.2f} to "
+        "{:.2f}]</span></td><td data-title=\"Since\">{}</td><td>{}</td></tr>\n",
         morning_time_svg(t), html(label_of(t.key)), html(t.name),
         t.is_new ? "" : "<div class=\"why\">reported before</div>", median(t.before), t.before.size(),
         median(t.now), t.now.size(), t.shift.median, t.shift.interval.low, t.shift.interval.high,
@@ -162,8 +161,8 @@ std::string reports_html(const Morning& morning, const MorningLinks& links) {
       "<tr><th></th><th>Report</th><th class=\"num\">Times</th><th>First seen</th><th>Look at</th></tr>\n";
   for (const MorningReport& r : morning.reports)
     out += fmt::format(
-        "<tr><td>{}</td><td><b>{}</b><div class=\"why\">{}{}</div></td><td "
-        "class=\"num\">{}</td><td>{}</td><td>{}</td></tr>\n",
+        "<tr><td>{}</td><td><b>{}</b><div class=\"why\">{}{}</div></td><td class=\"num\" "
+        "data-title=\"Times\">{}</td><td data-title=\"First seen\">{}</td><td>{}</td></tr>\n",
         r.is_new ? "<span class=\"badge fail\">new</span>" : "<span class=\"badge skip\">known</span>",
         html(r.fingerprint.title), r.fingerprint.frames.empty() ? "" : html(r.fingerprint.trace()) + "<br>",
         html(where_of(r)), r.count, since_of(links, r.first_run, r.first_started),
@@ -197,10 +196,10 @@ std::string runs_html(const Morning& morning, const MorningLinks& links) {
                    "<th class=\"num\">Took</th></tr>\n");
   for (const StoredRun& run : morning.night)
     out += fmt::format(
-        "<tr><td>{}</td><td>{}</td><td>{}<br><span class=\"soft\">{}</span></td><td>{} "
-        "{}<br><code>{}</code></td><td>{}</td><td "
-        "class=\"num\">{}</td><td class=\"num\">{}</td><td class=\"num\">{}</td><td "
-        "class=\"num\">{}</td></tr>\n",
+        "<tr><td>{}</td><td>{}</td><td data-title=\"Host\">{}<br><span class=\"soft\">{}</span></td><td "
+        "data-title=\"Kernel\">{} {}<br><code>{}</code></td><td data-title=\"Topology\">{}</td><td "
+        "class=\"num\" data-title=\"Passed\">{}</td><td class=\"num\" data-title=\"Failed\">{}</td><td "
+        "class=\"num\" data-title=\"Skipped\">{}</td><td class=\"num\" data-title=\"Took\">{}</td></tr>\n",
         html(day_of(run.started)), links.link(run.id, "index.html", run.id), html(run.host), html(run.accel),
         html(run.flavour), html(run.version), html(run.kernel_hash.substr(0, 12)), html(run.topology),
         run.passed, run.failed, run.skipped, human(Duration(run.ended_ns - run.started_ns)));
