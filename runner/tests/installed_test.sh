@@ -36,7 +36,7 @@ check 'an empty directory stays so' test -z "$(ls -A "$tmp/empty")"
 in_dir "$tmp/empty" run 'Nope.*'
 says 'an unknown case is refused before anything is built' 2 'no case matches'
 in_dir "$tmp/empty" doctor
-says 'doctor: how to have a kernel' 3 'not built: o2lab build stock'
+says 'doctor: how to have a kernel' 3 'not built: .*/usr/bin/o2lab build stock'
 in_dir "$tmp/empty" build nope
 says 'build: neither kernel nor image' 2 'KERNEL=nope: no such flavour'
 
