@@ -33,7 +33,7 @@ namespace o2lab {
 
 namespace {
 
-ExpectedFailures expected_failures(const RunArguments& options) {
+ExpectedFailures listed_failures(const RunArguments& options) {
   const fs::path& repository = options.run.repository;
   const fs::path file =
       options.expected.empty() ? repository / "cases/expected.toml" : fs::path(options.expected);
@@ -44,6 +44,25 @@ ExpectedFailures expected_failures(const RunArguments& options) {
   return {file, cases, today(), [repository](const std::string& flavour, const std::string& version) {
             return is_since(load_kernel(repository, flavour), version);
           }};
+}
+
+/// False for a kernel that is not on this host: no failure is excused by a guess.
+bool is_unpatched(const fs::path& repository, const std::string& flavour) {
+  try {
+    const nlohmann::json info = load_kernel(repository, flavour).info;
+    return info.contains("patches") && info.at("patches").empty();
+  } catch (const Error&) {
+    return false;
+  }
+}
+
+ExpectedFailures expected_failures(const RunArguments& options) {
+  ExpectedFailures expected = listed_failures(options);
+  if (options.expected.empty())
+    expected.allow_bugs([repository = options.run.repository](const std::string& flavour) {
+      return is_unpatched(repository, flavour) ? bugs_with_a_fix(repository) : std::vector<Bug>();
+    });
+  return expected;
 }
 
 /// Takes the durations from the plan, if there is one: each shard of a night has its own folder, which has no

@@ -150,6 +150,33 @@ TEST(ExpectedFailures, KnownFailureExcusesNoOther) {
   }
 }
 
+TEST(ExpectedFailures, KernelWithoutAFixMayShowItsBug) {
+  Bug bug;
+  bug.id = "race";
+  bug.title = "loses a race";
+  bug.case_name = "Fencing.Hung";
+  bug.symptom.verdict = "it s.id";
+  ExpectedFailures known;
+  known.allow_bugs(
+      [&](const std::string& flavour) { return flavour == "lab" ? std::vector{bug} : std::vector<Bug>(); });
+  CaseResult one = result(Verdict::fail);
+  known.judge(one);
+  EXPECT_EQ(one.expected, "loses a race (cases/bugs/race/bug.toml)");
+  one = result(Verdict::pass);
+  known.judge(one);
+  EXPECT_EQ(one, result(Verdict::pass)) << "the source may have a fix of its own";
+  EXPECT_FALSE(known.as_expected(result(Verdict::fail, "Kill")));
+  one = result(Verdict::fail);
+  one.flavour = "patched";
+  EXPECT_FALSE(known.as_expected(one));
+  one = result(Verdict::fail);
+  one.messages.push_back({"record 9 is lost"});
+  one.messages.back().kind = FindingKind::audit;
+  EXPECT_FALSE(known.as_expected(one));
+  one.messages.erase(one.messages.begin());
+  EXPECT_FALSE(known.as_expected(one));
+}
+
 TEST(ExpectedFailures, TheResultSurvivesItsJson) {
   CaseResult one = judged(kEntry + std::string("expires = 2027-01-01\n"), result(Verdict::pass));
   one.started = one.ended = from_ns(5);

@@ -97,6 +97,7 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
          if (lower(e.value) != "disk" && lower(e.value) != "user")
            fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.place, e.value);
          spec.heartbeat_mode = lower(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
+         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = "10";
        }},
       {"stack",
        [](CaseSpec& spec, const Entry& e) {

@@ -167,6 +167,19 @@ Bug load_bug(const fs::path& repository, const std::string& id) {
   fail(ErrorKind::input, "{}: no such folder in cases/bugs: `{} repro` lists them", id, typed_program());
 }
 
+std::vector<Bug> bugs_with_a_fix(const fs::path& repository) {
+  std::vector<Bug> out;
+  for (const std::string& id : bug_ids(repository)) {
+    try {
+      Bug bug = load_bug(repository, id);
+      if (!bug.bad.without.empty()) out.push_back(std::move(bug));
+    } catch (const Error&) {
+      continue;  // `o2lab repro` says what is wrong with it
+    }
+  }
+  return out;
+}
+
 std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
                                       const fs::path& run_dir) {
   if (result.verdict != Verdict::fail) return {};

@@ -63,6 +63,8 @@ Bug parse_bug(std::string_view text, const fs::path& file);
 std::vector<std::string> bug_ids(const fs::path& repository);
 /// Loads one of them. Throws like parse_bug().
 Bug load_bug(const fs::path& repository, const std::string& id);
+/// The bugs that a patch of kernel-config/fixes mends, but for those whose file has a mistake.
+std::vector<Bug> bugs_with_a_fix(const fs::path& repository);
 
 /// Returns the line of a failed case that shows the symptom; nullopt if there is none. `run_dir`: run
 /// directory with the consoles.

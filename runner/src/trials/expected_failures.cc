@@ -109,10 +109,18 @@ bool ExpectedFailures::as_expected(CaseResult result) const {
   return result.failed_as_expected();
 }
 
+void ExpectedFailures::judge_by_bugs(CaseResult& result) const {
+  if (!unfixed_ || result.verdict != Verdict::fail) return;
+  for (const Bug& bug : unfixed_(result.flavour))
+    if (bug.case_name == result.full_name() && symptom_in(bug.symptom, result, {}) &&
+        findings_beside(bug.symptom, result).empty())
+      result.expected = fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
+}
+
 void ExpectedFailures::judge(CaseResult& result) const {
   if (!result.has_verdict()) return;
   const Entry* at = entry_for(result.full_name(), result.flavour);
-  if (at == nullptr) return;
+  if (at == nullptr) return judge_by_bugs(result);
   if (at->expires < today_)
     return fail_case(result, fmt::format("{}: the expected failure expired on {}: {}", at->place,
                                          text_of(at->expires), at->why()));

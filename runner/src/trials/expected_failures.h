@@ -26,6 +26,11 @@ class ExpectedFailures {
   /// entry matches none of `cases` (full names).
   ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today, IsSince is_since);
 
+  /// Returns the bugs that the kernel of this flavour was built without the fix for.
+  using Unfixed = std::function<std::vector<Bug>(const std::string& flavour)>;
+  /// A case without an entry may then fail by the symptom of such a bug, and may pass as well.
+  void allow_bugs(Unfixed unfixed) { unfixed_ = std::move(unfixed); }
+
   /// Applies the entries to a result. If the case failed as expected, marks it so. If it passed, failed in
   /// another way or its entry has expired, makes it a failure with a message that names the entry.
   void judge(CaseResult& result) const;
@@ -46,9 +51,11 @@ class ExpectedFailures {
     std::string why() const { return reason + " (" + link + ")"; }
   };
   const Entry* entry_for(const std::string& full_name, const std::string& flavour) const;
+  void judge_by_bugs(CaseResult& result) const;
   std::vector<Entry> entries_;
   Day today_{};
   IsSince is_since_;
+  Unfixed unfixed_;
 };
 
 /// The current date in UTC.
