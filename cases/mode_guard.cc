@@ -120,6 +120,35 @@ LAB_CASE(ModeGuard, NodeWithoutLinksToTheMembersIsRefused, Nodes(2), Until(Ready
   lab.check_appended(lab.node(1), *writer);
 }
 
+LAB_CASE(ModeGuard, ToolsInUserModeRespectLinkedNodes, Nodes(2), Until(Ready::heartbeat), UserMode(),
+         Part("10"), Nightly(),
+         Guards("in user mode, fsck.ocfs2 and tunefs.ocfs2 write nothing while a linked node has the volume "
+                "mounted, in either mode, and work when none has")) {
+  Node& node = lab.node(1);
+  Node& other = lab.node(2);
+  node.sh(kMountDlmfs);
+  // Without this reference tunefs.ocfs2 tries to remove the region at its end, and exits with 9.
+  node.sh("ocfs2_hb_ctl -S -d /dev/shared0 tunefs");
+  const std::vector<std::string> tools{"tunefs.ocfs2 -N 6 /dev/shared0", "fsck.ocfs2 -fy /dev/shared0"};
+  for (const std::string& tool : tools) node.sh(tool, 120s);
+  EXPECT_NE(node.sh("debugfs.ocfs2 -R stats /dev/shared0").find("Max Node Slots: 6"), std::string::npos);
+  const std::string written = sectors_written(node);
+  for (const HeartbeatMode mode : {HeartbeatMode::user, HeartbeatMode::disk}) {
+    if (mode == HeartbeatMode::disk) set_mode(lab, other, mode, 2);
+    lab.o2cb().mount(other);
+    for (const std::string& tool : tools) {
+      const CommandResult result = node.run(tool, 120s);
+      lab.step(fmt::format("{}: {}", tool, result.err));
+      EXPECT_FALSE(result.ok()) << tool << " ran beside a mount in " << name_of(mode) << " mode";
+    }
+    lab.o2cb().umount(other);
+  }
+  EXPECT_EQ(sectors_written(node), written);
+  node.run("ocfs2_hb_ctl -K -d /dev/shared0 tunefs");
+  EXPECT_EQ(node.sh("ocfs2_hb_ctl -I -d /dev/shared0"), lab.o2cb().uuid() + ": 0 refs\n");
+  node.sh("umount /dlm && modprobe -r ocfs2_dlmfs");
+}
+
 LAB_CASE(ModeGuard, UnpatchedNodeIsRefused, Nodes(2), KernelOf(2, "@none"), Until(Ready::o2cb),
          FromPart("10"), Nightly(),
          Guards("a node without the patch series cannot mount a volume that is mounted in user mode, linked "
