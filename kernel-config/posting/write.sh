@@ -17,7 +17,7 @@ usage: [VARIABLE=VALUE...] write.sh
 
   FROM        who sends and signs off, 'Name <address>'; asked for on a terminal
   KERNEL_SRC  the source that the patches are made for, as for build.sh; default: Debian's newest
-  RESULTS     where the runs of `o2lab repro` and `o2lab series` are; default: results
+  RESULTS     where the runs of `o2lab repro`, `run` and `series` are; default: results
 
 The result is build/posting, which is replaced.
 TEXT
@@ -138,6 +138,7 @@ group_evidence() {
     elif [[ -n $patch ]]; then
       printf '  %s\n' "$(subject_of "$patch")"
       fix_evidence "$patch" "$bug" | sed 's/^/    /'
+      grep -q '^Fixes: ' "$patch" || echo '    No Fixes: tag, as no commit was found that introduced it.'
     fi
   done < <(field Patch)
 }
@@ -181,6 +182,7 @@ tree_git init -q -b source
 tree_git add -A
 tree_git commit -q -m source
 mkdir "$work/posting"
+plain_runs >"$work/plain-runs"
 printf 'For Linux %s. Send one group at a time, the next when the last is accepted.\n' "$source_version" >"$work/posting/index.txt"
 for group in "$here"/posting/groups/*.txt; do write_group; done
 rm -rf "$out"

@@ -13,7 +13,7 @@ fresh_posting() { # NAME
   done
   mkdir -p "$config/posting/groups"
   cp "$here"/posting/*.sh "$config/posting/"
-  printf 'Subject: this & that\nState: ready\nLast: 01\nPatch: 01 a-bug\nPatch: 02\n\nCover.\n' >"$config/posting/groups/1-two.txt"
+  printf 'Subject: this & that\nState: ready\nLast: 01\nPatch: 01 a-bug\nPatch: 02 (too rare)\n\nCover.\n' >"$config/posting/groups/1-two.txt"
   printf 'Subject: one\nPrefix: RFC\nAfter: fixes\nPatch: series\n\nAlone.\n' >"$config/posting/groups/2-one.txt"
   printf '%s\n' 'print "a remark\n"; exit 1;' >"$tree/scripts/checkpatch.pl"
   printf '%s\n' 'print "a list\n";' >"$tree/scripts/get_maintainer.pl"
@@ -45,7 +45,8 @@ test_posting() {
   expect_says '[PATCH 2/2] ocfs2: 01-a.patch'
   expect_says '[RFC] ocfs2: 0001-twenty.patch'
   expect_says 'Alone.'
-  expect_says 'No reproducer.'
+  expect_says 'No reproducer (too rare).'
+  expect_says 'No Fixes: tag'
   expect_same 'whole changelogs' "$(count_of '^# why')" 3
   expect_same 'sign-offs of the sender' "$(count_of '^Signed-off-by: Ann Other')" 3
   expect_same 'our address' "$(count_of us@example)" 0
@@ -71,6 +72,31 @@ test_posting_quotes_runs_of_the_same_patch_only() {
   expect_says 'after:  0 of 6 runs show it, 2 failed otherwise'
 }
 
+stored_run() { # RUN KERNEL CHECKSUMS VERDICT KNOWN
+  mkdir -p "$repo/results/$1" "$repo/cache/o2lab/kernel/stock-$1"
+  jq -n --argjson sums "$3" '{release: "6.1.9", patches: [{sha256: $sums[]}]}' >"$repo/cache/o2lab/kernel/stock-$1/build.json"
+  jq -n --arg hash "$1" --arg flavour "$2" --arg verdict "$4" --arg reason "$5" '{kernel: {$hash, $flavour},
+    cases: [{suite: "Bug", name: "A", $flavour, $verdict, expected_failure: {$reason}}]}' >"$repo/results/$1/results.json"
+}
+
+test_posting_quotes_plain_runs() {
+  fresh_posting posting_runs
+  local sum
+  sum=$(sha256sum <"$repo/kernel-config/fixes/01-a.patch")
+  mkdir -p "$repo/cases/bugs/a-bug"
+  echo 'case = "Bug.A"' >"$repo/cases/bugs/a-bug/bug.toml"
+  stored_run 1 stock@none '[]' fail 'title (cases/bugs/a-bug/bug.toml)'
+  stored_run 2 stock@none '[]' fail ''
+  stored_run 3 stock@none '[]' pass ''
+  stored_run 4 stock '["of an older text"]' fail ''
+  stored_run 5 stock "[\"${sum%% *}\"]" pass ''
+  ln -s 5 "$repo/results/latest"
+  post 'Ann Other <ann@example.invalid>'
+  out=$(cat "$repo"/build/posting/1-two/0000-*)
+  expect_says 'before: 1 of 3 runs show it, 1 failed otherwise'
+  expect_says 'after:  0 of 1 runs fail'
+}
+
 test_every_fix_is_in_one_group() {
   name=every_fix_is_in_one_group out=
   local bug
@@ -78,5 +104,5 @@ test_every_fix_is_in_one_group() {
     "$(grep -o '^[0-9]\+' "$here/fixes/series" | sort | xargs)"
   while read -r bug; do
     if [[ -f ${here%/*}/cases/bugs/$bug/bug.toml ]]; then ok; else wrong "posting/groups names no bug of cases/bugs: $bug"; fi
-  done < <(awk '/^Patch: / && NF > 2 { print $3 }' "$here"/posting/groups/*.txt)
+  done < <(awk '/^Patch: [0-9]/ && $3 !~ /^\(/ { print $3 }' "$here"/posting/groups/*.txt)
 }
