@@ -20,9 +20,10 @@ std::optional<DlmLine> dlm_line_of(const Event& event) {
   const auto line = [&](DlmLine::Says says, int member = 0) {
     return DlmLine{says, text.substr(name, colon - name), member};
   };
-  const int last_word = std::atoi(said.c_str() + said.rfind(' ') + 1);
-  if (said.starts_with("add member ")) return line(DlmLine::Says::added, last_word);
-  if (said.starts_with("remove member ")) return line(DlmLine::Says::removed, last_word);
+  // More may follow the number: "remove member 2 comm_seq 2 3".
+  for (const auto& [words, says] : {std::pair{std::string_view("add member "), DlmLine::Says::added},
+                                    std::pair{std::string_view("remove member "), DlmLine::Says::removed}})
+    if (said.starts_with(words)) return line(says, std::atoi(said.c_str() + words.size()));
   if (said.starts_with("joining the lockspace group")) return line(DlmLine::Says::joining);
   if (said.starts_with("leaving the lockspace group")) return line(DlmLine::Says::leaving);
   if (said.starts_with("dlm_recover ") && said.find(" done: ") != std::string::npos)

@@ -103,6 +103,11 @@ void fsck_clean(Scene& scene, AuditResult& result) {
 }
 
 void deleted_files_gone(Scene& scene, AuditResult& result) {
+  if (scene.topology.file_system == "gfs2") {
+    result.outcome = AuditResult::Outcome::skip;
+    result.looked_at = "GFS2 frees what a dead node has deleted when it needs the space";
+    return;
+  }
   result.looked_at = fmt::format("orphan directories of {} volumes", scene.orphans.size());
   for (const std::string& orphans : scene.orphans)
     if (!orphans.empty()) result.findings.push_back("deleted files keep their space: " + orphans);

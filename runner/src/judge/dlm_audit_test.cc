@@ -70,6 +70,11 @@ TEST(FenceBeforeLocks, WhatWasBeforeANodeJoinedAgainDoesNotCount) {
   EXPECT_THAT(fenced.says(1, "remove member 3").findings(), ElementsAre(kAlive));
 }
 
+TEST(FenceBeforeLocks, ReadsTheMemberWhateverFollowsItsNumber) {
+  for (const char* line : {"remove member 3 comm_seq 2 2", "remove member 3 (release_recover)"})
+    EXPECT_THAT(Timeline().says(1, line).findings(), ElementsAre(kAlive)) << line;
+}
+
 TEST(DeathOnDlm, IsDetectedByTheRemovalAndRecoveredWithTheLockspace) {
   Timeline timeline;
   timeline.ends(3).fenced(3).says(1, "remove member 3").says(1, "dlm_recover 5 generation 4 done: 264 ms");

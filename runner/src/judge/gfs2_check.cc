@@ -28,9 +28,11 @@ bool is_progress(const std::string& line) {
                         "not replaying due to the -n option"});
 }
 
-bool is_about_statfs(const std::string& line) {
-  return has_any(line, {"statfs file", "statfs values"}) || line.starts_with("blocks:") ||
-         line.starts_with("free:") || line.starts_with("dinodes:");
+bool follows_from_leaked_blocks(const std::string& line) {
+  return has_any(line, {"statfs file", "statfs values", "but FSCK saw 0 (free)", "Bitmap at block ",
+                        " count inconsistent: is ", "Resource group counts ", "RGs: Consistent: "}) ||
+         line == "Fixed." || line.starts_with("blocks:") || line.starts_with("free:") ||
+         line.starts_with("dinodes:");
 }
 
 RunOutput fsck_gfs2(const char* answer, const fs::path& image, Deadline until) {
@@ -52,6 +54,8 @@ bool is_gfs2_volume(const fs::path& image) {
 VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed) {
   constexpr size_t kMost = 10;
   VolumeFaults out;
+  if (has_any(fsck_output, {" bitmap says 2 "})) out.orphans = "inodes that are unlinked and not freed";
+  const bool leaks = crashed || !out.orphans.empty();
   size_t found = 0;
   std::istringstream in(fsck_output);
   for (std::string raw; std::getline(in, raw);) {
@@ -59,7 +63,7 @@ VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed) {
     int journal = 0;
     if (line.ends_with(" is dirty") && std::sscanf(line.c_str(), "Journal #%*d (\"journal%d", &journal) == 1)
       out.dirty_journals.insert(journal);
-    else if (!is_progress(line) && !(crashed && is_about_statfs(line)) && ++found <= kMost)
+    else if (!is_progress(line) && !(leaks && follows_from_leaked_blocks(line)) && ++found <= kMost)
       out.damage += line + "\n";
   }
   if (found > kMost) out.damage += fmt::format("and {} more\n", found - kMost);
@@ -70,7 +74,7 @@ VolumeFaults check_gfs2_volume(const fs::path& image) {
   const RunOutput output = fsck_gfs2("-n", image, Deadline::of_host(120s));
   VolumeFaults out = gfs2_faults_in(output.out, false);
   // What a journal has not put in place yet looks like damage.
-  if (output.status.ok() || !out.dirty_journals.empty())
+  if (output.status.ok() || !out.dirty_journals.empty() || (out.damage.empty() && !out.orphans.empty()))
     out.damage.clear();
   else
     out.damage =

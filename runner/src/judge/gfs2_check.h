@@ -10,9 +10,9 @@ namespace o2lab {
 
 bool is_gfs2_volume(const fs::path& image);
 
-/// What the output of fsck.gfs2 says. Inodes that are unlinked and not freed are no damage: GFS2 frees those
-/// of a dead node when it next needs space in their resource group. `crashed`: nodes have not added their
-/// counts to the statfs file, so that may be wrong.
+/// What the output of fsck.gfs2 says. GFS2 frees the deleted files of a dead node only when it next needs
+/// their space, and fsck takes their blocks for leaked. So leaked blocks and the counts that follow from them
+/// are no damage beside such an inode (VolumeFaults::orphans), or on a volume that has `crashed`.
 VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed);
 
 /// As check_volume().
