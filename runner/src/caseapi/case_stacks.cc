@@ -117,6 +117,19 @@ void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& f
     spec.topology = fmt::format("{}-{}-node", row.image, spec.nodes > 3 ? "five" : "three");
 }
 
+Topology topology_of_case(const CaseSpec& spec, const std::string& of_run) {
+  Topology topology = find_topology(topology_in(spec, of_run));
+  topology.fence_method = spec.fence_method;
+  topology.heartbeat_mode = spec.heartbeat_mode;
+  topology.stack = stack_in(spec);
+  topology.file_system = spec.file_system;
+  if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
+  if (!spec.format.empty()) topology.format = spec.format;
+  if (const std::string wrong = stack_error(topology.stack, topology.file_system); !wrong.empty())
+    fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, wrong);
+  return topology;
+}
+
 std::optional<RegisteredCase> case_on_other_stack(const std::string& name) {
   for (const Place& place : all_places()) {
     if (!name.ends_with(place.suffix())) continue;

@@ -15,6 +15,9 @@ namespace o2lab {
 /// stack. Throws input when there is no such stack, or it cannot mount this file system.
 void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system);
 
+/// The topology of a case with all that the case says itself. `of_run`: as for topology_in().
+Topology topology_of_case(const CaseSpec& spec, const std::string& of_run);
+
 /// The case that `name` (Suite.Name/dlm) makes of a registered one; empty when it makes none.
 std::optional<RegisteredCase> case_on_other_stack(const std::string& name);
 

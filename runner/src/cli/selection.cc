@@ -12,6 +12,7 @@
 #include "cli/command.h"
 #include "cli/inputs.h"
 #include "cluster/builds.h"
+#include "cluster/stack.h"
 #include "run/kernel_choice.h"
 #include "run/script_case.h"
 #include "vm/accel.h"
@@ -95,7 +96,14 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   }
   for (const std::string& one : flavours_of(run_options, spec))
     if (!is_there(one)) return fmt::format("needs the {} kernel: {}", one, command_for_kernel(one));
-  return lacks_image(run_options, spec);
+  if (std::string why = lacks_image(run_options, spec); !why.empty() || spec.stack.empty()) return why;
+  ClusterPlan plan;
+  plan.topology = topology_of_case(spec, run_options.topology);
+  const KernelBuild kernel = load_kernel(repository, flavour);
+  const ImageBuild image = load_image(repository, plan.topology.image);
+  plan.kernel = &kernel;
+  plan.image = &image;
+  return stack_lacks(plan);
 }
 
 void select_by_stack(CaseChoice& asked, const std::string& of_run, bool every_case) {

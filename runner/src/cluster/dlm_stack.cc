@@ -229,8 +229,9 @@ std::string dlm_lacks(const ClusterPlan& plan) {
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
     if (config.find(fmt::format("\nCONFIG_{}=", option)) == std::string::npos)
       return fmt::format(
-          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: make kernel KERNEL={}",
-          kernel.flavour, option, topology.file_system, kernel.flavour);
+          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: use --kernel stock, or add it to "
+          "kernel-config/fragments/base.config",
+          kernel.flavour, option, topology.file_system);
   }
   if (const std::string option = foreign_option(topology); !option.empty())
     return fmt::format(

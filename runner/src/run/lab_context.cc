@@ -6,8 +6,8 @@
 #include <random>
 
 #include "base/paths.h"
+#include "caseapi/case_stacks.h"
 #include "cluster/o2cb_script.h"
-#include "cluster/stack.h"
 #include "run/host_info.h"
 #include "vm/libvirt_hypervisor.h"
 
@@ -142,16 +142,7 @@ const ImageBuild& LabContext::image(const std::string& flavour) {
 }
 
 Topology LabContext::topology_for(const CaseSpec& spec) const {
-  Topology topology = find_topology(topology_in(spec, options_.topology));
-  topology.fence_method = spec.fence_method;
-  topology.heartbeat_mode = spec.heartbeat_mode;
-  topology.stack = stack_in(spec);
-  topology.file_system = spec.file_system;
-  if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
-  if (const std::string wrong = stack_error(topology.stack, topology.file_system); !wrong.empty())
-    fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, wrong);
-  if (!spec.format.empty()) topology.format = spec.format;
-  return topology;
+  return topology_of_case(spec, options_.topology);
 }
 
 ClusterPlan LabContext::plan_of(const CaseSpec& spec, const fs::path& log_dir, bool record) {
