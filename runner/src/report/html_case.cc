@@ -137,7 +137,7 @@ std::string audits_html(const std::vector<AuditResult>& audits) {
   std::string out = "<h3>Audits</h3><table class=\"audits\">";
   for (const AuditResult& a : audits) {
     std::string text = a.looked_at;
-    for (const std::string& one : a.findings) text += (text.empty() ? "" : "\n") + one;
+    for (const std::string& one : a.findings) text += (text.empty() ? "" : "; ") + one;
     const bool plain = a.outcome == AuditResult::Outcome::fail || a.outcome == AuditResult::Outcome::skip;
     out += fmt::format(
         "<tr><td><span class=\"badge {}\">{}</span></td><td>{}</td><td class=\"soft\">{}</td></tr>\n",

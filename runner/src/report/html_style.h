@@ -98,7 +98,7 @@ svg text.good, svg text.info { fill: var(--soft); } svg text.step { fill: var(--
   table.cases td:nth-child(2) { flex: 1 0 70%; } td:empty { display: none; }
   table:is(.cases, .audits) tr td:last-child, table:is(.intervals, .spreads) tr td:first-child { flex-basis: 100%; }
   td[data-title] { font-size: 13px; } td[data-title]::before { content: attr(data-title) " "; color: var(--soft); }
-  table.morning td:nth-child(2) { flex-basis: 100%; } .badge { white-space: nowrap; }
+  table.audits tr td:first-child { width: auto; } table.morning td:nth-child(2) { flex-basis: 100%; } .badge { white-space: nowrap; }
   details.case > summary { flex-wrap: wrap; } details.case > summary b { flex: 1 0 100%; order: 1; font-size: 14px; }
   table.cases td:nth-child(2) { font-size: 14px; } .command pre { padding: 38px 10px 10px; }
   td svg { max-width: 100%; height: auto; } }

@@ -79,7 +79,7 @@ TEST(Html, ShowsAuditsWithFindings) {
       {"views_agree", Outcome::skip, "the case had failed before", {}, 0ms}};
   const std::string page = index_html(run, split_events(run, {}));
   EXPECT_THAT(page, HasSubstr("<span class=\"badge pass\">expected</span></td><td>no_write_after_fence</td>"
-                              "<td class=\"soft\">812 writes node2 &lt;wrote&gt; late</td>"));
+                              "<td class=\"soft\">812 writes; node2 &lt;wrote&gt; late</td>"));
   EXPECT_THAT(page, HasSubstr("<span class=\"badge skip\">skip</span></td><td>views_agree</td>"));
 }
 
