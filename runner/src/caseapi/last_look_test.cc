@@ -5,7 +5,7 @@
 
 #include "base/paths.h"
 #include "caseapi/lab.h"
-#include "vm/fake_hypervisor.h"
+#include "vm/fake_hypervisor_for_test.h"
 
 namespace o2lab {
 namespace last_look_test {

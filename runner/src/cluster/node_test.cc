@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/process.h"
-#include "vm/fake_hypervisor.h"
+#include "vm/fake_hypervisor_for_test.h"
 
 namespace o2lab {
 namespace node_test {

@@ -10,10 +10,11 @@
 #include <thread>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/event_log.h"
+#include "base/fd.h"
 #include "base/process.h"
 #include "disk/disk_path.h"
-#include "disk/filter_control.h"
 
 namespace o2lab {
 
@@ -22,6 +23,24 @@ namespace o2lab {
 fs::path filter_module();
 /// Why the installed nbdkit does not load that filter, with the remedy; empty if it does.
 std::string filter_problem();
+
+/// Client for the control socket of the filter in runner/nbdkit/ (filter.cc lists the commands). Not
+/// thread-safe.
+class FilterControl {
+ public:
+  /// Throws infra when nobody listens.
+  explicit FilterControl(const fs::path& socket) : fd_(connect_unix(socket)) {}
+
+  /// Sends a command and returns the answer without its "ok". Throws infra when the answer is an error or
+  /// does not arrive before `deadline`. After a timeout all further calls fail, because a late answer could
+  /// be taken for that of the next command.
+  std::string ask(const std::string& command, Deadline deadline);
+
+ private:
+  std::string read_line(Deadline deadline);
+
+  UniqueFd fd_;
+};
 
 /// A DiskPath that is an nbdkit process with the file plugin (nbdkit(1), nbdkit-file-plugin(1), 1.32).
 ///

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
-#include "vm/fake_hypervisor.h"
+#include "vm/fake_hypervisor_for_test.h"
 
 namespace o2lab {
 namespace {

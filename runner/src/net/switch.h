@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <string>
@@ -11,7 +12,6 @@
 
 #include "base/event_log.h"
 #include "base/fd.h"
-#include "base/turn_mutex.h"
 #include "net/frame.h"
 #include "net/held_frames.h"
 #include "net/link.h"
@@ -19,6 +19,22 @@
 #include "net/port_socket.h"
 
 namespace o2lab {
+
+/// A fair mutex: a waiting thread gets the next turn, so a thread that locks it again and again cannot starve
+/// the others. (std::mutex does not promise that; with glibc a busy thread can keep others out for seconds,
+/// see pthread_mutex_lock(3).) Meets BasicLockable.
+class TurnMutex {
+ public:
+  void lock() {
+    const std::lock_guard turn(next_);
+    held_.lock();
+  }
+  void unlock() { held_.unlock(); }
+
+ private:
+  std::mutex next_;  // held only while waiting for held_
+  std::mutex held_;
+};
 
 /// Where a node connects to the switch.
 struct Port {

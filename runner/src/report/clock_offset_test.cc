@@ -5,7 +5,7 @@
 
 #include "console/guest_clock.h"
 #include "judge/timeline.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 
 namespace o2lab {
 namespace shift_test {

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 
 namespace o2lab {
 namespace console_summary_test {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 
 namespace o2lab {
 namespace {

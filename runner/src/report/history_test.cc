@@ -10,7 +10,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 #include "report/run_events.h"
 #include "report/write.h"
 

@@ -9,7 +9,7 @@
 #include "base/temporary_dir.h"
 #include "cluster/topology.h"
 #include "report/distribution_svg.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 #include "report/svg.h"
 
 namespace o2lab {

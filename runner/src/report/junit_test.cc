@@ -6,7 +6,7 @@
 
 #include <pugixml.hpp>
 
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 
 namespace o2lab {
 namespace junit_test {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/fd.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 
 namespace o2lab {
 namespace ktap_test {

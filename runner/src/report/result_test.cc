@@ -9,7 +9,7 @@
 #include "base/valid_text.h"
 #include "cluster/topology.h"
 #include "report/console_summary.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 #include "report/history.h"
 #include "report/json.h"
 #include "report/morning_html.h"

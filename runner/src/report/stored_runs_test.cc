@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/temporary_dir.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 #include "report/json.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "report/case_events.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 #include "report/svg.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "report/console_summary.h"
-#include "report/example_run.h"
+#include "report/example_run_for_test.h"
 #include "report/html.h"
 #include "report/junit.h"
 #include "report/ktap.h"

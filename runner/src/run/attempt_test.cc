@@ -8,7 +8,7 @@
 #include "base/temporary_dir.h"
 #include "caseapi/lab.h"
 #include "run/lab_process.h"
-#include "vm/fake_hypervisor.h"
+#include "vm/fake_hypervisor_for_test.h"
 
 namespace o2lab {
 namespace attempt_test {

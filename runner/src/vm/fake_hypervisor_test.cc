@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "vm/fake_hypervisor.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "vm/fake_hypervisor_for_test.h"
 
 namespace o2lab {
 namespace fake_hypervisor_test {

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "vm/libvirt_hypervisor.h"
 
+#include <fmt/format.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cerrno>
+#include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <list>
 
@@ -18,12 +22,43 @@
 #include "vm/domain_xml.h"
 #include "vm/libvirt_connection.h"
 #include "vm/libvirt_events.h"
-#include "vm/long_turns.h"
 #include "vm/saved_devices.h"
 
 namespace o2lab {
 
 namespace {
+
+/// The first version of struct sched_attr (include/uapi/linux/sched/types.h); the C library does not have it.
+struct SchedAttributes {
+  uint32_t size;
+  uint32_t policy;
+  uint64_t flags;
+  int32_t nice;
+  uint32_t priority;
+  uint64_t runtime;
+  uint64_t deadline;
+  uint64_t period;
+};
+
+/// Gives the threads of `process`, and all that they start, time slices of 10 ms, and lets them not preempt
+/// others when they wake (sched_setattr(2), SCHED_BATCH; custom time slices need Linux 6.12). Ignores errors.
+/// A TCG guest starts each time slice with cold caches: fifteen busy guests on two cores do 2.5 times as much
+/// work as with Linux's default slices. `but_first`: do not change the first thread. It runs QEMU's timers,
+/// and a fast clock multiplies their delays (base/lab_clock.h).
+void give_long_turns(pid_t process, bool but_first) {
+  std::error_code ended;
+  fs::directory_iterator thread(fmt::format("/proc/{}/task", process), ended);
+  for (; !ended && thread != fs::directory_iterator(); thread.increment(ended)) {
+    const int id = std::atoi(thread->path().filename().c_str());
+    if (but_first && id == process) continue;
+    SchedAttributes turns{};
+    if (::syscall(SYS_sched_getattr, id, &turns, sizeof turns, 0) != 0 || turns.policy != SCHED_OTHER)
+      continue;
+    turns.policy = SCHED_BATCH;
+    turns.runtime = 10'000'000;
+    ::syscall(SYS_sched_setattr, id, &turns, 0);
+  }
+}
 
 // Kills QEMU before libvirt has to. libvirt sends SIGTERM and checks every 0.2 s whether QEMU has exited
 // (virProcessKillPainfullyDelay), but does not wait if QEMU is already gone and reaped. SIGKILL also matches

@@ -23,7 +23,7 @@
 #include "base/process.h"
 #include "base/supervisor.h"
 #include "vm/libvirt_connection.h"
-#include "vm/tiny_kernel.h"
+#include "vm/tiny_kernel_for_test.h"
 
 namespace o2lab {
 namespace libvirt_hypervisor_test {

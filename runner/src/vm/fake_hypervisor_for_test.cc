@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "vm/fake_hypervisor.h"
+#include "vm/fake_hypervisor_for_test.h"
 
 #include <optional>
 #include <set>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "vm/tiny_kernel.h"
+#include "vm/tiny_kernel_for_test.h"
 
 #include <elf.h>
 
