@@ -8,9 +8,27 @@
 #include "base/process.h"
 #include "cluster/stack.h"
 #include "judge/death.h"
-#include "run/coverage.h"
 
 namespace o2lab {
+
+namespace {
+
+/// On the gcov kernel, saves the line counters of the cluster modules of each running node as
+/// coverage-nodeN.tar.gz in `case_dir` (kernel-config/coverage.sh adds them up). Does nothing on other
+/// kernels.
+void keep_coverage(Cluster& cluster, const fs::path& case_dir) {
+  if (cluster.plan().kernel->release.find("-gcov") == std::string::npos) return;
+  // Copy the files before tar reads them: debugfs reports a size of 0 until a file is read.
+  constexpr const char* kGather =
+      "set -e; to=$(mktemp -d); cd /sys/kernel/debug/gcov; find . -name '*.gcda' -path '*/fs/ocfs2/*' | "
+      "while "
+      "read -r one; do mkdir -p $to/${one%/*}; cat $one > $to/$one; done; tar -czf - -C $to .; rm -rf $to";
+  on_each(cluster.running_nodes(), [&](Node& node) {
+    write_file(case_dir / fmt::format("coverage-{}.tar.gz", node.name()), node.sh(kGather, 60s));
+  });
+}
+
+}  // namespace
 
 LiveCluster::LiveCluster(LabContext& lab, CaseEvidence& evidence) : lab_(lab), evidence_(evidence) {
   lab_.on_domain_event([this](const DomainEvent& event) { domain_event(event); });
