@@ -3,11 +3,14 @@
 # Three plain Debian servers (systemd, Debian's kernel, OpenSSH) as virtual machines: node1 to node3 at 10.0.0.1 to 10.0.0.3 in a
 # network namespace of their own, with a shared disk and a small one for sbd, and a watchdog each. apt has installed the packages of
 # `make packages` on them from a local repository, before their first boot, as compiling is slow without KVM. Needs root.
-# usage: servers.sh build [--refresh] [RELEASE]   RELEASE of Debian, default: the host's; --refresh: also when nothing of ours has changed
-#        servers.sh up [RELEASE]       all nodes, with new disks
+# usage: servers.sh build [--refresh] [--no-updates] [RELEASE]   RELEASE of Debian, default: the host's; --refresh: also when nothing
+#                                      of ours has changed; --no-updates: one kernel and no next release, which compiles the modules once
+#        servers.sh up [--two] [RELEASE]   all nodes, or node1 and node2, with new disks
 #        servers.sh start|kill NODE    power on, power cut; NODE: 1 to 3
 #        servers.sh off NODE           shut down in order
 #        servers.sh reboot NODE        shut down in order, power on, with the newest kernel that is installed
+#        servers.sh unplug NODE        its network, until down
+#        servers.sh enlarge            the shared disk, from 2 to 3 GB, under the running nodes
 #        servers.sh run NODE COMMAND   by ssh; standard input goes there too
 #        servers.sh down
 # SERVERS=DIRECTORY: where the running ones have their disks and consoles (default: build/servers/state)
@@ -59,9 +62,13 @@ install_hook() { # ROOT
   # The kernel of the last point release, and once the packages are there Debian's update of it.
   # shellcheck source=/dev/null
   release=$(. "$root/etc/os-release" && echo "$VERSION_CODENAME")
-  typed "linux-image-amd64/$release" "linux-headers-amd64/$release"
+  if [ "$updates" = yes ]; then release=/$release; else release=; fi
+  typed "linux-image-amd64$release" "linux-headers-amd64$release"
   # mmdebstrap switches recommended packages off, a plain Debian has them on. All fence agents would be 500 packages more on Debian 13.
   typed -o APT::Install-Recommends=true "$agent" "$modules" pacemaker sbd fence-agents-
+  # To install it again, as its updates do.
+  chroot "$1" sh -c 'cd /root/o2lab && apt-get -q download corosync'
+  [ "$updates" = yes ] || return 0
   typed linux-image-amd64 linux-headers-amd64
   next_release "$packages"/o2member_*.deb "$1/root/o2lab/next.deb"
   next_release "$packages"/ocfs2-membership-dkms_*.deb "$1/root/o2lab/next-modules.deb"
@@ -109,9 +116,10 @@ copy_kernel() { # VERSION NAME
 }
 
 build_image() { # RELEASE yes|no: although it is there
-  local include root options=() option made_of kernel kernels
+  local include root options=() option made_of kernel kernels hook=install-hook
+  [ "$updates" = yes ] || hook+=' --no-updates'
   [ -f "$packages/Packages" ] || die "no packages in $packages: run make packages"
-  made_of=$(cat "$here/servers.sh" "$here/packages" "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum)
+  made_of="$(cat "$here/servers.sh" "$here/packages" "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum) updates=$updates"
   if [ "$2" = no ] && [ "$(cat "$image/made-of" 2>/dev/null)" = "$made_of" ]; then return; fi
   rm -rf "$image"
   mkdir -p "$image"
@@ -122,7 +130,7 @@ build_image() { # RELEASE yes|no: although it is there
   done < <(apt-config dump --format '%F "%v";%n' | grep -E '^Acquire::(http|https|Retries).*"[^"]+"' || true)
   "$here/../debian-sources.sh" "$1" "$1-updates" "$1-security" |
     mmdebstrap --mode=root --variant=apt --format=directory --include="$include" --dpkgopt=force-unsafe-io "${options[@]}" \
-      --customize-hook="$here/servers.sh install-hook \"\$1\"" "$1" "$root" - >"$image/log" 2>&1 ||
+      --customize-hook="$here/servers.sh $hook \"\$1\"" "$1" "$root" - >"$image/log" 2>&1 ||
     die "cannot make the image: $(tail -n1 "$image/log") (log $image/log)"
   for kernel in "$root"/lib/modules/*; do
     compgen -G "$kernel/updates/dkms/ocfs2.ko*" >/dev/null ||
@@ -147,7 +155,7 @@ start() { # NODE
   if "$build/o2lab" doctor 2>/dev/null | grep -q '^ok *KVM'; then accelerator=kvm cpu=max; fi
   kernel=$(cat "$state/node$1.kernel" 2>/dev/null || echo first)
   in_network setsid qemu-system-x86_64 -name "node$1" -machine "q35,usb=off,accel=$accelerator" -cpu "$cpu" -m 1024 \
-    -nodefaults -no-user-config -display none -pidfile "$state/node$1.pid" \
+    -nodefaults -no-user-config -display none -pidfile "$state/node$1.pid" -monitor "pipe:$state/node$1.monitor" \
     -chardev "file,id=console,path=$state/node$1.console,append=on" -serial chardev:console \
     -kernel "$state/image/vmlinuz.$kernel" -initrd "$state/image/initrd.img.$kernel" \
     -append "root=LABEL=server ro console=ttyS0 systemd.hostname=node$1" \
@@ -190,13 +198,23 @@ up() {
   in_network ip link add nodes type bridge
   in_network ip address add 10.0.0.254/24 dev nodes
   in_network ip link set nodes up
-  for node in 1 2 3; do
+  for node in "${nodes[@]}"; do
     in_network ip tuntap add "node$node" mode tap
     in_network ip link set "node$node" master nodes up
     qemu-img create -q -f qcow2 -b "$image/disk.img" -F raw "$state/node$node.qcow2"
-    start $node
+    mkfifo "$state/node$node.monitor.in"
+    touch "$state/node$node.monitor.out"
+    start "$node"
   done
-  for node in 1 2 3; do wait_up $node; done
+  for node in "${nodes[@]}"; do wait_up "$node"; done
+}
+
+enlarge() {
+  local pid
+  for pid in "$state"/node?.pid; do
+    [ -e "$pid" ] || die "no servers: run $0 up" 2
+    echo 'block_resize shared 3G' 1<>"${pid%.pid}.monitor.in"
+  done
 }
 
 end_process() { # PIDFILE NAME
@@ -230,15 +248,20 @@ down() {
   rm -rf "$state"
 }
 
-if [[ ${1:-} == @(start|kill|off|reboot|run) && -n ${2:-} && $2 != [123] ]]; then die "NODE is 1, 2 or 3, not $2" 2; fi
-refresh=no
-if [ "${1:-} ${2:-}" = 'build --refresh' ]; then
-  refresh=yes
-  set -- build "${@:3}"
-fi
+if [[ ${1:-} == @(start|kill|off|reboot|unplug|run) && -n ${2:-} && $2 != [123] ]]; then die "NODE is 1, 2 or 3, not $2" 2; fi
+refresh=no updates=yes nodes=(1 2 3)
+while :; do
+  case "${1:-} ${2:-}" in
+    'build --refresh') refresh=yes ;;
+    'build --no-updates' | 'install-hook --no-updates') updates=no ;;
+    'up --two') nodes=(1 2) ;;
+    *) break ;;
+  esac
+  set -- "$1" "${@:3}"
+done
 case ${1:-}:$# in
-  --help:1 | -h:1) sed -n '3,15s/^# //p' "$0" ;;
-  build:[12] | up:[12] | start:2 | kill:2 | off:2 | reboot:2 | run:3 | down:1 | install-hook:2)
+  --help:1 | -h:1) sed -n '3,/^set /s/^# //p' "$0" ;;
+  build:[12] | up:[12] | start:2 | kill:2 | off:2 | reboot:2 | unplug:2 | enlarge:1 | run:3 | down:1 | install-hook:2)
     [ $EUID -eq 0 ] || die "needs root: sudo -E $0"
     if [[ $1 == @(build|up) ]]; then
       release=${2:-$(. /etc/os-release && echo "$VERSION_CODENAME")}
@@ -250,6 +273,7 @@ case ${1:-}:$# in
       up) up ;;
       kill) cut_power "$2" ;;
       off) shut_down "$2" ;;
+      unplug) in_network ip link set "node$2" nomaster ;;
       install-hook) install_hook "$2" ;;
       start) start "$2" && wait_up "$2" ;;
       *) "$@" ;;
