@@ -9,6 +9,7 @@
 #include "failure.h"
 #include "parameters.h"
 #include "region.h"
+#include "volume.h"
 
 namespace o2member {
 
@@ -108,49 +109,74 @@ std::vector<Mount> shared_mounts(Host& host) {
 
 std::string Health::look(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
                          const AskMembers& members) {
-  Moments before = recorded();
-  if (host_.now() - before["look"] > kUnwatched) before.clear();
-  Moments found = {{"look", host_.now()}};
-  std::string fatal;
-  const auto trouble = [&](const std::string& key, const std::string& text,
-                           std::optional<Milliseconds> limit) {
-    found[key] = before.contains(key) ? before.at(key) : found.at("look");
-    const auto lasted = host_.now() - found[key];
-    if (limit && lasted >= *limit) {
-      fatal = text;
-      found["fatal"] = host_.now();
-    } else {
-      host_.say(text + ", for " + seconds_text(lasted) +
-                (limit ? "; this node is fenced after " + seconds_text(*limit) : ""));
-    }
-  };
+  before_ = recorded();
+  if (host_.now() - before_["look"] > kUnwatched) before_.clear();
+  found_ = {{"look", host_.now()}};
   if (timeout_.count() > 0 && !peers.empty()) {
+    bool disks_answer = true;
     for (const Mount& mount : mounts)
-      if (const std::string text = disk_trouble(host_, mount); !text.empty()) {
+      if (const std::string text = disks_answer ? disk_trouble(host_, mount) : ""; !text.empty()) {
         // A disk that comes back is another device.
         trouble(mount.device, text, device_of(host_, mount) ? timeout_ : Milliseconds(0));
-        break;
+        disks_answer = false;
       }
-    Connections connections = Connections::to(host_, tree, peers);
     // Whom corosync has lost too is the cluster manager's business.
-    if (connections.working != peers)
-      connections = Connections::to(host_, tree, minus(peers, minus(peers, members().value_or(Names{}))));
-    if (!connections.absent.empty())
-      trouble("absent", "OCFS2 has no connection to " + joined(connections.absent, ", "), std::nullopt);
-    if (const int turn = turn_to_give_up(tree, connections); !connections.stalled.empty())
-      trouble(
-          "stalled",
-          "OCFS2's connection to " + joined(connections.stalled, ", ") + " is broken while corosync's works",
-          turn > 0 ? std::optional(turn * timeout_) : std::nullopt);
+    if (Connections::to(host_, tree, peers).working != peers)
+      look_at_connections(disks_answer ? mounts : std::vector<Mount>{}, tree,
+                          minus(peers, minus(peers, members().value_or(Names{}))));
   }
   std::string record;
-  for (const auto& [key, since] : found)
+  for (const auto& [key, since] : found_)
     record += key + " " + std::to_string(since.time_since_epoch() / Milliseconds(1)) + "\n";
   if (const int error = host_.replace(path_, record); error != 0) {
     host_.say("cannot write " + path_ + ": " + errno_text(error));
     forget();
   }
-  return fatal;
+  return fatal_;
+}
+
+// Nobody waits for a member that does not use the volume. And there is no connection either to one that is
+// about to mount or has rebooted: only a slot and a heartbeat together show that it was closed.
+void Health::look_at_connections(const std::vector<Mount>& mounts, const ClusterTree& tree,
+                                 const Names& peers) {
+  Names users = mounts.empty() ? peers : Names{};
+  Names mounted;
+  for (const Mount& mount : mounts) {
+    const std::string device = device_of(host_, mount).value_or(mount.source);
+    const auto slots = slot_holders(host_, device);
+    const auto beats = heartbeats(host_, device);
+    for (const std::string& peer : peers) {
+      const long number = tree.nodes().at(peer);
+      const bool has_slot = !slots || slots->contains(number);
+      const bool writes = beats.contains(number) && lasts(beats.at(number)) < kSilence;
+      if (has_slot || writes) users.insert(peer);
+      if (has_slot && writes) mounted.insert(peer);
+    }
+  }
+  Connections connections = Connections::to(host_, tree, users);
+  const Names absent = minus(connections.absent, mounted);
+  connections.stalled.merge(minus(connections.absent, absent));
+  if (!absent.empty()) trouble("absent", "OCFS2 has no connection to " + joined(absent, ", "), std::nullopt);
+  if (const int turn = turn_to_give_up(tree, connections); !connections.stalled.empty())
+    trouble(
+        "stalled",
+        "OCFS2's connection to " + joined(connections.stalled, ", ") + " is broken while corosync's works",
+        turn > 0 ? std::optional(turn * timeout_) : std::nullopt);
+}
+
+Clock::duration Health::lasts(const std::string& key) {
+  found_[key] = before_.contains(key) ? before_.at(key) : found_.at("look");
+  return host_.now() - found_[key];
+}
+
+void Health::trouble(const std::string& key, const std::string& text, std::optional<Milliseconds> limit) {
+  if (const auto lasted = lasts(key); limit && lasted >= *limit) {
+    fatal_ = text;
+    found_["fatal"] = host_.now();
+  } else {
+    host_.say(text + ", for " + seconds_text(lasted) +
+              (limit ? "; this node is fenced after " + seconds_text(*limit) : ""));
+  }
 }
 
 Moments Health::recorded() const {

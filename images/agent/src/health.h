@@ -44,10 +44,19 @@ class Health {
 
  private:
   Moments recorded() const;
+  /// For how long every look has found `key`, this one included.
+  Clock::duration lasts(const std::string& key);
+  /// `limit`: after which this node has to be fenced.
+  void trouble(const std::string& key, const std::string& text, std::optional<Milliseconds> limit);
+  /// `mounts`: whose disks tell who uses the volumes; none: anybody may.
+  void look_at_connections(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers);
 
   Host& host_;
   const std::string path_;
   const Milliseconds timeout_;
+  Moments before_;  ///< what the last look found, and since when
+  Moments found_;   ///< the same of this one
+  std::string fatal_;
 };
 
 inline constexpr const char* kWatchHealth = "watch";

@@ -47,8 +47,11 @@ TEST_F(Disk, IsNotLookedAtWithoutATimeout) {
 }
 
 /// After how many timeouts node `own` resets itself under the watch; 0: never.
-int turn_of(int own, const std::map<int, int>& unanswered, const Names& in_corosync = {"1", "2", "3"}) {
+int turn_of(int own, const std::map<int, int>& unanswered, const Names& in_corosync = {"1", "2", "3"},
+            const std::map<int, bool>& beats = {}, const std::string& slots = "0 1\n1 2\n2 3\n") {
   FakeHost host({"1", "2", "3"}, std::to_string(own));
+  host.beats = beats;
+  host.slots = slots;
   host.link_now({"1", "2", "3"});
   host.mount_now("/mnt");
   host.connect(unanswered);
@@ -75,6 +78,15 @@ TEST(BrokenConnection, ResetsNobodyForWhatIsNone) {
   EXPECT_EQ(turn_of(3, {{1, 5}, {2, 5}}, {"3"}), 0) << "the whole network is down";
   EXPECT_EQ(turn_of(3, {{1, 1}, {2, 2}}), 0) << "some packets are lost";
   EXPECT_EQ(turn_of(3, {}), 0) << "the others have not connected";
+}
+
+TEST(BrokenConnection, ThatIsClosedCountsOnlyWhileThePeerHasTheVolumeMounted) {
+  const Names all = {"1", "2", "3"};
+  EXPECT_EQ(turn_of(3, {}, all, {{1, true}, {2, true}}), 1);
+  EXPECT_EQ(turn_of(2, {{1, 0}}, all, {{1, true}, {3, true}}), 0) << "node 3 goes";
+  EXPECT_EQ(turn_of(3, {}, all, {{1, false}, {2, false}}), 0) << "they have rebooted";
+  EXPECT_EQ(turn_of(3, {}, all, {{1, true}, {2, true}}, "0 3\n"), 0) << "they try to mount";
+  EXPECT_EQ(turn_of(3, {{1, 5}, {2, 5}}, all, {}, "0 3\n"), 0) << "they are members, and have not mounted";
 }
 
 TEST_F(Disk, TwoHangsAnHourApartAreNotOne) {

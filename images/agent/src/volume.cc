@@ -114,6 +114,17 @@ std::optional<std::set<long>> slot_holders(Host& host, const std::string& device
   return nodes;
 }
 
+std::map<long, std::string> heartbeats(Host& host, const std::string& device) {
+  enum Column { node = 1, sequence = 2, generation = 3 };
+  std::map<long, std::string> beats;
+  for (const std::string& line : lines_of(host.run({"debugfs.ocfs2", "-R", "hb", device}).output))
+    if (const auto words = words_of(line);
+        words.size() > generation && words[generation].find_first_not_of('0') != std::string::npos)
+      beats[number_of(words[node], UINT8_MAX)] = words[generation] + words[sequence];
+  beats.erase(-1);  // the heading
+  return beats;
+}
+
 std::vector<std::string> ocfs2_devices(Host& host) {
   const CommandResult listed = host.run({"blkid", "-c", "/dev/null", "-t", "TYPE=ocfs2", "-o", "device"});
   return lines_of(listed.status == 0 ? listed.output : "");

@@ -109,8 +109,8 @@ bool VolumeWatch::link(uint32_t node) {
   if (node != own_number(tree_) && unconfirmed_ && unconfirmed_(node)) return false;
   // A mount.ocfs2 that fails removes the region while it is empty.
   host_.make_directory(tree_.region_path(uuid()));
-  int error = host_.make_link(tree_.node_path(names_[node]), paths_[node]);
-  if (error == EEXIST) error = 0;
+  // EEXIST is no success: a link that this watch has not made may be of an earlier life of the node.
+  const int error = host_.make_link(tree_.node_path(names_[node]), paths_[node]);
   if (error == 0) {
     tell("o2member: member of %s: %s\n", uuid().c_str(), names_[node].c_str());
   } else if (error != last_error_) {

@@ -50,6 +50,7 @@ TEST_F(VolumeWatchTest, ARegionThatAFailedMountHasRemovedIsMadeAgain) {
   watch.prepare_names(nodes);
   EXPECT_TRUE(watch.link(2));
   EXPECT_EQ(host.members(), Names{"node2"});
+  EXPECT_FALSE(watch.link(2)) << "a link that is there already may be of an earlier life";
 }
 
 TEST_F(VolumeWatchTest, ARenamedNodeIsFencedByItsNewName) {

@@ -349,6 +349,12 @@ CommandResult FakeHost::run(const std::vector<std::string>& argv, const std::fun
       calls.push_back(line);
       return found->second;
     }
+  if (argv[0] == "debugfs.ocfs2" && argv[2] == "hb") {
+    std::string area = "\tnode: node seq generation checksum deadms\n";
+    for (const auto& [node, writes] : beats)
+      area += "\t0: " + std::to_string(node) + " " + std::to_string(writes ? date() : 0) + " 7f 5e 62000\n";
+    return {0, area};
+  }
   if (argv[0] == "debugfs.ocfs2") return {0, "\tSlot#   Node#\n" + slots};
   if (argv[0] == "mount") return mount(argv);
   if (argv[0] == "umount" && argv.size() == 3 && argv[1] == "-i") return umount(argv[2], meanwhile);

@@ -54,6 +54,7 @@ class FakeHost : public Host {
   bool locked = false;            ///< somebody else has every lock
   std::set<std::string> locks;    ///< those that somebody else has
   std::string slots;              ///< lines of the slot map: slot, node number
+  std::map<int, bool> beats;      ///< node numbers in the heartbeat area, and whether they still write there
   std::function<void()> on_pause;
   /// Asked first; nothing: the rest decides.
   std::function<std::optional<CommandResult>(const std::vector<std::string>&)> on_run;
