@@ -19,7 +19,7 @@ if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSIO
   add_compile_options(-Werror)
 endif()
 # GCC 12 sees overflows in std::string concatenation that are not there (GCC bug 105651).
-add_compile_options(-Wno-restrict -Wno-array-bounds -Wno-stringop-overflow)
+add_compile_options("$<$<CXX_COMPILER_ID:GNU>:-Wno-restrict;-Wno-array-bounds;-Wno-stringop-overflow>")
 if(O2MEMBER_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=address,undefined)
@@ -35,6 +35,8 @@ set(TESTS ${SOURCES})
 list(FILTER TESTS INCLUDE REGEX "_test\\.cc$")
 list(FILTER SOURCES EXCLUDE REGEX "(_test|/main)\\.cc$")
 add_library(o2member_core STATIC ${SOURCES})
+# Reading the standard library's headers takes most of the time.
+set_target_properties(o2member_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_include_directories(o2member_core PUBLIC src .)
 target_link_libraries(o2member_core PUBLIC PkgConfig::COROSYNC ${PUGIXML})
 
@@ -49,5 +51,5 @@ if(O2MEMBER_TESTS)
   add_executable(o2member_test ${TESTS} test/fake_crm.cc test/fake_host.cc test/watch_bus.cc)
   target_link_libraries(o2member_test PRIVATE o2member_core GTest::gmock GTest::gtest_main)
   # Every test reads these, and they take most of the time.
-  target_precompile_headers(o2member_test PRIVATE <gmock/gmock.h> <gtest/gtest.h>)
+  target_precompile_headers(o2member_test PRIVATE <filesystem> <gmock/gmock.h> <gtest/gtest.h>)
 endif()

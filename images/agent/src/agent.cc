@@ -2,12 +2,6 @@
 #include "agent.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <functional>
-#include <map>
-
-#include "mounts.h"
-#include "region.h"
 
 namespace o2member {
 
@@ -46,14 +40,6 @@ Ocf Agent::run(const std::string& action) {
   }
 }
 
-void Agent::sync() const {
-  if (sync_) try {
-      sync_();
-    } catch (const Failure& failure) {
-      host_.say(std::string("not in step with the cluster manager: ") + failure.what());
-    }
-}
-
 // What start has noted comes first while it is mounted: the device's name may be gone, or lead to another
 // device by now.
 MountOf Agent::mount_of() const {
@@ -90,8 +76,7 @@ std::optional<Mount> Agent::mount_here(const MountOf& which) const {
     top = mount;
   }
   if (top && which.matches(*top)) return top;
-  if (below)
-    throw Failure(Ocf::generic, parameters_.directory + " is covered by a later mount of " + top->source);
+  if (below) fail(parameters_.directory + " is covered by a later mount of " + top->source);
   return std::nullopt;
 }
 
@@ -99,17 +84,15 @@ std::optional<Mount> Agent::mount_here(const MountOf& which) const {
 std::string Agent::known_uuid() const {
   if (const auto state = StateFile::read(host_, parameters_.directory)) return state->uuid;
   // Mounted by hand: the kernel has read it.
-  const auto from = number_mounted_here() ? Host::From::cache : Host::From::disk;
-  const auto volume = Volume::read(host_, parameters_.device, from);
-  return volume ? volume->uuid : "";
+  return uuid_on(host_, parameters_.device, number_mounted_here() ? Host::From::cache : Host::From::disk);
 }
 
 // A mount that another start, or somebody by hand, has made is stopped by this agent all the same.
 void Agent::note(const std::string& uuid) const {
   const StateFile state{.uuid = uuid, .number = mount_of().number};
   const int error = state.write(host_, parameters_.directory);
-  if (error != 0) throw Failure(Ocf::generic, "cannot write below /run/o2member: " + errno_text(error));
-  host_.write("/run/o2member/" + StateFile::key(parameters_.directory) + ".resource", resource());
+  if (error != 0) fail("cannot write below /run/o2member: " + errno_text(error));
+  host_.write(StateFile::path(parameters_.directory, ".resource"), resource());
 }
 
 void Agent::check_kernel() const {
@@ -135,59 +118,32 @@ Volume Agent::require_volume() const {
     throw Failure(Ocf::installed, parameters_.device + " is no block device on this machine");
   // Its paths may be back in a moment; code 5 would keep Pacemaker from trying again.
   if (!host_.read_at(parameters_.device, 0, 512, Host::From::disk))
-    throw Failure(Ocf::generic, parameters_.device + " cannot be read");
+    fail(parameters_.device + " cannot be read");
   const auto volume = Volume::read(host_, parameters_.device);
   if (!volume) throw Failure(Ocf::installed, "no OCFS2 volume can be read from " + parameters_.device);
   return *volume;
 }
 
-std::unique_ptr<Guard> Agent::lock(const std::string& uuid) const {
+Lock Agent::lock(const std::string& uuid) const {
   const auto left = std::chrono::duration_cast<Milliseconds>(half_time() - host_.now());
   auto guard =
       host_.lock(uuid.empty() ? StateFile::key(parameters_.directory) : uuid, std::max(left, kOneLook));
-  if (!guard)
-    throw Failure(Ocf::generic,
-                  "another o2member is at work on " + parameters_.directory + " and does not end");
+  if (!guard) fail("another o2member is at work on " + parameters_.directory + " and does not end");
   return guard;
 }
 
 // A notification after fencing can be missed: Pacemaker forgets what ran on a node that was fenced by
 // somebody else's request, and then has nothing to notify of. Such a node would be waited for by the locks
 // for ever.
-void Agent::drop_dead(Region& region, const ClusterTree& tree) const {
-  std::unique_ptr<Guard> guard;
-  try {
-    guard = host_.lock(region.uuid(), Milliseconds(0));
-  } catch (const Failure& failure) {
-    host_.say(failure.what());  // the volume is well
-  }
-  if (guard) remove_dead(region, tree);  // else whoever is at work there knows better
-}
-
-void Agent::remove_dead(Region& region, const ClusterTree& tree) const {
-  const Names others = minus(region.members(), {tree.own()});
-  for (const auto& [node, state] : manager_.states_of(others, region.alive_since())) {
+void Agent::remove_dead(Region& region) const {
+  for (const auto& [node, state] : manager_.states_of(region.peers(), region.alive_since())) {
     if (state != NodeState::down) continue;
     host_.say(node + " is down and nobody has said so");
     region.remove(node);
   }
 }
 
-// Pacemaker tells an instance that is stopping of no fencing, and its umount may wait for a lock that the
-// dead node had.
-void Agent::remove_dead_of(const std::string& uuid) const {
-  try {
-    const auto cluster = cluster_with(host_, parameters_.configfs, uuid);
-    if (!cluster) return;
-    const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, *cluster);
-    Region region(host_, tree, uuid);
-    remove_dead(region, tree);
-  } catch (const Failure& failure) {
-    host_.say(failure.what());
-  }
-}
-
-// For the same reason as in drop_dead() a node may be back before its old link is gone, and o2dlm does not
+// For the same reason as in remove_dead() a node may be back before its old link is gone, and o2dlm does not
 // let it in as long as that is there. The link is made anew with those of the others that start.
 void Agent::drop_former_lives(const ClusterTree& tree) const {
   // Of all volumes, as o2net takes a rebooted node only after its last old link is gone; and one agent at a
@@ -200,11 +156,7 @@ void Agent::drop_former_lives(const ClusterTree& tree) const {
       const std::string& node = member.first;
       return node == tree.own() || !notification_.start.contains(node) || notification_.active.contains(node);
     });
-    for (const std::string& node : manager_.back_since(starting)) try {
-        region.remove(node);
-      } catch (const Failure& failure) {
-        host_.say(failure.what());
-      }
+    for (const std::string& node : manager_.back_since(starting)) host_.tries([&] { region.remove(node); });
   }
 }
 
@@ -215,19 +167,14 @@ Ocf Agent::notify() {
   const auto guard = lock(uuid);
   if (uuid.empty()) {
     if (!number_mounted_here()) return Ocf::success;
-    throw Failure(Ocf::generic,
-                  parameters_.directory + " is mounted, and nothing tells the UUID of its volume");
+    fail(parameters_.directory + " is mounted, and nothing tells the UUID of its volume");
   }
-  const auto cluster = cluster_with(host_, parameters_.configfs, uuid);
-  if (!cluster) return Ocf::success;  // not started here: start makes the region with what it is told then
-  const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, *cluster);
-  Region region(host_, tree, uuid, begun_);
-  if (notification_.is("pre", "start")) drop_former_lives(tree);
-  const Names linked = region.members();
-  Names gone;
-  for (const std::string& node : minus(notification_.gone(), {tree.own()}))
-    if (linked.contains(node)) gone.insert(node);
-  change_members(region, tree, gone, minus(minus(notification_.members(), linked), {tree.own()}));
+  auto region = region_of(uuid);
+  if (!region) return Ocf::success;  // not started here: start makes the region with what it is told then
+  if (notification_.is("pre", "start")) drop_former_lives(region->tree());
+  const Names linked = region->peers();
+  change_members(*region, minus(linked, minus(linked, notification_.gone())),
+                 minus(minus(notification_.members(), linked), {region->tree().own()}));
   return Ocf::success;
 }
 
@@ -239,16 +186,14 @@ Ocf Agent::notify() {
 // itself: in good order, and the last that ran there was the stop; or offline, clean and fenced. That reaches
 // this node's copy of the cluster's state a moment after the notification. Until then no node keeps another
 // back.
-void Agent::change_members(Region& region, const ClusterTree& tree, Names gone, Names coming) const {
-  std::string failed;
-  const auto fail = [&](const std::string& node, const std::string& why) {
-    failed += (failed.empty() ? "" : "; ") + node + ": " + why;
-  };
+void Agent::change_members(Region& region, Names gone, Names coming) const {
+  const ClusterTree& tree = region.tree();
+  std::vector<std::string> failed;
   const auto try_to = [&](const std::string& node, const std::function<void()>& change) {
     try {
       change();
     } catch (const Failure& failure) {
-      fail(node, failure.what());
+      failed.push_back(node + ": " + failure.what());
     }
   };
   std::map<std::string, NodeState> unproven;
@@ -259,22 +204,21 @@ void Agent::change_members(Region& region, const ClusterTree& tree, Names gone, 
     Names waiting;
     for (const std::string& node : coming)
       try_to(node, [&] {
-        const auto found = tree.nodes().find(node);
-        if (found != tree.nodes().end() && in_recovery(host_, region.uuid(), found->second))
+        if (tree.has(node) && in_recovery(host_, region.uuid(), tree.nodes().at(node)))
           waiting.insert(node);
         else
           region.add(node);
       });
-    gone = {};
-    for (const auto& [node, state] : unproven) gone.insert(node);
+    std::erase_if(gone, [&](const std::string& node) { return !unproven.contains(node); });
     coming = waiting;
     if ((gone.empty() && coming.empty()) || host_.now() >= half_time()) break;
   }
   for (const auto& [node, state] : unproven)
-    fail(node, why_unproven(node, state) + ": its link stays, and what waits for its locks goes on waiting");
+    failed.push_back(node + ": " + why_unproven(node, state) +
+                     ": its link stays, and what waits for its locks goes on waiting");
   for (const std::string& node : coming)
-    fail(node, "its journal is still being recovered from its last death: not linked");
-  if (!failed.empty()) throw Failure(Ocf::generic, failed);
+    failed.push_back(node + ": its journal is still being recovered from its last death: not linked");
+  if (!failed.empty()) fail(joined(failed, "; "));
 }
 
 std::map<std::string, NodeState> Agent::unproven_of(const Names& nodes, const Moments& since) const {

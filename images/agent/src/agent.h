@@ -1,20 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "cluster_tree.h"
-#include "failure.h"
 #include "health.h"
-#include "host.h"
 #include "manager.h"
-#include "mounts.h"
-#include "parameters.h"
-#include "region.h"
-#include "state_file.h"
 #include "volume.h"
 
 namespace o2member {
@@ -31,16 +19,21 @@ class Agent {
   /// Runs an action by its OCF name, says what went wrong, returns the exit code.
   Ocf run(const std::string& action);
 
+ private:
+  static constexpr Milliseconds kBetweenTries{500};
+
   Ocf start();
   Ocf stop();
   Ocf monitor();
   Ocf notify();
   Ocf validate_all();
 
- private:
-  static constexpr Milliseconds kBetweenTries{500};
-
-  void sync() const;
+  void sync() const {
+    if (sync_) host_.tries(sync_, "not in step with the cluster manager: ");
+  }
+  std::optional<Region> region_of(const std::string& uuid) const {
+    return Region::find(host_, parameters_.configfs, uuid, begun_);
+  }
   /// The volume: what start has noted, the device, or what is mounted on the directory.
   MountOf mount_of() const;
   /// Number of the OCFS2 volume that is mounted on the directory, whichever it is; nothing when there is
@@ -57,14 +50,12 @@ class Agent {
   void check_requirement() const;
   Volume require_volume() const;
   /// Of the volume, or of the directory where `uuid` is empty.
-  std::unique_ptr<Guard> lock(const std::string& uuid) const;
+  Lock lock(const std::string& uuid) const;
   std::string resource() const { return value_of(environment_, "OCF_RESOURCE_INSTANCE"); }
   Milliseconds limit() const { return action_timeout(environment_, Milliseconds(60'000)); }
   /// Until then an action waits for others, so that there is time for what it has to do itself.
   Clock::time_point half_time() const { return begun_ + limit() / 2; }
 
-  /// `peers` but for those that are proven to be down.
-  Names without_dead(Names peers) const;
   /// Of `nodes`, those of which Pacemaker does not prove that they have stopped the volume or are dead.
   std::map<std::string, NodeState> unproven_of(const Names& nodes, const Moments& since) const;
   /// Fails unless no configured node but `peers` can have the volume.
@@ -78,7 +69,6 @@ class Agent {
   void end_holders(const MountOf& which, int signal) const;
   /// For the end of a message.
   std::string held_by(const MountOf& which) const;
-  bool leaves_by_hand() const;
   /// Fails where this node has the volume in another way than on the directory.
   void check_not_elsewhere() const;
   Health health(const std::string& uuid) const {
@@ -86,15 +76,11 @@ class Agent {
   }
   /// Fails where this node has to be fenced for the others to go on.
   void check_health(const std::string& uuid) const;
-  void leave_after_failure(Region& region) const;
   /// Ends the membership of `gone` and makes `coming` members, each as soon as that may be; throws with all
   /// that could not be done.
-  void change_members(Region& region, const ClusterTree& tree, Names gone, Names coming) const;
-  /// Takes away members that are proven to be down, for which there was no notification.
-  void drop_dead(Region& region, const ClusterTree& tree) const;
-  /// The same for whoever has the lock.
-  void remove_dead(Region& region, const ClusterTree& tree) const;
-  void remove_dead_of(const std::string& uuid) const;
+  void change_members(Region& region, Names gone, Names coming) const;
+  /// Takes away members that are proven to be down, for which there was no notification. Needs the lock.
+  void remove_dead(Region& region) const;
   /// Takes away who is about to start and has been fenced since it was linked.
   void drop_former_lives(const ClusterTree& tree) const;
 

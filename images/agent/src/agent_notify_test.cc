@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <cerrno>
 
 #include "test/agent_fixture.h"
 
 namespace o2member {
 namespace {
 
-using testing::HasSubstr;
-
-class Notify : public AgentTest {};
+using Notify = AgentTest;
 
 TEST_F(Notify, WhoIsAboutToStartBecomesAMember) {
   started_with({"node2"});

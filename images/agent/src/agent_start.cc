@@ -47,15 +47,19 @@ Ocf Agent::validate_all() {
 Ocf Agent::start() {
   parameters_.check(environment_);
   if (notification_.by_hand)
-    throw Failure(Ocf::generic,
-                  "called by hand, so nobody says who else has the volume: use `mount -t o2member`, or "
-                  "`o2member check` to see what is missing");
+    fail(
+        "called by hand, so nobody says who else has the volume: use `mount -t o2member`, or "
+        "`o2member check` to see what is missing");
   sync();
   validate_all();
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
   Region region(host_, tree, require_volume().uuid, begun_);
   const auto guard = lock(region.uuid());
-  const Names peers = without_dead(minus(notification_.members(), {tree.own()}));
+  // Who was fenced in the transition that starts this node is on the lists that come with it. Linked, it
+  // would be waited for by the mount.
+  Names peers = minus(notification_.members(), {tree.own()});
+  for (const auto& [node, state] : manager_.states_of(peers))
+    if (state == NodeState::down) peers.erase(node);
   const bool mounted = mount_here(mount_of()).has_value();
   const bool in_use = mounted || region.in_use();
   if (!in_use) {
@@ -71,7 +75,7 @@ Ocf Agent::start() {
   note(region.uuid());
   // Mounted by hand, or elsewhere here: nobody may be taken away under it.
   if (in_use) {
-    change_members(region, tree, {}, minus(peers, region.members()));
+    change_members(region, {}, minus(peers, region.members()));
     if (!mounted) mount_volume();
     return Ocf::success;
   }
@@ -79,18 +83,11 @@ Ocf Agent::start() {
     region.join(peers);
     mount_volume();
   } catch (const Failure&) {
-    leave_after_failure(region);
+    // The first failure is the one to report; stop comes next and tries again.
+    if (host_.tries([&] { region.leave(); }, "and then: ")) StateFile::remove(host_, parameters_.directory);
     throw;
   }
   return Ocf::success;
-}
-
-// Who was fenced in the transition that starts this node is on the lists that come with it. Linked, it would
-// be waited for by the mount.
-Names Agent::without_dead(Names peers) const {
-  for (const auto& [node, state] : manager_.states_of(peers))
-    if (state == NodeState::down) peers.erase(node);
-  return peers;
 }
 
 // The kernel replays the journal of every node that is not linked, so to leave one out needs the same proof
@@ -104,10 +101,8 @@ void Agent::account_for_others(const ClusterTree& tree, const Names& peers) cons
     const auto slots = slot_holders(host_, parameters_.device);
     for (const long number : slots.value_or(std::set<long>{}))
       if (std::ranges::none_of(tree.nodes(), [&](const auto& node) { return node.second == number; }))
-        throw Failure(
-            Ocf::generic,
-            "node number " + std::to_string(number) +
-                " may have the volume and is not in corosync.conf: unmount there, or add and fence it");
+        fail("node number " + std::to_string(number) +
+             " may have the volume and is not in corosync.conf: unmount there, or add and fence it");
     std::string doubts;
     for (const auto& [node, state] : unproven)
       if (state == NodeState::unclean || !slots || slots->contains(tree.nodes().at(node)))
@@ -116,7 +111,7 @@ void Agent::account_for_others(const ClusterTree& tree, const Names& peers) cons
       doubts = "the volume is in use on " + joined(writers, ", ") +
                ", though not by this resource: unmount it there, and keep one resource for a volume";
     if (doubts.empty()) return;
-    if (host_.now() >= end) throw Failure(Ocf::generic, doubts);
+    if (host_.now() >= end) fail(doubts);
   }
 }
 
@@ -150,19 +145,8 @@ void Agent::mount_volume() const {
   argv.insert(argv.end(), {parameters_.device, parameters_.directory});
   const CommandResult result = host_.run(argv);
   if (result.status != 0 || !mount_here(mount_of()))
-    throw Failure(Ocf::generic, "mount of " + parameters_.device + " on " + parameters_.directory +
-                                    " ended with " + std::to_string(result.status) + ": " +
-                                    trimmed(result.output) + remedy_of(result.output));
-}
-
-void Agent::leave_after_failure(Region& region) const {
-  try {
-    region.leave();
-    StateFile::remove(host_, parameters_.directory);
-  } catch (const Failure& failure) {
-    // The first failure is the one to report; stop comes next and tries again.
-    host_.say(std::string("and then: ") + failure.what());
-  }
+    fail(result.told("mount of " + parameters_.device + " on " + parameters_.directory) +
+         remedy_of(result.output));
 }
 
 }  // namespace o2member

@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <cerrno>
 
 #include "test/agent_fixture.h"
 
 namespace o2member {
 namespace {
 
-using testing::HasSubstr;
-using testing::IsEmpty;
-
-class Start : public AgentTest {};
+using Start = AgentTest;
 
 TEST_F(Start, LinksPeersThenItselfThenMounts) {
   lists("node3 node2", "node1", " ");
@@ -24,7 +20,6 @@ TEST_F(Start, LinksThoseThatStartWithItAndNotThoseThatStop) {
 }
 
 TEST_F(Start, WithoutPeersIsItsOwnOnlyMember) {
-  lists(" ", "node1", " ");
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_EQ(host.members(), Names{"node1"});
   EXPECT_TRUE(host.mounted("/mnt"));
@@ -35,10 +30,9 @@ TEST_F(Start, FindsAVolumeThatAnotherNodeHasMadeSinceUdevLooked) {
   environment["OCF_RESKEY_device"] = device;
   lists("node2", "node1", " ");
   EXPECT_EQ(run("start"), Ocf::installed) << "udev knows no such disk";
-  host.on_run = [&](const std::vector<std::string>& argv) -> std::optional<CommandResult> {
+  host.on_run = [&](const Argv& argv) -> std::optional<CommandResult> {
     if (argv[0] != "udevadm") return std::nullopt;
-    host.devices[device] = host.devices["/dev/shared0"];
-    host.superblocks[device] = host.superblocks["/dev/shared0"];
+    host.add_disk(device, host.devices["/dev/shared0"]);
     return CommandResult{0, ""};
   };
   EXPECT_EQ(run("start"), Ocf::success) << host.said_text();
@@ -57,7 +51,7 @@ TEST_F(Start, DoesNotMountAfterALinkThatFailed) {
     host.calls.clear();
     lists("node2 node3", "node1", " ");
     EXPECT_EQ(run("start"), Ocf::generic);
-    EXPECT_THAT(host.calls_text(), testing::Not(HasSubstr("mount"))) << node;
+    EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount"))) << node;
     EXPECT_THAT(host.said_text(), HasSubstr("link " + node));
     EXPECT_FALSE(host.region_exists()) << "what was made is taken back";
   }
@@ -65,17 +59,15 @@ TEST_F(Start, DoesNotMountAfterALinkThatFailed) {
 
 TEST_F(Start, DoesNotMountWithANodeThatIsNotConfigured) {
   lists("node2 node4", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::installed);
-  EXPECT_THAT(host.said_text(), HasSubstr("node node4 is not configured"));
-  EXPECT_THAT(host.calls_text(), testing::Not(HasSubstr("mount")));
+  EXPECT_TRUE(ends("start", Ocf::installed, "node node4 is not configured"));
+  EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount")));
   EXPECT_FALSE(host.region_exists());
 }
 
 TEST_F(Start, TakesMembershipBackWhenTheMountFails) {
   host.answers["mount"] = {1, "mount.ocfs2: Transport endpoint is not connected"};
   lists("node2", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("Transport endpoint is not connected"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "Transport endpoint is not connected"));
   EXPECT_EQ(host.calls_text(),
             std::string("mkdir ") + kUuid +
                 ", link node2, link node1, mount -t ocfs2 /dev/shared0 /mnt, unlink node1, unlink "
@@ -110,7 +102,6 @@ TEST_F(Start, TakesNobodyAwayFromAVolumeThatIsMountedElsewhereHere) {
 TEST_F(Start, MakesTheMountPointAndPassesOptions) {
   environment["OCF_RESKEY_directory"] = "/mnt/new/er/";
   environment["OCF_RESKEY_options"] = "noatime,ro";
-  lists(" ", "node1", " ");
   host.answers["mount"] = {32, "not now"};
   EXPECT_EQ(run("start"), Ocf::generic);
   EXPECT_THAT(host.calls_text(), HasSubstr("mkdir /mnt/new, mkdir /mnt/new/er, "));
@@ -119,9 +110,7 @@ TEST_F(Start, MakesTheMountPointAndPassesOptions) {
 
 TEST_F(Start, SeveralClustersAreSeen) {
   host.add_cluster("other", {"node1"}, "node1");
-  lists(" ", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::args) << "on the other nodes there may be one";
-  EXPECT_THAT(host.said_text(), HasSubstr("(lab, other)"));
+  EXPECT_TRUE(ends("start", Ocf::args, "(lab, other)")) << "on the other nodes there may be one";
   EXPECT_EQ(host.calls_text(), "");
   environment["OCF_RESKEY_cluster"] = "lab";
   EXPECT_EQ(run("start"), Ocf::success);
@@ -131,21 +120,18 @@ TEST_F(Start, SeveralClustersAreSeen) {
 
 TEST_F(Start, TheClusterIsADirectoryBelowTheRoot) {
   host.files[std::string(kRoot) + "/version"] = "1\n";  // a file there is no cluster
-  lists(" ", "node1", " ");
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_TRUE(host.region_exists());
 }
 
 TEST_F(Start, NeedsToKnowWhichNodeItIs) {
   host.files[std::string(kRoot) + "/lab/node/node1/local"] = "0\n";
-  EXPECT_EQ(run("start"), Ocf::installed);
-  EXPECT_THAT(host.said_text(), HasSubstr("1 in local"));
+  EXPECT_TRUE(ends("start", Ocf::installed, "1 in local"));
 }
 
 TEST_F(Start, PacemakersNameOfThisNodeMustBeItsNameInConfigfs) {
   meta("on_node", "node1.example.org");
-  EXPECT_EQ(run("start"), Ocf::installed);
-  EXPECT_THAT(host.said_text(), HasSubstr("Pacemaker calls this node node1.example.org"));
+  EXPECT_TRUE(ends("start", Ocf::installed, "Pacemaker calls this node node1.example.org"));
 }
 
 TEST_F(Start, NeedsAKernelThatTakesMembership) {
@@ -158,8 +144,7 @@ TEST_F(Start, NeedsAKernelThatTakesMembership) {
 
 TEST_F(Start, RefusesWhatSeveralNodesCannotShare) {
   environment["OCF_RESKEY_fstype"] = "ext4";
-  EXPECT_EQ(run("start"), Ocf::configured);
-  EXPECT_THAT(host.said_text(), HasSubstr("ext4 is not"));
+  EXPECT_TRUE(ends("start", Ocf::configured, "ext4 is not"));
   environment.erase("OCF_RESKEY_fstype");
   for (const Superblock& block : {Superblock{.incompat = 0x4008}, Superblock{.stack = "pcmk"},
                                   Superblock{.incompat = 0x80, .stack = "cman"}, Superblock{.stack_flags = 1},
@@ -173,8 +158,7 @@ TEST_F(Start, RefusesWhatSeveralNodesCannotShare) {
 
 TEST_F(Start, RefusesACloneThatDoesNotHearOfItsMembers) {
   meta("notify", "false");
-  EXPECT_EQ(run("start"), Ocf::configured);
-  EXPECT_THAT(host.said_text(), HasSubstr("notify=true"));
+  EXPECT_TRUE(ends("start", Ocf::configured, "notify=true"));
   meta("clone_max", "1");
   EXPECT_EQ(run("start"), Ocf::success) << "alone it needs to hear of nobody";
 }
@@ -191,8 +175,7 @@ TEST_F(Start, RefusesCloneOptionsThatCannotWork) {
 TEST_F(Start, RefusesToComeBeforeALostNodeIsFenced) {
   for (const char* requirement : {"nothing", "quorum", "Nothing"}) {
     manager.requirement = requirement;
-    EXPECT_EQ(run("start"), Ocf::configured) << requirement;
-    EXPECT_THAT(host.said_text(), HasSubstr("leave it at fencing"));
+    EXPECT_TRUE(ends("start", Ocf::configured, "leave it at fencing")) << requirement;
   }
   EXPECT_EQ(host.calls_text(), "");
   for (const char* requirement : {"", "fencing", "unfencing"}) {
@@ -207,14 +190,12 @@ TEST_F(Start, AMissingDeviceIsAMatterOfThisNode) {
   EXPECT_EQ(run("start"), Ocf::installed);
   host.devices["/dev/shared0"] = 1;
   host.superblocks.clear();
-  EXPECT_EQ(run("start"), Ocf::installed);
-  EXPECT_THAT(host.said_text(), HasSubstr("no OCFS2 volume"));
+  EXPECT_TRUE(ends("start", Ocf::installed, "no OCFS2 volume"));
 }
 
 TEST_F(Start, ADeviceThatCannotBeReadNowMayBeLater) {
   host.hangs = true;
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("/dev/shared0 cannot be read"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "/dev/shared0 cannot be read"));
 }
 
 TEST_F(Start, WhoWasFencedMeanwhileIsNotLinked) {
@@ -252,15 +233,13 @@ TEST_F(Start, LinkAndPortAreTheResources) {
 
 TEST_F(Start, SomebodyElseAtWorkIsWaitedForAndThenNamed) {
   host.locked = true;
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("another o2member"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "another o2member"));
   EXPECT_EQ(host.calls_text(), "");
 }
 
 TEST_F(Start, TwoVolumesHaveMembersOfTheirOwn) {
   const std::string other = "FEDCBA9876543210FEDCBA9876543210";
-  host.devices["/dev/shared1"] = 17;
-  host.superblocks["/dev/shared1"] = Superblock{.uuid = other}.bytes();
+  host.add_disk("/dev/shared1", 17, {.uuid = other});
   host.add_directory("/mnt1");
   started_with({"node2"});
   environment["OCF_RESKEY_device"] = "/dev/shared1";
@@ -286,8 +265,7 @@ TEST_F(Start, ByHandIsRefused) {
   meta("notify", "false");
   meta("clone_max", "1");
   meta("on_node", "");
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("called by hand"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "called by hand"));
   EXPECT_EQ(host.calls_text(), "");
   meta("on_node", "node1");
   EXPECT_EQ(run("start"), Ocf::success) << "Pacemaker sends no lists to what is no clone";
@@ -313,16 +291,14 @@ TEST_F(Start, ANodeWithASlotThatIsOnNoListNeedsProof) {
 TEST_F(Start, NoProofCountsOfANodeThatWritesItsHeartbeat) {
   host.beats = {{3, true}};  // node2
   manager.states["node2"] = {NodeState::online};
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("the volume is in use on node2,"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "the volume is in use on node2,"));
   host.beats = {{3, false}};
   EXPECT_EQ(run("start"), Ocf::success) << "it has crashed";
 }
 
 TEST_F(Start, ANodeWithoutASlotKeepsItBackOnlyWhileItIsLost) {
   manager.states["node2"] = {NodeState::unclean};
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("stonith-enabled=true"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "stonith-enabled=true"));
   manager.states["node2"] = {NodeState::detached};
   EXPECT_EQ(run("start"), Ocf::success);
 }
@@ -336,11 +312,10 @@ TEST_F(Start, ASlotMapThatCannotBeReadClearsNobody) {
 
 TEST_F(Start, ANameByUuidIsRefusedWhileASnapshotHasIt) {
   const std::string device = environment["OCF_RESKEY_device"] = "/dev/disk/by-uuid/0123";
-  host.devices[device] = host.devices["/dev/sdb"] = host.devices["/dev/shared0"] + 16;
-  host.superblocks[device] = host.superblocks["/dev/sdb"] = Superblock().bytes();
+  for (const std::string& name : Argv{device, "/dev/sdb"})
+    host.add_disk(name, host.devices["/dev/shared0"] + 16);
   host.answers["blkid"] = {0, "/dev/shared0\n/dev/sdb\n"};
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("/dev/sdb and /dev/shared0 are different disks"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "/dev/sdb and /dev/shared0 are different disks"));
   host.add_directory("/sys/dev/block/8:0/holders");
   host.files["/sys/dev/block/8:0/holders/dm-0"] = "";
   EXPECT_NO_THROW(refuse_copies(host, kUuid)) << "a path of multipath";
@@ -353,8 +328,7 @@ TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {
   host.files["/etc/default/sbd"] = "SBD_DEVICE=/dev/sbd\n";
   host.files["/proc/sys/kernel/hostname"] = "renamed\n";
   host.answers["sbd"] = {0, "0\tnode1\tclear\n1\trenamed\tclear\n"};
-  EXPECT_EQ(run("start"), Ocf::args);
-  EXPECT_THAT(host.said_text(), HasSubstr("SBD_OPTS=\"-n node1\""));
+  EXPECT_TRUE(ends("start", Ocf::args, "SBD_OPTS=\"-n node1\""));
   host.files["/etc/default/sbd"] += "SBD_OPTS=\"-n node1\"\n";
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_EQ(run("stop"), Ocf::success);
@@ -367,8 +341,7 @@ TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {
 
 TEST_F(Start, AVolumeThatOthersHaveByDiskHeartbeatIsExplained) {
   host.answers["mount"] = {1, "mount.ocfs2: Device or resource busy while mounting"};
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("FROM O2CB"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "FROM O2CB"));
 }
 
 TEST_F(Start, TwoResourcesOfOneVolumeExcludeEachOther) {
@@ -389,8 +362,7 @@ TEST_F(Start, OfARebootedNodeEndsAllItsOldLinksFirst) {
 
 TEST_F(Start, ASlotOfANodeThatIsNotConfiguredKeepsItBack) {
   host.slots = "0 77\n";
-  EXPECT_EQ(run("start"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("node number 77 may have the volume"));
+  EXPECT_TRUE(ends("start", Ocf::generic, "node number 77 may have the volume"));
 }
 
 }  // namespace

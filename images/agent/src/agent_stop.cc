@@ -4,7 +4,6 @@
 #include <csignal>
 
 #include "agent.h"
-#include "holders.h"
 
 namespace o2member {
 
@@ -30,30 +29,32 @@ Ocf Agent::stop() {
   if (health(uuid).has_given_up()) check_health(uuid);
   const bool was_mounted = !to_unmount(read_mounts(host_), mount_of()).empty();
   auto next = host_.now() + kBetweenLooks;
+  // Pacemaker tells an instance that is stopping of no fencing, and its umount may wait for a lock that the
+  // dead node had.
   const std::function<void()> meanwhile = [&] {
     if (host_.now() < next) return;
-    remove_dead_of(uuid);
+    host_.tries([&] {
+      if (auto region = region_of(uuid)) remove_dead(*region);
+    });
     next = host_.now() + kBetweenLooks;
   };
   unmount_volume(end, meanwhile);
 
   if (uuid.empty() && number_mounted_here())
-    throw Failure(Ocf::generic, "an OCFS2 volume is mounted on " + parameters_.directory +
-                                    ", and nothing tells whether it is that of " + parameters_.device);
+    fail("an OCFS2 volume is mounted on " + parameters_.directory +
+         ", and nothing tells whether it is that of " + parameters_.device);
   if (uuid.empty() && was_mounted)
-    throw Failure(Ocf::generic, parameters_.device +
-                                    " is unmounted but cannot be read, and nothing remembers its "
-                                    "UUID: remove its region below " +
-                                    parameters_.configfs + " by hand");
+    fail(parameters_.device +
+         " is unmounted but cannot be read, and nothing remembers its "
+         "UUID: remove its region below " +
+         parameters_.configfs + " by hand");
   // Whatever the parameters say by now, and whatever has kept a start from making one: where no region is,
   // there is nothing to leave.
-  if (const auto cluster = cluster_with(host_, parameters_.configfs, uuid)) {
-    const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, *cluster);
-    Region region(host_, tree, uuid);
+  if (auto region = region_of(uuid)) {
     // A umount that somebody else has under way takes the mount off the list long before it lets go of the
     // region, and the mount of an agent that was killed comes onto it late; a stop that fails in between has
     // this node fenced.
-    for (const auto kill_at = host_.now() + kGrace; region.in_use() && host_.now() < end;) {
+    for (const auto kill_at = host_.now() + kGrace; region->in_use() && host_.now() < end;) {
       // Processes in other mount namespaces make no umount fail here.
       if (parameters_.force_unmount) end_holders(mount_of(), host_.now() < kill_at ? SIGTERM : SIGKILL);
       host_.pause(kBetweenTries);
@@ -61,7 +62,7 @@ Ocf Agent::stop() {
       unmount_volume(end, meanwhile);
     }
     try {
-      region.leave();
+      region->leave();
     } catch (const Failure& failure) {
       throw Failure(failure.code(), failure.what() + held_by(mount_of()));
     }
@@ -87,8 +88,7 @@ void Agent::unmount_volume(Clock::time_point end, const std::function<void()>& m
     // A status of 0 is believed only when the mount is gone, and the other way round.
     if (to_unmount(read_mounts(host_), which).size() < left.size()) continue;
     if (host_.now() >= end)
-      throw Failure(Ocf::generic, "umount " + point + " ended with " + std::to_string(result.status) + ": " +
-                                      trimmed(result.output) + "; membership left as it is" + held_by(which));
+      fail(result.told("umount " + point) + "; membership left as it is" + held_by(which));
     if (parameters_.force_unmount && !kill_at) {
       end_holders(which, SIGTERM);
       kill_at = host_.now() + std::min<Clock::duration>(kGrace, (end - host_.now()) / 2);
@@ -118,9 +118,7 @@ void Agent::unexport(const std::string& point) const {
   for (const Export& exported : exports_within(host_, point)) {
     const std::string what = exported.client + ":" + exported.path;
     const CommandResult result = host_.run({"exportfs", "-u", what});
-    if (result.status != 0)
-      host_.say("exportfs -u " + what + " ended with " + std::to_string(result.status) + ": " +
-                trimmed(result.output));
+    if (result.status != 0) host_.say(result.told("exportfs -u " + what));
   }
 }
 
@@ -128,7 +126,11 @@ Ocf Agent::monitor() {
   parameters_.check_paths();
   const auto here = mount_here(mount_of());
   if (!here) {
-    if (leaves_by_hand()) return Ocf::success;
+    // A umount by hand unmounts first and then asks for the stop. What is done about a failed monitor in
+    // between may be a fence.
+    if (StateFile::read(host_, parameters_.directory) &&
+        !host_.lock(StateFile::leave_key(parameters_.directory), Milliseconds(0)))
+      return Ocf::success;
     check_not_elsewhere();
     return Ocf::not_running;
   }
@@ -138,21 +140,15 @@ Ocf Agent::monitor() {
   if (recurring) check_health(uuid);
   const bool wants_read_only = ("," + parameters_.options + ",").find(",ro,") != std::string::npos;
   if (here->read_only() && !wants_read_only)
-    throw Failure(Ocf::generic,
-                  parameters_.directory + " has become read-only: the file system has found an error");
-  const auto cluster = cluster_with(host_, parameters_.configfs, uuid);
-  const Failure no_member(Ocf::generic,
-                          parameters_.directory + " is mounted, but this node is no member of its region");
-  if (!cluster) throw no_member;
-  const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, *cluster);
-  Region region(host_, tree, uuid);
-  if (!region.members().contains(tree.own())) throw no_member;
-  if (!StateFile::read(host_, parameters_.directory)) try {
-      note(uuid);
-    } catch (const Failure& failure) {
-      host_.say(failure.what());  // the volume is well
-    }
-  if (recurring) drop_dead(region, tree);
+    fail(parameters_.directory + " has become read-only: the file system has found an error");
+  auto region = region_of(uuid);
+  if (!region || !region->has_own())
+    fail(parameters_.directory + " is mounted, but this node is no member of its region");
+  // The volume is well, whether these two can be done or not. Whoever has the lock knows better.
+  if (!StateFile::read(host_, parameters_.directory)) host_.tries([&] { note(uuid); });
+  Lock guard;
+  if (recurring) host_.tries([&] { guard = host_.lock(uuid, Milliseconds(0)); });
+  if (guard) remove_dead(*region);
   return Ocf::success;
 }
 
@@ -161,43 +157,29 @@ void Agent::check_not_elsewhere() const {
   const MountOf which = mount_of();
   // Another resource answers for its own mount, which the stop after a failed probe would take away.
   for (const std::string& directory : StateFile::directories(host_)) {
-    const std::string owner =
-        host_.read("/run/o2member/" + StateFile::key(directory) + ".resource").value_or("");
+    const std::string owner = host_.text_of(StateFile::path(directory, ".resource"));
     if (directory != parameters_.directory && !owner.empty() && owner != resource() &&
         StateFile::read(host_, directory).value_or(StateFile{}).number == which.number)
       return;
   }
   for (const Mount& mount : read_mounts(host_))
     if (which.matches(mount))
-      throw Failure(Ocf::generic, parameters_.device + " is mounted on " + mount.point + ", not on " +
-                                      parameters_.directory + ": unmount it there");
-  const std::string uuid = StateFile::read(host_, parameters_.directory).value_or(StateFile{}).uuid;
-  const auto cluster = cluster_with(host_, parameters_.configfs, uuid);
-  if (cluster && Region(host_, ClusterTree::find(host_, parameters_.configfs, *cluster), uuid).is_mounted())
-    throw Failure(Ocf::generic,
-                  parameters_.directory + " is unmounted, but the volume is still in use" + held_by(which));
+      fail(parameters_.device + " is mounted on " + mount.point + ", not on " + parameters_.directory +
+           ": unmount it there");
+  auto region = region_of(StateFile::read(host_, parameters_.directory).value_or(StateFile{}).uuid);
+  if (region && region->is_mounted())
+    fail(parameters_.directory + " is unmounted, but the volume is still in use" + held_by(which));
 }
 
 void Agent::check_health(const std::string& uuid) const {
   std::string fatal;
-  try {
-    const auto cluster = cluster_with(host_, parameters_.configfs, uuid);
+  // Not to know is no reason for a fence.
+  host_.tries([&] {
+    const auto region = region_of(uuid);
     const auto here = mount_here(mount_of());
-    if (!cluster || !here) return;
-    const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, *cluster);
-    fatal =
-        health(uuid).look({*here}, tree, minus(Region(host_, tree, uuid).members(), {tree.own()}), members_);
-  } catch (const Failure& failure) {
-    host_.say(failure.what());  // not to know is no reason for a fence
-  }
-  if (!fatal.empty()) throw Failure(Ocf::generic, fatal + ": this node has to be fenced");
-}
-
-// A umount by hand unmounts first and then asks for the stop. What is done about a failed monitor in between
-// may be a fence.
-bool Agent::leaves_by_hand() const {
-  return StateFile::read(host_, parameters_.directory) &&
-         !host_.lock(StateFile::leave_key(parameters_.directory), Milliseconds(0));
+    if (region && here) fatal = health(uuid).look({*here}, region->tree(), region->peers(), members_);
+  });
+  if (!fatal.empty()) fail(fatal + ": this node has to be fenced");
 }
 
 }  // namespace o2member

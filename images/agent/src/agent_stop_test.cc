@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <cerrno>
-#include <utility>
 
 #include "test/agent_fixture.h"
 
 namespace o2member {
 namespace {
 
-using testing::HasSubstr;
-
-class Stop : public AgentTest {};
-class Monitor : public AgentTest {};
+using Stop = AgentTest;
+using Monitor = AgentTest;
 
 TEST_F(Stop, UnmountsThenLeavesItselfFirstThenTheRegion) {
   started_with({"node2", "node10"});
@@ -34,7 +30,7 @@ TEST_F(Stop, TouchesNoMembershipAfterAFailedUmount) {
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
   EXPECT_THAT(host.said_text(), HasSubstr("target is busy"));
-  EXPECT_THAT(host.calls_text(), testing::Not(HasSubstr("link")));
+  EXPECT_THAT(host.calls_text(), Not(HasSubstr("link")));
 }
 
 TEST_F(Stop, TriesAgainWhileTheVolumeIsBusy) {
@@ -74,7 +70,7 @@ TEST_F(Stop, UnmountsWhatIsMadeOfAFileInItFirst) {
   host.files["/sys/dev/block/259:1/../loop/backing_file"] = "/srv/inner\n";
   host.files["/sys/dev/block/7:2/loop/backing_file"] = "/mntx/other\n";
   EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_THAT(host.calls_text(), testing::StartsWith("umount /opt, umount /srv, umount /mnt, "));
+  EXPECT_THAT(host.calls_text(), StartsWith("umount /opt, umount /srv, umount /mnt, "));
   EXPECT_TRUE(host.mounted("/tmp/deep/down"));
 }
 
@@ -94,9 +90,9 @@ TEST_F(Stop, WhatIsExportedIsTakenBackFirst) {
   host.answers["exportfs"] = {0, ""};
   EXPECT_EQ(run("stop"), Ocf::success);
   EXPECT_THAT(host.calls_text(),
-              testing::StartsWith("exportfs -u 10.0.0.0/8:/mnt/a b, exportfs -u client.example:/mnt, "
-                                  "umount /mnt, "));
-  EXPECT_THAT(host.calls_text(), testing::Not(HasSubstr("mntx")));
+              StartsWith("exportfs -u 10.0.0.0/8:/mnt/a b, exportfs -u client.example:/mnt, "
+                         "umount /mnt, "));
+  EXPECT_THAT(host.calls_text(), Not(HasSubstr("mntx")));
 }
 
 TEST_F(Stop, LeavesTheRegionAloneWhileTheKernelUsesIt) {
@@ -174,8 +170,7 @@ TEST_F(Stop, WorksWithoutTheDevice) {
 // A by-id name, as administrators use it: the kernel calls the mount by another.
 TEST_F(Stop, AMountThatWasAdoptedIsStoppedWithoutTheDevice) {
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/x";
-  host.devices["/dev/disk/by-id/x"] = host.devices["/dev/shared0"];
-  host.superblocks["/dev/disk/by-id/x"] = host.superblocks["/dev/shared0"];
+  host.add_disk("/dev/disk/by-id/x", host.devices["/dev/shared0"]);
   for (const std::string adopts : {"start", "monitor"}) {
     host.link_now({"node1", "node2"});
     host.mount_now("/mnt");
@@ -201,8 +196,7 @@ TEST_F(Stop, WhatIsMountedIsUnmountedThoughNothingTellsWhatItIs) {
 TEST_F(Stop, ADeviceThatIsBackUnderAnotherNumberIsStoppedUnderItsOld) {
   started_with({"node2"});
   host.devices["/dev/shared0"] = host.devices["/dev/shared0"] + 1;
-  host.superblocks["/dev/old"] = host.superblocks["/dev/shared0"];
-  host.devices["/dev/old"] = host.devices["/dev/shared0"] - 1;
+  host.add_disk("/dev/old", host.devices["/dev/shared0"] - 1);
   EXPECT_EQ(run("monitor"), Ocf::success);
   EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
   EXPECT_FALSE(host.mounted("/mnt"));
@@ -230,8 +224,7 @@ TEST_F(Stop, SaysSoWhenTheUuidIsLost) {
   started_with({"node2"});
   host.superblocks.clear();
   host.files.erase("/run/o2member/%-mnt.state");
-  EXPECT_EQ(run("stop"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("by hand"));
+  EXPECT_TRUE(ends("stop", Ocf::generic, "by hand"));
 }
 
 TEST_F(Stop, WhatCannotHaveBeenStartedIsStopped) {
@@ -245,7 +238,6 @@ TEST_F(Stop, WhatCannotHaveBeenStartedIsStopped) {
 
 // A stop that fails has the node fenced.
 TEST_F(Stop, WhatCouldNotBeStartedHereIsStopped) {
-  lists(" ", "node1", " ");
   environment["OCF_RESKEY_cluster"] = "third";
   EXPECT_EQ(run("start"), Ocf::installed);
   EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
@@ -267,8 +259,7 @@ TEST_F(Stop, AMembershipWithoutAMountIsLeft) {
 TEST_F(Stop, ALinkThatDoesNotGoFailsIt) {
   started_with({"node2"});
   host.refuse = {{"unlink node2", EIO}};
-  EXPECT_EQ(run("stop"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("EIO"));
+  EXPECT_TRUE(ends("stop", Ocf::generic, "EIO"));
 }
 
 TEST_F(Monitor, AUmountByHandThatIsUnderWayIsNoFailure) {
@@ -317,8 +308,7 @@ TEST_F(Monitor, TheDeviceCountsAndNotItsName) {
 TEST_F(Monitor, AMountElsewhereIsNoProofOfAStop) {
   host.link_now({"node1"});
   host.mount_now("/other");
-  EXPECT_EQ(run("monitor"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("is mounted on /other"));
+  EXPECT_TRUE(ends("monitor", Ocf::generic, "is mounted on /other"));
 }
 
 TEST_F(Monitor, ChangesNoMembership) {

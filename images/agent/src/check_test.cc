@@ -1,24 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "check.h"
 
-#include <algorithm>
-
-#include "cluster_tree.h"
-#include "failure.h"
+#include "manager.h"
+#include "region.h"
 #include "test/fake_crm.h"
 
 namespace o2member {
 namespace {
 
-using testing::HasSubstr;
-using testing::Not;
-
-class FakeNodes : public NodeSource {
- public:
+struct FakeNodes {
   ClusterNodes nodes{
       .cluster = "lab", .nodes = {{"node1", 1, "10.77.0.1"}, {"node2", 2, "10.77.0.2"}}, .own = 1};
   std::string failure;
-  ClusterNodes read(int) override {
+  ClusterNodes operator()(int /*link*/) const {
     if (!failure.empty()) throw Failure(Ocf::installed, failure);
     return nodes;
   }
@@ -46,15 +40,15 @@ class CheckTest : public HandTest {
         host, source, options,
         [&](const std::string& address, int) { return closed.contains(address) ? closed.at(address) : ""; },
         [](const std::string& name) { return name; });
-    const std::vector<Finding> findings = check.here();
-    std::string text = report(check.own_name(), findings);
-    ready = std::ranges::all_of(findings, [](const Finding& one) { return one.lacking.empty(); });
-    if (all && !check.others([&](const std::string& more) { text += more; })) ready = false;
+    std::string text;
+    const auto print = [&](const std::string& more) { text += more; };
+    ready = check.here(print);
+    if (all && !check.others(print)) ready = false;
     return text;
   }
   bool ready = false;
   void TearDown() override {
-    EXPECT_THAT(host.strays, testing::IsEmpty());
+    EXPECT_THAT(host.strays, IsEmpty());
     EXPECT_THAT(host.calls_text(), Not(HasSubstr("set "))) << "a check changes nothing";
     EXPECT_THAT(host.calls_text(), Not(HasSubstr("mkdir ")));
   }
@@ -68,15 +62,13 @@ TEST_F(CheckTest, AReadyNodeIsOneLine) {
 }
 
 TEST_F(CheckTest, TellsWhenFencingLastWorked) {
-  const auto pacemaker = host.on_run;
-  host.on_run = [&](const std::vector<std::string>& argv) -> std::optional<CommandResult> {
-    if (argv[0] == "crm_mon" && argv.size() == 4)
-      return CommandResult{0,
-                           "<pacemaker-result><fence_history><fence_event action=\"reboot\" target=\"node2\" "
-                           "status=\"success\" completed=\"2026-12-18 15:31:04Z\"/></fence_history>"
-                           "</pacemaker-result>"};
-    return pacemaker(argv);
-  };
+  host.intercept([&](const Argv& argv) -> FakeHost::Answer {
+    if (argv != kShowNodes) return std::nullopt;
+    return CommandResult{
+        0,
+        "<pacemaker-result><fence_history><fence_event action=\"reboot\" target=\"node2\" status=\"success\" "
+        "completed=\"2026-12-18 15:31:04Z\"/></fence_history></pacemaker-result>"};
+  });
   EXPECT_THAT(check(), HasSubstr("fencing (node2 2026-12-18 15:31 UTC)"));
 }
 
@@ -103,12 +95,11 @@ TEST_F(CheckTest, ModulesThatAreNotLoadedAreLoaded) {
   host.answers["modinfo"] = {0, "0.1\n"};
   host.answers["modprobe"] = {1, "modprobe: ERROR: could not insert 'ocfs2': Key was rejected by service"};
   EXPECT_THAT(check(), HasSubstr("mokutil --import"));
-  const auto pacemaker = host.on_run;
-  host.on_run = [&](const std::vector<std::string>& argv) -> std::optional<CommandResult> {
-    if (argv[0] != "modprobe") return pacemaker(argv);
+  host.intercept([&](const Argv& argv) -> FakeHost::Answer {
+    if (argv[0] != "modprobe") return std::nullopt;
     host.files[kHeartbeatMode] = "disk\n";
     return CommandResult{0, ""};
-  };
+  });
   host.forget_cluster("lab");
   EXPECT_THAT(check(), HasSubstr("ready: modules, heartbeat,")) << "the first start sets the mode";
 }
@@ -187,8 +178,7 @@ TEST_F(CheckTest, TheCommandThatMakesAVolumeHasTheClustersName) {
 }
 
 TEST_F(CheckTest, SeveralVolumesAreNotGuessedAt) {
-  host.devices["/dev/sdb"] = 1;
-  host.superblocks["/dev/sdb"] = Superblock{.uuid = std::string(32, 'A')}.bytes();
+  host.add_disk("/dev/sdb", 1, {.uuid = std::string(32, 'A')});
   host.answers["blkid"] = {0, "/dev/sda\n/dev/sdb\n"};
   EXPECT_THAT(check(), HasSubstr("MISSING volume: there are several"));
   options.uuid = kUuid;

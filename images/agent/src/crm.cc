@@ -1,133 +1,154 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "crm.h"
 
-#include "failure.h"
-#include "managed.h"
+#include <algorithm>
+
+#include "manager.h"
 
 namespace o2member {
 
 namespace {
 
-/// CRM_EX_DISCONNECT and CRM_EX_EXISTS of crm_error(8), and a program that is not there.
-constexpr int kDisconnected = 102;
-constexpr int kExists = 108;
-constexpr int kMissing = 127;
-
-std::string hindrance_in(const Element& status, const std::string& node) {
-  const Element& summary = status.child("summary");
-  if (summary.child("current_dc").get("present") != "true") return "Pacemaker has elected no controller";
-  if (summary.child("current_dc").get("with_quorum") != "true") return "there is no quorum";
-  if (summary.child("cluster_options").get("maintenance-mode") == "true")
+std::string hindrance_in(const Xml& status, const std::string& node) {
+  if (status.get("summary/current_dc/@present") != "true") return "Pacemaker has elected no controller";
+  if (status.get("summary/current_dc/@with_quorum") != "true") return "there is no quorum";
+  if (status.get("summary/cluster_options/@maintenance-mode") == "true")
     return "Pacemaker is in maintenance mode";
-  for (const Element& member : status.child("nodes").children) {
-    if (member.get("name") != node) continue;
-    if (member.get("online") != "true") return "Pacemaker does not call " + node + " online";
-    if (member.get("standby") == "true") return node + " is in standby";
-    if (member.get("maintenance") == "true") return node + " is in maintenance";
-    return {};
+  for (const Xml& member : status.all("nodes/node")) {
+    if (member.get("@name") != node) continue;
+    if (member.get("@online") != "true") return "Pacemaker does not call " + node + " online";
+    if (member.get("@standby") == "true") return node + " is in standby";
+    return member.get("@maintenance") == "true" ? node + " is in maintenance" : "";
   }
   return "Pacemaker does not know " + node;
 }
 
-FailedAction failed_action(const Element& failure) {
-  FailedAction action{.task = failure.get("task"), .reason = failure.get("exitreason"), .key = {}};
-  if (action.reason.empty())
-    action.reason = action.task + ": " + failure.get("exitstatus") + ", " + failure.get("status");
-  action.key = failure.get("op_key") + " " + failure.get("call") + " " + failure.get("last-rc-change");
-  return action;
+Xml parsed(const std::string& text) {
+  Xml xml(text);
+  if (!xml) fail("Pacemaker says something else than XML: " + text.substr(0, 200));
+  return xml;
+}
+
+std::string constraint(const ManagedVolume& volume, const std::string& operation, const std::string& terms) {
+  const std::string id = volume.constraint();
+  return "<rsc_location id=\"" + id + "\" rsc=\"" + volume.id + "\"><rule id=\"" + id +
+         "-rule\" score=\"-INFINITY\" boolean-op=\"" + operation + "\">" + terms + "</rule></rsc_location>";
+}
+
+std::string term(const ManagedVolume& volume, const std::string& operation, const std::string& rest) {
+  return "<expression id=\"" + volume.constraint() + "-" + operation + "\" attribute=\"" + volume.wish() +
+         "\" operation=\"" + operation + "\"" + rest + "/>";
 }
 
 }  // namespace
 
-std::string Crm::run(const std::vector<std::string>& argv) {
-  const CommandResult result = host_.run(argv);
-  if (result.status != 0)
-    throw Failure(Ocf::generic, argv[0] + " " + argv[1] + " ended with " + std::to_string(result.status) +
-                                    ": " + trimmed(result.output));
-  return result.output;
+std::string ManagedVolume::only_where_asked() const {
+  return o2member::constraint(*this, "or",
+                              term(*this, "not_defined", "") + term(*this, "ne", " value=\"mounted\""));
 }
 
-Element Crm::parsed(const std::string& text, const std::string& tool) {
-  auto element = parse_xml(text);
-  if (!element) throw Failure(Ocf::generic, tool + " says something else than XML: " + text.substr(0, 200));
-  return std::move(*element);
+std::string ManagedVolume::not_where_unmounted() const {
+  return o2member::constraint(*this, "and", term(*this, "eq", " value=\"unmounted\""));
+}
+
+std::vector<ManagedVolume> managed_volumes(const Xml& cib) {
+  Names ids;
+  for (const Xml& one : cib.all("configuration/constraints/* | configuration/resources//meta_attributes"))
+    ids.insert(one.get("@id"));
+  std::vector<ManagedVolume> volumes;
+  for (const Xml& primitive :
+       cib.all("configuration/resources//primitive[@provider='o2lab'][@type='o2member']"
+               "[not(ancestor::bundle)]")) {
+    ManagedVolume& volume = volumes.emplace_back(ManagedVolume{
+        .id = primitive.get("ancestor-or-self::*[parent::resources]/@id"),
+        .primitive = primitive.get("@id"),
+        .device = primitive.get("instance_attributes/nvpair[@name='device']/@value"),
+        .directory = without_slash(primitive.get("instance_attributes/nvpair[@name='directory']/@value")),
+        .options = primitive.get("instance_attributes/nvpair[@name='options']/@value"),
+        .cloned = !primitive.all("ancestor::clone").empty()});
+    volume.placed = ids.contains(volume.constraint());
+    volume.held_back = ids.contains(volume.held_back_by());
+  }
+  return volumes;
 }
 
 std::optional<std::string> Crm::own_node() {
   const CommandResult result = host_.run({"crm_node", "--name"});
-  if (result.status == kDisconnected || result.status == kMissing) return std::nullopt;
-  if (result.status != 0)
-    throw Failure(Ocf::generic,
-                  "crm_node ended with " + std::to_string(result.status) + ": " + trimmed(result.output));
+  if (result.status == kCrmDisconnected || result.status == kNoProgram) return std::nullopt;
+  if (result.status != 0) fail(result.told("crm_node"));
   return trimmed(result.output);
 }
 
-std::string Crm::cib_text() {
-  return run({"cibadmin", "--query"});
+std::string Crm::run(const std::vector<std::string>& argv) {
+  const CommandResult result = host_.run(argv);
+  if (result.status != 0) fail(result.told(argv[0] + " " + argv[1]));
+  return result.output;
+}
+
+Xml Crm::cib() {
+  return parsed(cib_text());
 }
 
 bool Crm::create(const std::string& section, const std::string& xml) {
   const CommandResult result = host_.run({"cibadmin", "--create", "--scope", section, "--xml-text", xml});
-  if (result.status != 0 && result.status != kExists)
-    throw Failure(Ocf::generic, "Pacemaker does not take " + xml + ": " + trimmed(result.output));
+  if (result.status != 0 && result.status != kCrmExists)
+    fail("Pacemaker does not take " + xml + ": " + trimmed(result.output));
   return result.status == 0;
 }
 
-void Crm::remove(const std::string& xml) {
-  run({"cibadmin", "--delete", "--xml-text", xml});
+std::string Crm::attribute(const std::string& node, const std::string& name) {
+  for (const Xml& pair : cib().all("status/node_state/transient_attributes//nvpair"))
+    if (pair.get("ancestor::node_state/@uname") == node && pair.get("@name") == name)
+      return pair.get("@value");
+  return {};
 }
 
-void Crm::set_attribute(const std::string& node, const std::string& name,
-                        const std::optional<std::string>& value) {
-  std::vector<std::string> argv = {"crm_attribute", "--node", node, "--name", name, "--lifetime", "reboot"};
-  if (value)
-    argv.insert(argv.end(), {"--update", *value});
-  else
-    argv.emplace_back("--delete");
+void Crm::set_attribute(const std::string& node, const std::string& name, const std::string& value) {
+  std::vector<std::string> argv = {"crm_attribute",
+                                   "--node",
+                                   node,
+                                   "--name",
+                                   name,
+                                   "--lifetime",
+                                   "reboot",
+                                   value.empty() ? "--delete" : "--update"};
+  if (!value.empty()) argv.push_back(value);
   run(argv);
 }
 
-CrmView Crm::view(const std::string& primitive, const std::string& node) {
-  const Element status = parsed(run({"crm_mon", "--one-shot", "--output-as=xml"}), "crm_mon");
+CrmView Crm::view(const std::string& primitive, const std::string& node, const CrmView& before) {
+  const Xml status = parsed(run({"crm_mon", "--one-shot", "--output-as=xml"}));
   CrmView view{.hindrance = hindrance_in(status, node), .failures = {}};
-  for (const Element& failure : status.child("failures").children)
-    if (failure.get("node") == node && failure.get("op_key").starts_with(primitive + "_"))
-      view.failures.push_back(failed_action(failure));
+  for (const Xml& failure : status.all("failures/failure")) {
+    FailedAction action{.task = failure.get("@task"),
+                        .reason = failure.get("@exitreason"),
+                        .key = failure.get("concat(@op_key, ' ', @call, ' ', @last-rc-change)")};
+    if (action.reason.empty()) action.reason = failure.get("concat(@task, ': ', @exitstatus, ', ', @status)");
+    if (failure.get("@node") == node && action.key.starts_with(primitive + "_") &&
+        std::ranges::count(before.failures, action.key, &FailedAction::key) == 0)
+      view.failures.push_back(action);
+  }
   return view;
 }
 
-void Crm::cleanup(const std::string& primitive, const std::string& node) {
-  run({"crm_resource", "--cleanup", "--resource", primitive, "--node", node});
-}
-
 // Pacemaker works it out from a copy in which the resource is banned from the node.
-Names Crm::stopped_with(const std::string& cib, const std::string& id, const std::string& node) {
+Names Crm::stopped_with(const std::string& id, const std::string& node) {
+  const std::string cib = replaced(cib_text(), "<constraints/>", "<constraints></constraints>");
   const std::string ban = "<rsc_location id=\"" + id + "-question\" rsc=\"" + id + "\" node=\"" + node +
                           "\" score=\"-INFINITY\"/>";
-  std::string changed = cib;
-  if (const size_t end = changed.find("</constraints>"); end != std::string::npos)
-    changed.insert(end, ban);
-  else if (const size_t empty = changed.find("<constraints/>"); empty != std::string::npos)
-    changed.replace(empty, std::string_view("<constraints/>").size(),
-                    "<constraints>" + ban + "</constraints>");
-  const std::string file = "/run/o2member/" + id + ".question";
-  if (const int error = host_.write(file, changed); error != 0)
-    throw Failure(Ocf::generic, "cannot write " + file + ": " + errno_text(error));
+  const std::string file = kRun + id + ".question";
+  if (const int error = host_.write(file, replaced(cib, "</constraints>", ban + "</constraints>"));
+      error != 0)
+    fail("cannot write " + file + ": " + errno_text(error));
   const std::string answer = run({"crm_simulate", "--xml-file", file, "--simulate", "--output-as=xml"});
   host_.remove_file(file);
 
-  Names own;
-  for (const ManagedVolume& volume : managed_volumes(parsed(cib, "cibadmin")))
-    if (volume.id == id) own.insert(volume.primitive);
   Names stopped;
-  const Element simulated = parsed(answer, "crm_simulate");
-  for (const Element* action : simulated.all("rsc_action")) {
-    const std::string what = action->get("action");
-    const std::string where = action->get(action->attributes.contains("source") ? "source" : "node");
-    const std::string resource = action->get("resource").substr(0, action->get("resource").find(':'));
-    if (!what.empty() && what != "start" && where == node && !own.contains(resource))
-      stopped.insert(resource);
-  }
+  for (const Xml& action : parsed(answer).all(".//rsc_action[@action != 'start']"))
+    if (action.get("@source | @node[not(../@source)]") == node)
+      stopped.insert(without_instance(action.get("@resource")));
+  for (const ManagedVolume& volume : managed_volumes(parsed(cib)))
+    if (volume.id == id) stopped.erase(volume.primitive);
   return stopped;
 }
 

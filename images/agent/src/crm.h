@@ -1,15 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "host.h"
-#include "text.h"
 #include "xml.h"
 
 namespace o2member {
+
+/// A resource ocf:o2lab:o2member as Pacemaker's configuration (the CIB) has it.
+struct ManagedVolume {
+  std::string id;         ///< what a location constraint has to name: the clone, or the resource itself
+  std::string primitive;  ///< the resource that the agent is run for
+  std::string device;
+  std::string directory;  ///< without a slash at the end
+  std::string options;
+  bool cloned = false;
+  bool placed = false;     ///< where it runs follows from what is asked for by hand
+  bool held_back = false;  ///< made by hand, and its constraint may still be missing
+
+  /// Name of the node attribute by which a node is asked for or left out by hand: "mounted", "unmounted".
+  std::string wish() const { return "o2member-" + id; }
+  std::string constraint() const { return id + "-by-hand"; }
+  /// Id of the attributes that keep a new one from starting anywhere.
+  std::string held_back_by() const { return id + "-making"; }
+  /// The constraint by which it runs where it is asked for by hand, and on no other node.
+  std::string only_where_asked() const;
+  /// The one by which it does not run where it has been unmounted by hand.
+  std::string not_where_unmounted() const;
+};
+
+std::vector<ManagedVolume> managed_volumes(const Xml& cib);
 
 /// An action of a resource that has failed on a node and that nobody has cleaned up.
 struct FailedAction {
@@ -31,26 +50,28 @@ class Crm {
 
   /// Pacemaker's name for this machine; nothing when it does not run here.
   std::optional<std::string> own_node();
-  /// Its whole configuration and state as text.
-  std::string cib_text();
-  Element cib() { return parsed(cib_text(), "cibadmin"); }
+  /// Its whole configuration and state.
+  Xml cib();
+  std::vector<ManagedVolume> volumes() { return managed_volumes(cib()); }
   /// Whether it was made; false when there is one of its id.
   bool create(const std::string& section, const std::string& xml);
   /// What is gone already counts as removed.
-  void remove(const std::string& xml);
-  /// Sets, or with no value removes, an attribute that lasts until the node's manager stops.
-  void set_attribute(const std::string& node, const std::string& name,
-                     const std::optional<std::string>& value);
-  CrmView view(const std::string& primitive, const std::string& node);
+  void remove(const std::string& xml) { run({"cibadmin", "--delete", "--xml-text", xml}); }
+  /// An attribute that lasts until the node's manager stops; an empty value is none.
+  std::string attribute(const std::string& node, const std::string& name);
+  void set_attribute(const std::string& node, const std::string& name, const std::string& value);
+  /// Without the failures that were there `before`.
+  CrmView view(const std::string& primitive, const std::string& node, const CrmView& before = {});
   /// Forgets what has failed, so that it may be tried again.
-  void cleanup(const std::string& primitive, const std::string& node);
+  void cleanup(const std::string& primitive, const std::string& node) {
+    run({"crm_resource", "--cleanup", "--resource", primitive, "--node", node});
+  }
   /// The other resources that would stop on `node`, or leave it, if `id` was not allowed there any more.
-  /// `cib` is what there is now.
-  Names stopped_with(const std::string& cib, const std::string& id, const std::string& node);
+  Names stopped_with(const std::string& id, const std::string& node);
 
  private:
+  std::string cib_text() { return run({"cibadmin", "--query"}); }
   std::string run(const std::vector<std::string>& argv);
-  static Element parsed(const std::string& text, const std::string& tool);
   Host& host_;
 };
 

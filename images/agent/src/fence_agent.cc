@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 
-#include "failure.h"
 #include "sbd.h"
 
 namespace o2member {
@@ -42,7 +41,7 @@ after msgwait. `sbd message`, which other agents call, succeeds also when its me
 </resource-agent>
 )";
 
-Environment parsed(const std::string& options) {
+Environment settings_in(const std::string& options) {
   Environment values;
   for (const std::string& line : lines_of(options))
     if (const size_t equals = line.find('='); equals != std::string::npos)
@@ -53,7 +52,7 @@ Environment parsed(const std::string& options) {
 }  // namespace
 
 int fence_agent(Host& host, const std::string& options, std::string& output, const AskMembers& members) {
-  const Environment given = parsed(options);
+  const Environment given = settings_in(options);
   const std::string action = value_of(given, "action", "reboot");
   if (action == "metadata") {
     output = kMetadata;

@@ -1,14 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "crm.h"
-#include "failure.h"
-#include "host.h"
-#include "managed.h"
 #include "mounts.h"
 #include "volume.h"
 
@@ -34,15 +27,6 @@ struct UmountRequest {
   bool other_namespace = false;
 };
 
-/// How often to look at the mounts, and at Pacemaker: crm_mon takes seconds of a busy node's time, which what
-/// is waited for needs more.
-inline constexpr Milliseconds kGlance{200};
-inline constexpr Milliseconds kLook{2000};
-
-[[noreturn]] inline void fail(const std::string& text) {
-  throw Failure(Ocf::generic, text);
-}
-
 /// mount and umount of a volume by hand, done by asking Pacemaker for it on this node.
 ///
 /// A node is asked for, or left out, by a node attribute that ends with the node's manager (ManagedVolume::
@@ -63,8 +47,8 @@ class Hand {
 
  private:
   std::string require_node(const std::string& instead);
-  std::unique_ptr<Guard> lock(const std::string& directory);
-  std::optional<ManagedVolume> find(const Element& cib, dev_t number, const Volume& volume);
+  Lock lock(const std::string& directory);
+  std::optional<ManagedVolume> find(dev_t number, const Volume& volume);
   void agree(const ManagedVolume& managed, const MountRequest& request, const std::string& directory);
   ManagedVolume make(const MountRequest& request, const std::string& directory, const Volume& volume);
   void open(const ManagedVolume& volume);
@@ -72,23 +56,26 @@ class Hand {
   bool mounted(const std::string& directory, dev_t number);
   void wait_mounted(const ManagedVolume& volume, const std::string& node, const std::string& directory,
                     dev_t number);
+  /// Until `done`. In between it calls `look`, which asks Pacemaker and is told whether the patience is over.
+  void wait(const std::function<bool()>& done, const std::function<void(bool late)>& look);
 
   std::optional<Mount> find_mount(const std::string& target);
   std::optional<std::string> managed_directory(const Mount& mount);
   int unmount_only(const UmountRequest& request);
-  void refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& cib,
-                      const std::string& node);
-  void wait_left(const ManagedVolume& volume, const std::string& node, const std::string& directory,
-                 const MountOf& which, const CrmView& before);
-  void say_if(bool wanted, const std::string& text) {
-    if (wanted) host_.say(text);
-  }
+  void refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& node);
+  void wait_left(const ManagedVolume& volume, const std::string& node, const Mount& mount,
+                 const CrmView& before);
 
   Host& host_;
   Crm crm_;
 };
 
-/// The failures in `now` that were not there before.
-std::vector<FailedAction> newer(const CrmView& now, const CrmView& before);
+/// The arguments of a helper, as mount(8) and umount(8) tell in EXTERNAL HELPERS; nothing when they are none.
+std::optional<MountRequest> mount_request(const std::vector<std::string>& arguments);
+std::optional<UmountRequest> umount_request(const std::vector<std::string>& arguments);
+
+/// The helpers. `called` is what messages begin with.
+int mount_command(const std::string& called, const std::vector<std::string>& arguments);
+int umount_command(const std::string& called, const std::vector<std::string>& arguments);
 
 }  // namespace o2member

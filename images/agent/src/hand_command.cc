@@ -1,110 +1,83 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "hand_command.h"
-
+// The command lines of the helpers for mount(8) and umount(8).
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <cstdlib>
-#include <functional>
 
-#include "failure.h"
+#include "hand.h"
 
 namespace o2member {
 
 namespace {
 
-/// Flags and options by letter, and the operands, wherever among them they stand.
-class Arguments {
- public:
-  Arguments(const std::vector<std::string>& words, const std::string& flags, const std::string& valued) {
-    bool options = true;
-    for (size_t i = 0; i < words.size(); ++i) {
-      const std::string& word = words[i];
-      if (options && word == "--") {
-        options = false;
-      } else if (!options || word.size() < 2 || word[0] != '-') {
-        operands.push_back(word);
-      } else {
-        for (size_t at = 1; at < word.size(); ++at) {
-          if (flags.find(word[at]) != std::string::npos) {
-            given += word[at];
-            continue;
-          }
-          good = good && valued.find(word[at]) != std::string::npos &&
-                 (at + 1 < word.size() || i + 1 < words.size());
-          if (!good) return;
-          given += word[at];
-          const std::string value = at + 1 < word.size() ? word.substr(at + 1) : words[++i];
-          if (word[at] == 'o') mount_options.push_back(value);
-          break;
-        }
-      }
-    }
-  }
-  bool has(char option) const { return given.find(option) != std::string::npos; }
+constexpr int kWrongUse = 1;  // exit status of mount(8), also for who is not root
+constexpr int kFailed = 32;
 
-  bool good = true;
-  std::vector<std::string> operands;
-  std::vector<std::string> mount_options;
+/// By option, the values that it was given.
+using Options = std::map<int, std::vector<std::string>>;
+constexpr int kOperands = 1;  // as getopt(3) has them
 
- private:
-  std::string given;
-};
+std::optional<Options> options_in(std::vector<std::string> words, const char* letters, size_t operands) {
+  words.insert(words.begin(), "o2member");
+  std::vector<char*> argv = argv_of(words);
+  Options options;
+  ::optind = 0;
+  for (int letter = 0; (letter = ::getopt(static_cast<int>(words.size()), argv.data(), letters)) != -1;)
+    options[letter].emplace_back(::optarg != nullptr ? ::optarg : "");
+  options[kOperands].insert(options[kOperands].end(), argv.begin() + ::optind, argv.end() - 1);
+  if (options.contains('?') || options.contains(':') || options[kOperands].size() != operands)
+    return std::nullopt;
+  return options;
+}
 
-int guarded(const std::string& called, const std::string& usage, bool understood,
+int guarded(const std::string& called, const char* usage, bool understood,
             const std::function<int(Hand&)>& act) {
   if (!understood) {
-    std::fprintf(stderr, "usage: %s %s (o2member --help)\n", called.c_str(), usage.c_str());
-    return static_cast<int>(MountStatus::usage);
+    std::fprintf(stderr, "usage: %s %s (o2member --help)\n", called.c_str(), usage);
+    return kWrongUse;
   }
   if (::geteuid() != 0) {
     std::fprintf(stderr, "%s: only root may do that\n", called.c_str());
-    return static_cast<int>(MountStatus::usage);
+    return kWrongUse;
   }
   // What is asked of Pacemaker holds its configuration, which is for nobody else to read.
   ::umask(077);
   // mount(8) may have been called with no PATH at all.
   const char* path = std::getenv("PATH");
   ::setenv("PATH", ((path == nullptr ? std::string("/bin") : path) + ":/usr/sbin:/usr/bin:/sbin").c_str(), 1);
-  const std::unique_ptr<Host> host = make_system_host();
   try {
-    Hand hand(*host);
+    Hand hand(system_host());
     return act(hand);
   } catch (const Failure& failure) {
     std::fprintf(stderr, "%s: %s\n", called.c_str(), failure.what());
-    return static_cast<int>(MountStatus::failed);
+    return kFailed;
   }
 }
 
 }  // namespace
 
 std::optional<MountRequest> mount_request(const std::vector<std::string>& arguments) {
-  const Arguments read(arguments, "sfnv", "Not");
-  if (!read.good || read.operands.size() != 2) return std::nullopt;
-  MountRequest request{.device = read.operands[0], .directory = read.operands[1], .options = {}};
-  request.fake = read.has('f');
-  request.verbose = read.has('v');
-  request.other_namespace = read.has('N');
-  for (const std::string& options : read.mount_options)
-    for (size_t begin = 0; begin <= options.size();) {
-      const size_t end = std::min(options.find(',', begin), options.size());
-      request.options.push_back(options.substr(begin, end - begin));
-      begin = end + 1;
-    }
-  return request;
+  auto given = options_in(arguments, "-:sfnvN:o:t:", 2);
+  if (!given) return std::nullopt;
+  return MountRequest{.device = given->at(kOperands)[0],
+                      .directory = given->at(kOperands)[1],
+                      .options = split(joined((*given)['o'], ","), ","),
+                      .fake = given->contains('f'),
+                      .verbose = given->contains('v'),
+                      .other_namespace = given->contains('N')};
 }
 
 std::optional<UmountRequest> umount_request(const std::vector<std::string>& arguments) {
-  const Arguments read(arguments, "flnrv", "Nt");
-  if (!read.good || read.operands.size() != 1) return std::nullopt;
-  UmountRequest request{.target = read.operands[0]};
-  request.force = read.has('f');
-  request.lazy = read.has('l');
-  request.read_only = read.has('r');
-  request.verbose = read.has('v');
-  request.other_namespace = read.has('N');
-  return request;
+  const auto given = options_in(arguments, "-:flnrvN:t:", 1);
+  if (!given) return std::nullopt;
+  return UmountRequest{.target = given->at(kOperands)[0],
+                       .force = given->contains('f'),
+                       .lazy = given->contains('l'),
+                       .read_only = given->contains('r'),
+                       .verbose = given->contains('v'),
+                       .other_namespace = given->contains('N')};
 }
 
 int mount_command(const std::string& called, const std::vector<std::string>& arguments) {
@@ -112,7 +85,7 @@ int mount_command(const std::string& called, const std::vector<std::string>& arg
   return guarded(called, "DEVICE DIRECTORY [-sfnv] [-N NAMESPACE] [-o OPTIONS] [-t TYPE]",
                  request.has_value(), [&](Hand& hand) {
                    hand.mount(*request);
-                   return static_cast<int>(MountStatus::success);
+                   return 0;
                  });
 }
 

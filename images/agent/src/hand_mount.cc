@@ -2,8 +2,6 @@
 #include <algorithm>
 
 #include "hand.h"
-#include "state_file.h"
-#include "text.h"
 
 namespace o2member {
 
@@ -11,6 +9,10 @@ namespace {
 
 /// The option that asks for the volume on all nodes, for good.
 constexpr const char* kEverywhere = "everywhere";
+/// How often to look at the mounts, and at Pacemaker: crm_mon takes seconds of a busy node's time, which what
+/// is waited for needs more.
+constexpr Milliseconds kGlance{200};
+constexpr Milliseconds kLook{2000};
 
 /// Those that say something about the mount itself; mount(8) passes on a few that only concern itself.
 Names telling(const std::vector<std::string>& options) {
@@ -22,26 +24,9 @@ Names telling(const std::vector<std::string>& options) {
   return telling;
 }
 
-std::vector<std::string> by_comma(const std::string& text) {
-  std::string blanks = text;
-  std::replace(blanks.begin(), blanks.end(), ',', ' ');
-  return words_of(blanks);
-}
-
 /// As udev names the link below /dev/disk/by-uuid.
 std::string dashed(const std::string& uuid) {
-  std::string text;
-  for (size_t i = 0; i < uuid.size(); ++i) {
-    if (i == 8 || i == 12 || i == 16 || i == 20) text += '-';
-    text += uuid[i] >= 'A' && uuid[i] <= 'F' ? static_cast<char>(uuid[i] - 'A' + 'a') : uuid[i];
-  }
-  return text;
-}
-
-std::string replaced(std::string text, const std::string& what, const std::string& by) {
-  for (size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size())
-    text.replace(at, what.size(), by);
-  return text;
+  return lowered(uuid).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
 }
 
 // What keeps a new clone from starting anywhere until its constraint is there.
@@ -52,14 +37,6 @@ std::string held_back(const ManagedVolume& volume) {
 }
 
 }  // namespace
-
-std::vector<FailedAction> newer(const CrmView& now, const CrmView& before) {
-  std::vector<FailedAction> found;
-  for (const FailedAction& action : now.failures)
-    if (std::ranges::none_of(before.failures, [&](const FailedAction& old) { return old.key == action.key; }))
-      found.push_back(action);
-  return found;
-}
 
 void Hand::mount(const MountRequest& request) {
   if (request.other_namespace) fail("Pacemaker mounts in its own mount namespace, not in another");
@@ -77,16 +54,16 @@ void Hand::mount(const MountRequest& request) {
   const std::string node =
       require_node("mount -t ocfs2 " + request.device + " " + directory + " mounts without it");
   const auto guard = lock(directory);
-  auto managed = find(crm_.cib(), *number, *volume);
+  auto managed = find(*number, *volume);
   if (managed) agree(*managed, request, directory);
   if (request.fake) return;
   if (managed && managed->held_back) open(*managed);
   if (!managed) {
-    say_if(request.verbose, "no resource mounts " + request.device + " yet: one is made");
+    if (request.verbose) host_.say("no resource mounts " + request.device + " yet: one is made");
     managed = make(request, directory, *volume);
   }
-  if (std::ranges::count(request.options, kEverywhere) > 0) crm_.remove(only_where_asked(*managed));
-  say_if(request.verbose, "asks Pacemaker for " + managed->id + " on " + node);
+  if (std::ranges::count(request.options, kEverywhere) > 0) crm_.remove(managed->only_where_asked());
+  if (request.verbose) host_.say("asks Pacemaker for " + managed->id + " on " + node);
   wait_mounted(*managed, node, directory, *number);
 }
 
@@ -96,7 +73,7 @@ std::string Hand::require_node(const std::string& instead) {
   return *node;
 }
 
-std::unique_ptr<Guard> Hand::lock(const std::string& directory) {
+Lock Hand::lock(const std::string& directory) {
   auto guard = host_.lock("hand" + StateFile::key(directory), kPatience);
   if (!guard) fail("another mount or umount of " + directory + " does not end");
   return guard;
@@ -104,20 +81,17 @@ std::unique_ptr<Guard> Hand::lock(const std::string& directory) {
 
 bool Hand::mounted(const std::string& directory, dev_t number) {
   const MountOf which{.device = {}, .number = number_text(number)};
-  const std::vector<Mount> mounts = read_mounts(host_);
-  return std::ranges::any_of(
-      mounts, [&](const Mount& mount) { return mount.point == directory && which.matches(mount); });
+  return std::ranges::any_of(read_mounts(host_), [&](const Mount& mount) {
+    return mount.point == directory && which.matches(mount);
+  });
 }
 
-std::optional<ManagedVolume> Hand::find(const Element& cib, dev_t number, const Volume& volume) {
-  for (const ManagedVolume& managed : managed_volumes(cib)) {
+std::optional<ManagedVolume> Hand::find(dev_t number, const Volume& volume) {
+  for (const ManagedVolume& managed : crm_.volumes()) {
     const auto its = host_.block_device(managed.device);
-    if (!its && managed.id != "volume-" + volume.uuid) continue;
-    if (its && *its != number) {
-      const auto other = Volume::read(host_, managed.device);
-      if (!other || other->uuid != volume.uuid) continue;
-    }
-    return managed;
+    if (its ? *its == number || uuid_on(host_, managed.device) == volume.uuid
+            : managed.id == "volume-" + volume.uuid)
+      return managed;
   }
   return std::nullopt;
 }
@@ -126,7 +100,7 @@ void Hand::agree(const ManagedVolume& managed, const MountRequest& request, cons
   if (host_.real_path(managed.directory) != directory)
     fail(managed.id + " mounts " + request.device + " on " + managed.directory + ", not on " + directory);
   const Names wanted = telling(request.options);
-  const Names options = telling(by_comma(managed.options));
+  const Names options = telling(split(managed.options, ", "));
   if (!wanted.empty() && wanted != options)
     fail(managed.id + " mounts " + request.device + " with the options " +
          (options.empty() ? "that are the default" : joined(options, ",")) + ", not with " +
@@ -141,13 +115,13 @@ std::string Hand::name_everywhere(const std::string& device, const Volume& volum
   const auto number = host_.block_device(device);
   const auto same = [&](const std::string& path) { return host_.block_device(path) == number; };
   // By a worldwide name of the disk first: udev gives the link by UUID to a snapshot that appears later.
-  const auto ids = host_.list("/dev/disk/by-id").value_or(std::vector<std::string>{});
+  const auto ids = host_.names_in("/dev/disk/by-id");
   for (const char* kind : {"dm-uuid-", "wwn-", "nvme-eui.", "scsi-3"})
     for (const std::string& name : ids)
       if (name.starts_with(kind) && same("/dev/disk/by-id/" + name)) return "/dev/disk/by-id/" + name;
   if (std::string path = "/dev/disk/by-uuid/" + dashed(volume.uuid); same(path)) return path;
   for (const char* directory : {"/dev/disk/by-id", "/dev/mapper", "/dev"})
-    for (const std::string& name : host_.list(directory).value_or(std::vector<std::string>{}))
+    for (const std::string& name : host_.names_in(directory))
       if (std::string path = std::string(directory) + "/" + name;
           host_.link_target(path).has_value() && same(path))
         return path;
@@ -175,16 +149,15 @@ ManagedVolume Hand::make(const MountRequest& request, const std::string& directo
                                                         {"@OPTIONS@", managed.options}};
   for (const auto& [name, value] : values) text = replaced(*text, name, xml_escaped(value));
 
-  const auto made =
-      parse_xml("<cib><configuration><resources>" + *text + "</resources></configuration></cib>");
-  const std::vector<ManagedVolume> volumes = made ? managed_volumes(*made) : std::vector<ManagedVolume>{};
+  const auto volumes =
+      managed_volumes(Xml("<cib><configuration><resources>" + *text + "</resources></configuration></cib>"));
   const size_t start = text->find("<clone");
   if (volumes.size() != 1 || volumes[0].id != managed.id || !volumes[0].cloned ||
       volumes[0].device != managed.device || start == std::string::npos)
     fail(file + " does not hold one clone with the id @ID@ of an ocf:o2lab:o2member for @DEVICE@");
   managed.primitive = volumes[0].primitive;
 
-  for (const ManagedVolume& other : managed_volumes(crm_.cib()))
+  for (const ManagedVolume& other : crm_.volumes())
     if (other.directory == directory && other.id != managed.id)
       fail(directory + " is where " + other.id + " mounts " + other.device);
   text->insert(text->find('>', start) + 1, held_back(managed));
@@ -192,7 +165,7 @@ ManagedVolume Hand::make(const MountRequest& request, const std::string& directo
   open(managed);
 
   // Another node may have made it, from what was asked for there.
-  for (const ManagedVolume& there : managed_volumes(crm_.cib()))
+  for (const ManagedVolume& there : crm_.volumes())
     if (there.id == managed.id) {
       agree(there, request, directory);
       return there;
@@ -201,39 +174,45 @@ ManagedVolume Hand::make(const MountRequest& request, const std::string& directo
 }
 
 void Hand::open(const ManagedVolume& volume) {
-  crm_.create("constraints", only_where_asked(volume));
+  crm_.create("constraints", volume.only_where_asked());
   crm_.remove(held_back(volume));
 }
 
 void Hand::wait_mounted(const ManagedVolume& volume, const std::string& node, const std::string& directory,
                         dev_t number) {
-  CrmView before = crm_.view(volume.primitive, node);
+  const CrmView before = crm_.view(volume.primitive, node);
   if (!before.hindrance.empty()) fail(before.hindrance + ": " + volume.id + " cannot be started here");
   if (!before.failures.empty()) crm_.cleanup(volume.primitive, node);
-  const auto wished = transient_attribute(crm_.cib(), node, volume.wish());
+  const std::string wished = crm_.attribute(node, volume.wish());
   crm_.set_attribute(node, volume.wish(), "mounted");
 
   const auto give_up = [&](const std::string& text) {
-    crm_.set_attribute(node, volume.wish(), wished == "mounted" ? std::nullopt : wished);
+    crm_.set_attribute(node, volume.wish(), wished == "mounted" ? "" : wished);
     fail(text);
   };
-  const auto end = host_.now() + kPatience;
-  for (auto look = host_.now() + kLook;; host_.pause(kGlance)) {
-    if (mounted(directory, number)) return;
-    if (host_.now() < look) continue;
+  const auto look = [&](bool late) {
     CrmView view;
     try {
-      view = crm_.view(volume.primitive, node);
+      view = crm_.view(volume.primitive, node, before);
     } catch (const Failure& failure) {
       view.hindrance = failure.what();  // it may tell at the next look
     }
-    for (const FailedAction& action : newer(view, before))
+    for (const FailedAction& action : view.failures)
       give_up(volume.id + " could not be started on " + node + ": " + action.reason);
-    if (host_.now() >= end)
+    if (late)
       give_up(volume.id + " is not mounted after " + std::to_string(kPatience.count() / 1000) + " s; " +
               (view.hindrance.empty() ? "crm_mon, and crm_simulate -L -s, tell what Pacemaker waits for"
                                       : view.hindrance));
-    look = host_.now() + kLook;
+  };
+  wait([&] { return mounted(directory, number); }, look);
+}
+
+void Hand::wait(const std::function<bool()>& done, const std::function<void(bool late)>& look) {
+  const auto end = host_.now() + kPatience;
+  for (auto next = host_.now() + kLook; !done(); host_.pause(kGlance)) {
+    if (host_.now() < next) continue;
+    look(host_.now() >= end);
+    next = host_.now() + kLook;
   }
 }
 

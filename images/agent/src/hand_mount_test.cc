@@ -6,11 +6,7 @@
 namespace o2member {
 namespace {
 
-using testing::HasSubstr;
-using testing::Not;
-using testing::StartsWith;
-
-class HandMount : public HandTest {};
+using HandMount = HandTest;
 
 TEST_F(HandMount, AKnownVolumeStartsHere) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt/");
@@ -30,7 +26,7 @@ TEST_F(HandMount, AnUnknownVolumeGetsAResourceThatRunsOnlyHere) {
     mounts(name, value);
   };
   EXPECT_EQ(mount(), "");
-  const auto volumes = managed_volumes(parse_xml(when_asked).value());
+  const auto volumes = managed_volumes(Xml(when_asked));
   ASSERT_EQ(volumes.size(), 1U) << when_asked;
   EXPECT_EQ(volumes[0].id, id);
   EXPECT_EQ(volumes[0].device, "/dev/shared0") << "the disk's own name may be another on another node";
@@ -54,7 +50,7 @@ TEST_F(HandMount, EverywhereLeavesNoConstraint) {
 TEST_F(HandMount, IsHeldBackUntilItsConstraintIsThere) {
   mounts_when_asked();
   const auto pacemaker = host.on_run;
-  host.on_run = [&](const std::vector<std::string>& argv) {
+  host.on_run = [&](const Argv& argv) {
     const auto answer = pacemaker(argv);
     if (!crm.resources.empty() && crm.constraints.empty()) {
       EXPECT_THAT(crm.resources, HasSubstr("name=\"target-role\" value=\"Stopped\""));
@@ -68,7 +64,7 @@ TEST_F(HandMount, WhoeverComesSecondFindsWhatTheFirstHasMade) {
   mounts_when_asked();
   const auto pacemaker = host.on_run;
   std::string first;
-  host.on_run = [&](const std::vector<std::string>& argv) {
+  host.on_run = [&](const Argv& argv) {
     // Another node makes it between this one's look and its try.
     if (first.empty() && argv[0] == "cibadmin" && argv[1] == "--create") {
       first = "made";
@@ -77,7 +73,7 @@ TEST_F(HandMount, WhoeverComesSecondFindsWhatTheFirstHasMade) {
     return pacemaker(argv);
   };
   EXPECT_EQ(mount(), "");
-  EXPECT_EQ(managed_volumes(parse_xml(crm.cib()).value()).size(), 1U);
+  EXPECT_EQ(managed_volumes(Xml(crm.cib())).size(), 1U);
   EXPECT_THAT(crm.resources, Not(HasSubstr("target-role")));
 }
 
@@ -111,7 +107,7 @@ TEST_F(HandMount, OptionsGoIntoTheResource) {
   mounts_when_asked();
   EXPECT_EQ(
       mount({.device = "/dev/sda", .directory = "/mnt", .options = {"rw", "noatime", "x-a", "_netdev"}}), "");
-  EXPECT_EQ(managed_volumes(parse_xml(crm.cib()).value()).at(0).options, "noatime");
+  EXPECT_EQ(managed_volumes(Xml(crm.cib())).at(0).options, "noatime");
 }
 
 TEST_F(HandMount, WhatDisagreesWithTheResourceIsRefused) {
@@ -130,8 +126,7 @@ TEST_F(HandMount, ADirectoryOfAnotherVolumeIsRefused) {
 }
 
 TEST_F(HandMount, TheSameVolumeOverAnotherPathIsKnownByItsUuid) {
-  host.devices["/dev/path2"] = makedev(8, 16);
-  host.superblocks["/dev/path2"] = host.superblocks["/dev/sda"];
+  host.add_disk("/dev/path2", makedev(8, 16));
   crm.resources = clone_xml("vol", "/dev/path2", "/srv");
   EXPECT_EQ(mount(), "vol-clone mounts /dev/sda on /srv, not on /mnt");
 }
@@ -162,10 +157,9 @@ TEST_F(HandMount, AnOlderFailureIsCleanedUpAndIsNoAnswer) {
     if (crm.attributes.contains("o2member-vol-clone") && host.now() > Clock::time_point(Milliseconds(5000)))
       mount_as_agent();
   };
-  const auto pacemaker = host.on_run;
-  host.on_run = [&](const std::vector<std::string>& argv) {
-    return argv[0] == "crm_resource" ? std::optional(CommandResult{0, ""}) : pacemaker(argv);
-  };
+  host.intercept([](const Argv& argv) {
+    return argv[0] == "crm_resource" ? FakeHost::Answer({0, ""}) : std::nullopt;
+  });
   EXPECT_EQ(mount(), "");
   EXPECT_THAT(host.calls_text(), HasSubstr("crm_resource --cleanup --resource vol --node node1"));
 }
@@ -180,7 +174,7 @@ TEST_F(HandMount, ALookThatFailsIsNoAnswer) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
   int looks = 0;
   const auto pacemaker = host.on_run;
-  host.on_run = [&](const std::vector<std::string>& argv) {
+  host.on_run = [&](const Argv& argv) {
     const bool fails = argv[0] == "crm_mon" && ++looks == 2;
     if (looks > 2) mount_as_agent();
     return fails ? std::optional(CommandResult{102, "Connection refused"}) : pacemaker(argv);
@@ -240,7 +234,7 @@ TEST_F(HandTest, AResourceNamesItsDiskAndNotItsUuid) {
     host.devices["/dev/disk/" + name] = host.devices["/dev/sda"];
   }
   EXPECT_EQ(mount(), "");
-  EXPECT_THAT(crm.resources, testing::HasSubstr("/dev/disk/by-id/wwn-0x6"));
+  EXPECT_THAT(crm.resources, HasSubstr("/dev/disk/by-id/wwn-0x6"));
 }
 
 }  // namespace

@@ -2,9 +2,6 @@
 #include <algorithm>
 
 #include "hand.h"
-#include "mounts.h"
-#include "state_file.h"
-#include "text.h"
 
 namespace o2member {
 
@@ -20,11 +17,8 @@ int Hand::umount(const UmountRequest& request) {
   const std::string node = require_node(bypass + " unmounts, and leaves this node a member of the volume");
   const auto guard = lock(*directory);
   const auto leaving = host_.lock(StateFile::leave_key(*directory), kPatience);
-  const std::string cib = crm_.cib_text();
-  const Element parsed = parse_xml(cib).value_or(Element{});
-  const auto all = managed_volumes(parsed);
-  const auto found =
-      std::ranges::find_if(all, [&](const ManagedVolume& volume) { return volume.directory == *directory; });
+  const auto all = crm_.volumes();
+  const auto found = std::ranges::find(all, *directory, &ManagedVolume::directory);
   if (found == all.end()) {
     host_.say("no resource of Pacemaker's has " + *directory + " any more: it is only unmounted");
     return unmount_only(request);
@@ -35,20 +29,20 @@ int Hand::umount(const UmountRequest& request) {
   const CrmView before = crm_.view(found->primitive, node);
   if (!before.hindrance.empty())
     fail(before.hindrance + ": " + found->id + " cannot be stopped here; " + bypass + " unmounts without it");
-  if (!request.force) refuse_if_used(*found, *mount, cib, node);
-  const bool made = !found->placed && crm_.create("constraints", not_where_unmounted(*found));
+  if (!request.force) refuse_if_used(*found, *mount, node);
+  const bool made = !found->placed && crm_.create("constraints", found->not_where_unmounted());
   // Asked whether it is in use, the kernel alone has the answer, and gives it by unmounting: a stop that
   // found the volume in use would fail, and this node be fenced for it.
   if (!request.force) {
     const CommandResult result = host_.run({"umount", "-i", mount->point});
     if (result.status != 0) {
-      if (made) crm_.remove(not_where_unmounted(*found));
+      if (made) crm_.remove(found->not_where_unmounted());
       fail(trimmed(result.output));
     }
   }
-  say_if(request.verbose, "asks Pacemaker to stop " + found->id + " on " + node);
+  if (request.verbose) host_.say("asks Pacemaker to stop " + found->id + " on " + node);
   crm_.set_attribute(node, found->wish(), "unmounted");
-  wait_left(*found, node, *directory, {.device = mount->source, .number = mount->device}, before);
+  wait_left(*found, node, *mount, before);
   return 0;
 }
 
@@ -90,8 +84,7 @@ int Hand::unmount_only(const UmountRequest& request) {
   return result.status;
 }
 
-void Hand::refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& cib,
-                          const std::string& node) {
+void Hand::refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& node) {
   const std::string force = ": umount -f takes these down too";
   Names others;
   for (const Mount& other : to_unmount(read_mounts(host_), {.device = mount.source, .number = mount.device}))
@@ -100,30 +93,28 @@ void Hand::refuse_if_used(const ManagedVolume& volume, const Mount& mount, const
   Names clients;
   for (const Export& exported : exports_within(host_, mount.point)) clients.insert(exported.client);
   if (!clients.empty()) fail(mount.point + " is exported to " + joined(clients, ", ") + force);
-  const Names dependent = crm_.stopped_with(cib, volume.id, node);
+  const Names dependent = crm_.stopped_with(volume.id, node);
   if (!dependent.empty()) fail(mount.point + " is needed here by " + joined(dependent, ", ") + force);
 }
 
-void Hand::wait_left(const ManagedVolume& volume, const std::string& node, const std::string& directory,
-                     const MountOf& which, const CrmView& before) {
+void Hand::wait_left(const ManagedVolume& volume, const std::string& node, const Mount& mount,
+                     const CrmView& before) {
   const auto left = [&] {
-    return !StateFile::read(host_, directory) && to_unmount(read_mounts(host_), which).empty();
+    return !StateFile::read(host_, volume.directory) &&
+           to_unmount(read_mounts(host_), {.device = mount.source, .number = mount.device}).empty();
   };
-  const auto end = host_.now() + kPatience;
-  for (auto look = host_.now() + kLook; !left(); host_.pause(kGlance)) {
-    if (host_.now() < look) continue;
-    const CrmView view = crm_.view(volume.primitive, node);
-    for (const FailedAction& action : newer(view, before))
+  wait(left, [&](bool late) {
+    const CrmView view = crm_.view(volume.primitive, node, before);
+    for (const FailedAction& action : view.failures)
       if (action.task == "stop")
         fail(volume.id + " could not be stopped on " + node +
              ", which may be fenced for it: " + action.reason);
-    if (host_.now() >= end)
+    if (late)
       fail(volume.id + " is not stopped after " + std::to_string(kPatience.count() / 1000) + " s; " +
            (view.hindrance.empty() ? "crm_mon tells what Pacemaker waits for" : view.hindrance));
-    look = host_.now() + kLook;
-  }
+  });
   // Between the umount and the stop the agent's monitor may have missed the mount.
-  if (!newer(crm_.view(volume.primitive, node), before).empty()) crm_.cleanup(volume.primitive, node);
+  if (!crm_.view(volume.primitive, node, before).failures.empty()) crm_.cleanup(volume.primitive, node);
 }
 
 }  // namespace o2member

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "state_file.h"
 #include "test/fake_crm.h"
 
 namespace o2member {
 namespace {
-
-using testing::HasSubstr;
-using testing::Not;
-using testing::StartsWith;
 
 /// A clone of an administrator's that runs here.
 class HandUmount : public HandTest {
@@ -89,7 +84,7 @@ TEST_F(HandUmount, ResourcesThatNeedItAreForTheForcedOneOnly) {
       "<rsc_action resource=\"late\" op=\"stop\" node=\"node1\"/>";
   EXPECT_EQ(umount(), "/mnt is needed here by db, web: umount -f takes these down too");
   EXPECT_THAT(crm.asked, HasSubstr("rsc=\"vol-clone\" node=\"node1\" score=\"-INFINITY\""));
-  EXPECT_TRUE(parse_xml(crm.asked).has_value());
+  EXPECT_TRUE(Xml(crm.asked));
   EXPECT_FALSE(host.files.contains("/run/o2member/vol-clone.question"));
   expect_untouched();
   EXPECT_EQ(umount({.target = "/mnt", .force = true}), "");
@@ -121,7 +116,7 @@ TEST_F(HandUmount, AMonitorThatMissedTheMountLeavesNoTrace) {
     stops(name, value);
   };
   EXPECT_EQ(umount(), "");
-  EXPECT_THAT(crm.failures, testing::IsEmpty());
+  EXPECT_THAT(crm.failures, IsEmpty());
 }
 
 TEST_F(HandUmount, WhatPacemakerDoesNotMountIsJustUnmounted) {
@@ -168,6 +163,38 @@ TEST_F(HandUmount, ALazyOneIsRefused) {
 TEST_F(HandUmount, TheDeviceStandsForItsDirectory) {
   EXPECT_EQ(umount({.target = "/dev/sda"}), "");
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "unmounted");
+}
+
+// As mount(8) and umount(8) 2.38 call their helpers.
+TEST(MountArguments, AreReadAsMountWritesThem) {
+  const auto request = mount_request({"/dev/sda", "/mnt", "-v", "-o", "rw,noatime"});
+  ASSERT_TRUE(request);
+  EXPECT_EQ(request->device, "/dev/sda");
+  EXPECT_EQ(request->directory, "/mnt");
+  EXPECT_THAT(request->options, ElementsAre("rw", "noatime"));
+  EXPECT_TRUE(request->verbose);
+  EXPECT_FALSE(request->fake);
+  const auto other = mount_request({"-fn", "-oro", "--", "/dev/sda", "/mnt"});
+  ASSERT_TRUE(other);
+  EXPECT_TRUE(other->fake);
+  EXPECT_THAT(other->options, ElementsAre("ro"));
+  EXPECT_TRUE(mount_request({"/dev/sda", "/mnt", "-N", "7", "-t", "o2member.x", "-s"})->other_namespace);
+}
+
+TEST(MountArguments, WrongOnesAreNone) {
+  EXPECT_FALSE(mount_request({"/dev/sda"}));
+  EXPECT_FALSE(mount_request({"/dev/sda", "/mnt", "/srv"}));
+  EXPECT_FALSE(mount_request({"/dev/sda", "/mnt", "-o"}));
+  EXPECT_FALSE(mount_request({"/dev/sda", "/mnt", "-q"}));
+}
+
+TEST(UmountArguments, AreReadAsUmountWritesThem) {
+  const auto request = umount_request({"/mnt", "-n", "-l", "-f", "-v", "-r"});
+  ASSERT_TRUE(request);
+  EXPECT_EQ(request->target, "/mnt");
+  EXPECT_TRUE(request->force && request->lazy && request->verbose && request->read_only);
+  EXPECT_FALSE(umount_request({"-f"}));
+  EXPECT_FALSE(umount_request({"/mnt", "-o", "x"}));
 }
 
 }  // namespace

@@ -6,9 +6,6 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "failure.h"
-#include "parameters.h"
-#include "region.h"
 #include "volume.h"
 
 namespace o2member {
@@ -21,22 +18,15 @@ constexpr unsigned long kUnanswered = 3;     // segments in a row; o2net's keepa
 
 // Nothing when the kernel has removed the device.
 std::optional<std::string> device_of(Host& host, const Mount& mount) {
-  for (const std::string& line :
-       lines_of(host.read("/sys/dev/block/" + mount.device + "/uevent").value_or("")))
+  for (const std::string& line : lines_of(host.text_of("/sys/dev/block/" + mount.device + "/uevent")))
     if (line.starts_with("DEVNAME=")) return "/dev/" + line.substr(line.find('=') + 1);
   return std::nullopt;
 }
 
 // MAJOR:MINOR of a mounted volume, without a read of its disk; empty without debugfs.
 std::string device_number(Host& host, const std::string& uuid) {
-  try {
-    auto words = words_of(host.read("/sys/kernel/debug/ocfs2/" + uuid + "/fs_state").value_or(""));
-    if (words.size() < 4) return {};
-    std::ranges::replace(words[3], ',', ':');  // Device => Id: 8,0
-    return words[3];
-  } catch (const Failure&) {
-    return {};
-  }
+  const auto words = words_of(fs_state(host, uuid).value_or(""));  // Device => Id: 8,0
+  return words.size() < 4 ? "" : replaced(words[3], ",", ":");
 }
 
 unsigned long hex_of(const std::string& text) {
@@ -68,22 +58,16 @@ std::string seconds_text(Clock::duration time) {
 // o2net keeps a connection that nothing gets through, so only TCP's counters tell.
 Connections Connections::to(Host& host, const ClusterTree& tree, const Names& peers) {
   enum Column { local = 1, remote = 2, state = 3, retransmits = 6, probes = 8 };
-  const auto attribute = [&](const std::string& node, const char* name) {
-    return trimmed(host.read(tree.node_path(node) + name).value_or(""));
-  };
-  const long port = number_of(attribute(tree.own(), "/ipv4_port"), kLastPort);
+  const long port = number_of(host.text_of(tree.node_path(tree.own()) + "/ipv4_port"), kLastPort);
   const auto is_o2net = [&](const std::string& end) {
     return static_cast<long>(hex_of(end.substr(end.find(':') + 1))) == port;
   };
   Connections all;
-  for (const std::string& line : lines_of(host.read("/proc/net/tcp").value_or(""))) {
-    const std::vector<std::string> words = words_of(line);
-    if (words.size() <= probes || words[state] != "01" ||
-        !(is_o2net(words[local]) || is_o2net(words[remote])))
-      continue;
+  for (const auto& words : rows_of(host.text_of("/proc/net/tcp"), probes + 1)) {
+    if (words[state] != "01" || !(is_o2net(words[local]) || is_o2net(words[remote]))) continue;
     const bool stalled = std::max(hex_of(words[retransmits]), hex_of(words[probes])) >= kUnanswered;
     for (const std::string& peer : peers)
-      if (hex_of(words[remote]) == ::inet_addr(attribute(peer, "/ipv4_address").c_str()))
+      if (hex_of(words[remote]) == ::inet_addr(host.text_of(tree.node_path(peer) + "/ipv4_address").c_str()))
         (stalled ? all.stalled : all.working).insert(peer);
   }
   all.stalled = minus(all.stalled, all.working);
@@ -181,16 +165,10 @@ void Health::trouble(const std::string& key, const std::string& text, std::optio
 
 Moments Health::recorded() const {
   Moments moments;
-  const std::vector<std::string> words = words_of(host_.read(path_).value_or(""));
-  for (size_t i = 0; i + 1 < words.size(); i += 2)
-    if (const long since = number_of(words[i + 1], 1L << 42); since >= 0)
-      moments.emplace(words[i], Milliseconds(since));
+  for (const auto& words : rows_of(host_.text_of(path_), 2))
+    if (const long since = number_of(words[1], 1L << 42); since >= 0)
+      moments.emplace(words[0], Milliseconds(since));
   return moments;
-}
-
-std::optional<Clock::time_point> Health::last_look() const {
-  const Moments moments = recorded();
-  return moments.contains("look") ? std::optional(moments.at("look")) : std::nullopt;
 }
 
 void keep_healthy(Host& host, const ClusterTree& tree, Milliseconds timeout, const AskMembers& members) {
@@ -199,7 +177,7 @@ void keep_healthy(Host& host, const ClusterTree& tree, Milliseconds timeout, con
   for (const std::string& uuid : regions_of(host, tree.path())) {
     Region region(host, tree, uuid);
     if (!region.is_mounted()) continue;
-    Names others = minus(region.members(), {tree.own()});
+    Names others = region.peers();
     if (others.empty())
       std::erase_if(mounts,
                     [own = device_number(host, uuid)](const Mount& mount) { return mount.device == own; });

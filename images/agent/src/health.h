@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "cluster_tree.h"
-#include "manager.h"
 #include "mounts.h"
 #include "node_source.h"
+#include "parameters.h"
+#include "region.h"
 
 namespace o2member {
 
@@ -32,14 +28,18 @@ class Health {
  public:
   /// `owner` names the record. `timeout`: how long trouble may last; 0: nothing is looked at.
   Health(Host& host, const std::string& owner, Milliseconds timeout)
-      : host_(host), path_("/run/o2member/" + owner + ".health"), timeout_(timeout) {}
+      : host_(host), path_(kRun + owner + ".health"), timeout_(timeout) {}
 
   /// Logs any trouble. Returns why this node has to be fenced for the others to go on; empty: it has not.
   std::string look(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
                    const AskMembers& members);
   /// Whether the last look returned a reason.
   bool has_given_up() const { return recorded().contains("fatal"); }
-  std::optional<Clock::time_point> last_look() const;
+  /// Whether there was a look, and none for so long.
+  bool is_older_than(Milliseconds time) const {
+    const Moments moments = recorded();
+    return moments.contains("look") && host_.now() - moments.at("look") > time;
+  }
   void forget() const { host_.remove_file(path_); }
 
  private:

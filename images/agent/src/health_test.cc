@@ -6,9 +6,6 @@
 namespace o2member {
 namespace {
 
-using std::chrono::seconds;
-using testing::HasSubstr;
-
 class Disk : public AgentTest {
  protected:
   Disk() {
@@ -23,8 +20,7 @@ class Disk : public AgentTest {
 
 TEST_F(Disk, ThatIsGoneHasTheNodeFencedWithoutAUmount) {
   host.files.erase("/sys/dev/block/8:0/uevent");
-  EXPECT_EQ(run("monitor"), Ocf::generic);
-  EXPECT_THAT(host.said_text(), HasSubstr("the disk /dev/shared0 of /mnt is gone"));
+  EXPECT_TRUE(ends("monitor", Ocf::generic, "the disk /dev/shared0 of /mnt is gone"));
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.calls_text(), "");
 }

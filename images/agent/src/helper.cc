@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "helper.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -12,11 +11,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <iterator>
-#include <map>
-
-#include "failure.h"
 
 namespace o2member {
 
@@ -25,12 +19,6 @@ namespace {
 constexpr const char* kOomScore = "/proc/self/oom_score_adj";
 constexpr Milliseconds kStartAgain{1000};
 constexpr int kStuck = 8;  // processes for one node that cannot be killed
-
-std::string oom_score() {
-  std::string score;
-  std::ifstream(kOomScore) >> score;
-  return score;
-}
 
 /// What a fork of a watch at work has taken along: connections to corosync that must end with the watch, and
 /// locks.
@@ -42,10 +30,7 @@ void close_all_but(int kept) {
 }  // namespace
 
 bool set_oom_score(const std::string& score) {
-  const int fd = ::open(kOomScore, O_WRONLY | O_CLOEXEC);
-  const bool set = fd >= 0 && ::write(fd, score.data(), score.size()) == static_cast<ssize_t>(score.size());
-  if (fd >= 0) ::close(fd);
-  return set;
+  return system_host().write(kOomScore, score) == 0;
 }
 
 // The process that looks after the work. It ends with the watch: its socket is closed then.
@@ -160,8 +145,8 @@ class Helper::Process {
 };
 
 Helper::Helper(Work work, Milliseconds limit, Milliseconds silence)
-    : work_(std::move(work)), limit_(limit), silence_(silence), oom_score_(oom_score()) {
-  if (!start()) throw Failure(Ocf::generic, "no helper process can be started: " + errno_text(errno));
+    : work_(std::move(work)), limit_(limit), silence_(silence), oom_score_(system_host().text_of(kOomScore)) {
+  if (!start()) fail("no helper process can be started: " + errno_text(errno));
 }
 
 Helper::~Helper() {
@@ -229,6 +214,18 @@ bool Helper::next(Result& result) {
   }
   if (size == 0 || (socket_ >= 0 && errno == ECONNRESET)) start_again();
   return false;
+}
+
+bool Rounds::look(Clock::time_point now) {
+  bool ended = false;
+  for (Helper::Result result{}; helper_.next(result);) ended = true;
+  running_ = running_ && !ended;
+  if (wanted_ && !running_ && now >= again_at_ && helper_.ask(0, 1, "")) {
+    again_at_ = now + pause_;
+    running_ = true;
+    wanted_ = false;
+  }
+  return ended;
 }
 
 Helper::Work shell_command(const std::string& command) {

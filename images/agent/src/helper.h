@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <sys/types.h>
-
 #include <array>
 #include <bitset>
 #include <cstdint>
-#include <functional>
-#include <string>
 
 #include "host.h"
 
@@ -20,7 +16,7 @@ bool set_oom_score(const std::string& score);
 /// Does what may take long or hang, each piece in a process of its own, so that the watch, whose memory is
 /// locked and whose disk may hang, neither waits nor forks. One piece at a time for a node. When the process
 /// that looks after them is gone another one is started, and does again what it was asked for.
-class Helper {
+class Helper : Pinned {
  public:
   struct Result {
     uint32_t node;
@@ -35,9 +31,7 @@ class Helper {
   /// is short, but not the work, which has the score that this process had. Throws Failure.
   /// With `silence`, the caller is taken for hung and killed when it has had no work done for so long.
   Helper(Work work, Milliseconds limit, Milliseconds silence = {});
-  Helper(const Helper&) = delete;
-  Helper& operator=(const Helper&) = delete;
-  ~Helper();
+  ~Helper() override;
 
   /// Readable when there is something for next(); -1 while no process can be started.
   int descriptor() const { return socket_; }
@@ -67,6 +61,26 @@ class Helper {
   Clock::time_point again_at_{};
   std::array<Request, 256> asked_{};  ///< by node
   std::bitset<256> open_;             ///< of these, those without a result
+};
+
+/// One piece of work that a Helper does whenever it is wanted, with at least `pause` from start to start.
+class Rounds {
+ public:
+  Rounds(Helper::Work work, Milliseconds pause, Milliseconds limit, Milliseconds silence = {})
+      : helper_(std::move(work), limit, silence), pause_(pause) {}
+
+  int descriptor() const { return helper_.descriptor(); }
+  /// It begins at the next look() after the pause.
+  void want() { wanted_ = true; }
+  /// True when one has ended, well or not, since the last look.
+  bool look(Clock::time_point now);
+
+ private:
+  Helper helper_;
+  const Milliseconds pause_;
+  bool wanted_ = false;
+  bool running_ = false;
+  Clock::time_point again_at_{};
 };
 
 /// `command`, run by /bin/sh with the name as its last argument.

@@ -2,17 +2,15 @@
 #include "helper.h"
 
 #include <fcntl.h>
-#include <gtest/gtest.h>
-#include <poll.h>
 #include <signal.h>
 #include <sys/ptrace.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
-#include <filesystem>
 #include <fstream>
-#include <memory>
+
+#include "test/testing.h"
+#include "unread_volumes.h"
+#include "volume_watch.h"
 
 namespace o2member {
 namespace {
@@ -22,28 +20,14 @@ constexpr Milliseconds kLong{600'000};
 Helper::Result wait_result(Helper& helper) {
   Helper::Result result{};
   for (;;) {
-    pollfd ready{helper.descriptor(), POLLIN, 0};
-    EXPECT_EQ(::poll(&ready, 1, 60'000), 1) << "no answer within a minute";
+    const bool readable = is_readable_in_a_minute(helper.descriptor());
+    EXPECT_TRUE(readable);
     // That the process is gone is readable, too.
-    if (helper.next(result) || ready.revents == 0) return result;
+    if (helper.next(result) || !readable) return result;
   }
 }
 
-class HelperTest : public testing::Test {
- protected:
-  ~HelperTest() override { std::filesystem::remove_all(dir_); }
-  static std::string make_dir() {
-    std::string dir = "/tmp/o2member-XXXXXX";
-    EXPECT_NE(::mkdtemp(dir.data()), nullptr);
-    return dir;
-  }
-  std::string make_fifo() const {
-    const std::string path = dir_ + "/fifo";
-    EXPECT_EQ(::mkfifo(path.c_str(), 0600), 0);
-    return path;
-  }
-  const std::string dir_ = make_dir();
-};
+using HelperTest = DirectoryTest;
 
 TEST_F(HelperTest, TheExitStatusIsTheProof) {
   Helper helper(shell_command("test node2 ="), kLong);
@@ -150,9 +134,7 @@ TEST_F(HelperTest, NothingThatTheWatchHasOpenStaysOpenWithIt) {
 }
 
 std::string score_of(const std::string& process) {
-  std::string score;
-  std::ifstream("/proc/" + process + "/oom_score_adj") >> score;
-  return score;
+  return system_host().text_of("/proc/" + process + "/oom_score_adj");
 }
 
 TEST_F(HelperTest, OnlyTheProcessIsSparedWhenMemoryIsShort) {
@@ -182,10 +164,85 @@ TEST_F(HelperTest, ACallerThatHangsIsKilled) {
 }
 
 TEST_F(HelperTest, AReadThatHangsIsNotWaitedFor) {
-  const auto host = make_system_host();
+  Host* const host = &system_host();
   EXPECT_TRUE(host->disk_answers("/dev/zero", kLong));
   EXPECT_FALSE(host->disk_answers("/dev/null", kLong));
   EXPECT_FALSE(host->disk_answers(make_fifo(), Milliseconds(50)));
+}
+
+TEST(RoundsTest, AResolverThatHangsKeepsNoFencingBack) {
+  Rounds sync([](const char* /*name*/) { return ::pause(); }, seconds(2), kLong);
+  SharedFences fences("test node2 =");
+  sync.want();
+  EXPECT_FALSE(sync.look(Clock::now()));
+  ASSERT_TRUE(fences.ask(2, "node2", {}, Clock::now()));
+  ASSERT_TRUE(is_readable_in_a_minute(fences.descriptor()));
+  SharedFences::Result result{};
+  ASSERT_TRUE(fences.next(result));
+  EXPECT_TRUE(result.success);
+  EXPECT_FALSE(sync.look(Clock::now())) << "it is at it still";
+}
+
+TEST(RoundsTest, EachThatIsWantedEndsOnceAndNotAllAtOnce) {
+  Rounds sync([](const char* /*name*/) { return 1; }, seconds(2), kLong);
+  auto now = Clock::now();
+  EXPECT_FALSE(sync.look(now));
+  for (int i = 0; i < 2; ++i) {
+    sync.want();
+    EXPECT_FALSE(sync.look(now));
+    ASSERT_TRUE(is_readable_in_a_minute(sync.descriptor()));
+    EXPECT_TRUE(sync.look(now));
+    EXPECT_FALSE(sync.look(now));
+    sync.want();
+    EXPECT_FALSE(sync.look(now + Milliseconds(1999))) << "one has only just been done";
+    now += Milliseconds(2000);
+  }
+}
+
+Names names_of(const std::vector<UnreadVolumes::Found>& found) {
+  Names names;
+  for (const auto& one : found) names.insert(one.name);
+  return names;
+}
+
+/// Waits for the helper.
+std::vector<UnreadVolumes::Found> next(UnreadVolumes& volumes, Clock::time_point now) {
+  while (is_readable_in_a_minute(volumes.descriptor()))
+    if (auto found = volumes.look(now); !found.empty()) return found;
+  return {};
+}
+
+TEST(UnreadVolumesTest, OneThatHangsAndOneThatIsMissingKeepNoOtherBack) {
+  const std::string uuid(32, 'A');
+  UnreadVolumes volumes({"/dev/hangs", "/dev/missing", "/dev/good", uuid},
+                        [](const std::string& device) -> std::optional<Volume> {
+                          while (device == "/dev/hangs") ::pause();
+                          if (device == "/dev/missing") return std::nullopt;
+                          return Volume{.uuid = std::string(32, 'B'), .cluster = "sixteencharsname"};
+                        });
+  const auto now = Clock::now();
+  EXPECT_EQ(names_of(volumes.look(now)), Names{uuid});
+  const auto found = next(volumes, now);
+  ASSERT_EQ(names_of(found), Names{"/dev/good"});
+  EXPECT_EQ(found[0].volume.uuid, std::string(32, 'B'));
+  EXPECT_EQ(found[0].volume.cluster, "sixteencharsname");
+  EXPECT_FALSE(found[0].volume.local);
+  EXPECT_THAT(volumes.look(now), IsEmpty()) << "each is told once";
+  EXPECT_TRUE(volumes.any());
+}
+
+TEST(UnreadVolumesTest, WhatIsOfNoUseIsReadAgain) {
+  UnreadVolumes volumes({"/dev/good"}, [](const std::string&) { return Volume{.uuid = "A", .cluster = ""}; });
+  auto now = Clock::now();
+  volumes.look(now);
+  ASSERT_EQ(names_of(next(volumes, now)), Names{"/dev/good"});
+  EXPECT_FALSE(volumes.any());
+  volumes.again("/dev/good", now);
+  EXPECT_TRUE(volumes.any());
+  EXPECT_THAT(volumes.look(now), IsEmpty()) << "not at once";
+  now += std::chrono::seconds(3);
+  volumes.look(now);
+  EXPECT_EQ(names_of(next(volumes, now)), Names{"/dev/good"});
 }
 
 }  // namespace

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "holders.h"
-
 #include <algorithm>
 #include <climits>
-#include <map>
 
-#include "failure.h"
+#include "mounts.h"
 
 namespace o2member {
 
@@ -13,21 +10,17 @@ namespace {
 
 constexpr size_t kNamed = 8;  // processes in one line
 
-std::vector<std::string> names_in(Host& host, const std::string& directory) {
-  return host.list(directory).value_or(std::vector<std::string>{});
-}
-
 bool is_below(const std::string& path, const std::vector<Mount>& mounts) {
   return std::ranges::any_of(mounts, [&](const Mount& mount) { return is_within(path, mount.point); });
 }
 
 bool uses(Host& host, const Process& process, const std::vector<Mount>& mounts) {
   std::vector<std::string> links = {"/cwd", "/root", "/exe"};
-  for (const std::string& fd : names_in(host, process.path() + "/fd")) links.push_back("/fd/" + fd);
+  for (const std::string& fd : host.names_in(process.path() + "/fd")) links.push_back("/fd/" + fd);
   for (const std::string& link : links)
     if (const auto target = host.link_target(process.path() + link); target && is_below(*target, mounts))
       return true;
-  for (const std::string& line : lines_of(host.read(process.path() + "/maps").value_or("")))
+  for (const std::string& line : lines_of(host.text_of(process.path() + "/maps")))
     if (const size_t file = line.find('/'); file != std::string::npos && is_below(line.substr(file), mounts))
       return true;
   return false;
@@ -37,16 +30,16 @@ bool uses(Host& host, const Process& process, const std::vector<Mount>& mounts) 
 
 std::vector<Process> processes(Host& host) {
   std::vector<Process> all;
-  for (const std::string& entry : names_in(host, "/proc"))
+  for (const std::string& entry : host.names_in("/proc"))
     if (const long pid = number_of(entry, INT_MAX); pid > 0)
-      all.push_back({static_cast<pid_t>(pid), trimmed(host.read("/proc/" + entry + "/comm").value_or(""))});
+      all.push_back({static_cast<pid_t>(pid), host.text_of("/proc/" + entry + "/comm")});
   return all;
 }
 
 Holders Holders::of(Host& host, const MountOf& which) {
   Holders holders;
   const std::vector<Mount> here = to_unmount(read_mounts(host), which);
-  for (const std::string& name : names_in(host, "/sys/block"))
+  for (const std::string& name : host.names_in("/sys/block"))
     if (const auto file = host.read("/sys/block/" + name + "/loop/backing_file");
         file && is_below(trimmed(*file), here))
       holders.loops.insert("/dev/" + name);

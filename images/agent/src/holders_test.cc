@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "holders.h"
 
 #include "test/agent_fixture.h"
 
 namespace o2member {
 namespace {
-
-using testing::HasSubstr;
-using testing::Not;
 
 /// Used by a shell, a database and a loop device; pid 40 and 50 only seem to use it.
 class Held : public AgentTest {
@@ -30,9 +26,7 @@ class Held : public AgentTest {
 };
 
 TEST_F(Held, AStopThatFailsNamesThemAndEndsNobody) {
-  EXPECT_EQ(run("stop"), Ocf::generic);
-  EXPECT_THAT(host.said_text(),
-              HasSubstr("used by /dev/loop0, bash (pid 10), db (pid 20), db (pid 30) (see"));
+  EXPECT_TRUE(ends("stop", Ocf::generic, "used by /dev/loop0, bash (pid 10), db (pid 20), db (pid 30) (see"));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("kill")));
 }
 
@@ -42,8 +36,8 @@ TEST_F(Held, ForceUnmountAsksFirstAndThenKills) {
     if (host.calls_text().find("kill -9 10") != std::string::npos) host.busy.clear();
   };
   EXPECT_EQ(run("stop"), Ocf::success);
-  EXPECT_THAT(host.calls_text(), testing::StartsWith("umount /mnt, kill -15 10, kill -15 20, kill -15 30, "
-                                                     "losetup --detach /dev/loop0, umount /mnt, umount"));
+  EXPECT_THAT(host.calls_text(), StartsWith("umount /mnt, kill -15 10, kill -15 20, kill -15 30, "
+                                            "losetup --detach /dev/loop0, umount /mnt, umount"));
 }
 
 TEST_F(Held, AMountInAnotherNamespaceIsNamedAndIsNoStop) {

@@ -8,38 +8,75 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <string>
-#include <vector>
+#include <stdexcept>
+
+#include "text.h"
 
 namespace o2member {
 
 using Clock = std::chrono::steady_clock;
 using Milliseconds = std::chrono::milliseconds;
 
-struct CommandResult {
-  int status = 0;      ///< exit code; 127: no such program; 128 + n: ended by signal n
-  std::string output;  ///< stdout and stderr as they came
+/// By node.
+using Moments = std::map<std::string, Clock::time_point, std::less<>>;
+
+/// Exit codes of an OCF resource agent (OCF Resource Agent API 1.1, "Actions and exit status"). What
+/// Pacemaker makes of a failure: 2 to 5 keep the resource off this node, 6 off every node.
+enum class Ocf : int {
+  success = 0,
+  generic = 1,        ///< failed, may be tried again
+  args = 2,           ///< the parameters do not fit this machine
+  unimplemented = 3,  ///< no such action
+  permission = 4,     ///< not root
+  installed = 5,      ///< something that is needed is not on this machine
+  configured = 6,     ///< the parameters are wrong by themselves, wherever they are read
+  not_running = 7,    ///< cleanly stopped
 };
 
-/// Something held until the object goes.
-class Guard {
+/// What ended an action; the text says what, where, and what to do about it.
+class Failure : public std::runtime_error {
  public:
-  Guard() = default;
-  Guard(const Guard&) = delete;
-  Guard& operator=(const Guard&) = delete;
-  virtual ~Guard() = default;
+  Failure(Ocf code, const std::string& text) : std::runtime_error(text), code_(code) {}
+  Ocf code() const { return code_; }
+  /// Whether trying again is of no use until somebody changes the configuration.
+  bool is_mistake() const { return code_ == Ocf::configured || code_ == Ocf::args; }
+
+ private:
+  Ocf code_;
 };
+
+[[noreturn]] inline void fail(const std::string& text) {
+  throw Failure(Ocf::generic, text);
+}
+
+/// Locks and notes: a reboot ends mounts and memberships with them.
+inline const std::string kRun = "/run/o2member/";
+inline constexpr int kNoProgram = 127;
+
+struct CommandResult {
+  int status = 0;      ///< exit code; kNoProgram; 128 + n: ended by signal n
+  std::string output;  ///< stdout and stderr as they came
+
+  std::string told(const std::string& command) const {
+    return command + " ended with " + std::to_string(status) + ": " + trimmed(output);
+  }
+};
+
+/// Base of what is neither copied nor moved: interfaces, and what holds something until it goes.
+class Pinned {
+ public:
+  Pinned() = default;
+  Pinned(const Pinned&) = delete;
+  Pinned& operator=(const Pinned&) = delete;
+  virtual ~Pinned() = default;
+};
+using Lock = std::unique_ptr<Pinned>;
 
 /// The machine as the agent sees it: file calls, commands, time. Paths are absolute. Calls that return int
 /// return 0 or an errno. link_target(), read(), is_directory() and list() throw Failure where something may
 /// be there and cannot be looked at: that is not to be taken for nothing.
-class Host {
+class Host : Pinned {
  public:
-  Host() = default;
-  Host(const Host&) = delete;
-  Host& operator=(const Host&) = delete;
-  virtual ~Host() = default;
-
   virtual int make_directory(const std::string& path) = 0;
   virtual int remove_directory(const std::string& path) = 0;
   virtual int make_link(const std::string& target, const std::string& path) = 0;
@@ -52,6 +89,8 @@ class Host {
   virtual int replace(const std::string& path, const std::string& text) = 0;
   /// Nothing where there is no such file.
   virtual std::optional<std::string> read(const std::string& path) = 0;
+  /// The same without blanks around it; empty where there is none.
+  std::string text_of(const std::string& path) { return trimmed(read(path).value_or("")); }
   enum class From {
     disk,   ///< what is there now, whoever wrote it
     cache,  ///< what this machine has read before, as far as it keeps that: waits for no disk that hangs
@@ -64,8 +103,9 @@ class Host {
   /// Without links, as the kernel shows it; `path` itself if it does not exist.
   virtual std::string real_path(const std::string& path) = 0;
   virtual bool is_directory(const std::string& path) = 0;
-  /// Names in a directory, sorted; nothing where there is none.
-  virtual std::optional<std::vector<std::string>> list(const std::string& path) = 0;
+  /// Names in a directory; nothing where there is none.
+  virtual std::optional<Names> list(const std::string& path) = 0;
+  Names names_in(const std::string& path) { return list(path).value_or(Names{}); }
   /// Number of a block device, links followed; nothing if it is none.
   virtual std::optional<dev_t> block_device(const std::string& path) = 0;
 
@@ -79,7 +119,7 @@ class Host {
   virtual void signal(pid_t pid, int number) = 0;
   /// One lock of this name on the machine; nothing when somebody else has it until `limit` is over. Throws
   /// Failure where that cannot be known.
-  virtual std::unique_ptr<Guard> lock(const std::string& name, Milliseconds limit) = 0;
+  virtual Lock lock(const std::string& name, Milliseconds limit) = 0;
 
   virtual Clock::time_point now() = 0;
   /// Seconds since 1970, by a clock that may be set at any time.
@@ -90,6 +130,8 @@ class Host {
   virtual void say(const std::string& text) = 0;
   /// The same, and Pacemaker shows it as what ended the action (crm_mon: exit-reason).
   virtual void reason(const std::string& text) = 0;
+  /// Does `work`, and only says a Failure of it; false after one.
+  bool tries(const std::function<void()>& work, const std::string& preface = "");
 };
 
 /// A line for the administrator, made without an allocation; cut at 255 bytes, and lost where it would have
@@ -100,6 +142,17 @@ class Host {
 std::string errno_text(int error);
 
 /// The machine itself.
-std::unique_ptr<Host> make_system_host();
+Host& system_host();
+
+/// As execv(3) takes them.
+std::vector<char*> argv_of(const std::vector<std::string>& words);
+
+/// Why nobody could connect to this address; empty when somebody answers, if only to refuse.
+std::string unreachable(const std::string& address, int port);
+
+/// Tells whoever started this process as a service that it is ready, as sd_notify(3) has it. `socket`: a
+/// path, or an abstract name after '@', as NOTIFY_SOCKET has it; nothing happens when it is empty. False: it
+/// could not be told, and errno says why.
+bool tell_ready(const std::string& socket);
 
 }  // namespace o2member

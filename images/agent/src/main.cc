@@ -2,18 +2,13 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <iostream>
 #include <iterator>
-#include <string>
-#include <vector>
 
 #include "agent.h"
 #include "check.h"
-#include "hand_command.h"
+#include "hand.h"
 #include "sbd.h"
-#include "sync.h"
 #include "watch.h"
 
 namespace o2member {
@@ -33,33 +28,20 @@ Membership of OCFS2 volumes from a cluster manager, for kernels with the heartbe
 
   ocf ACTION   acts as the resource agent ocf:o2lab:o2member: start, stop, monitor, notify,
                validate-all, meta-data; parameters come as OCF_RESKEY_* in the environment
-  check        says what each node has and lacks for a volume, with the command that mends it, and
-               ends with status 0 when the volume is mounted on all of them, else 1. Asks the
-               other nodes by ssh.
-  sync         brings the nodes in configfs into step with corosync's nodelist: names, numbers
-               (the nodeid, 1 to 254), addresses of link N (default 0), o2net's port (default
-               7777). What a mounted volume may use is not changed. The agent and the watch do
-               the same by themselves: where N is not the default, give it to them, too
-               (parameters link and port).
-  watch        keeps the members of volumes (devices, or UUIDs) with corosync alone, until
-               SIGTERM; SIGHUP: reads the nodelist again. A node that vanishes stays a member
-               until `COMMAND NODENAME` has ended with status 0, which proves it dead; without
-               --fence that is `o2member sbd`. It is run after the patience (corosync's token
-               timeout, at least 2000 ms), or, for nodes that were not there when the first node
-               came in, after the startup patience (20000 ms). A command that runs longer than the
-               fence timeout (120000 ms; 600000 without --fence) has failed. After that time, or
-               three failures, the next node tries, too. A node whose disk or connections hang for
-               the stall timeout (120000 ms) resets itself.
-  sbd          resets a node by a message on the disks of sbd(8), SBD_DEVICE in /etc/default/sbd,
-               and ends with status 0 once that is proven.
-  mount        asks Pacemaker to mount the volume on this node: mount(8) calls it for the type
-               o2member. A volume that no resource mounts gets one by /etc/o2member/volume.xml or
-               /usr/share/o2member/volume.xml. mount -t ocfs2 is the way past it.
-  umount       asks Pacemaker to stop the volume on this node; -f: with what depends on it.
-               umount(8) calls it for every OCFS2 volume, and what Pacemaker does not mount is
-               just unmounted. umount -i is the way past it.
+  check        says what each node has and lacks for a volume, with the command that mends it;
+               ends with status 0 when the volume is mounted on all of them, else 1
+  sync         makes the nodes in configfs from corosync's nodelist, as the agent and the watch do;
+               --link (0) and --port (7777) say where OCFS2 connects
+  watch        keeps the members of volumes (devices, or UUIDs) with corosync alone, until SIGTERM.
+               A node that vanishes stays a member until `COMMAND NODENAME` has ended with status
+               0, which proves it dead; without --fence that is `o2member sbd`
+  sbd          resets a node by a message on the disks of sbd(8), and ends with status 0 once that
+               is proven
+  mount        asks Pacemaker to mount the volume on this node; mount -t ocfs2 is the way past it
+  umount       asks Pacemaker to stop the volume on this node, with -f also what depends on it;
+               umount -i is the way past it
 
-o2member(8) leads from mkfs.ocfs2 to a volume that fails over.
+o2member(8) has each option with its default, and leads from mkfs.ocfs2 to a volume that fails over.
 )";
 
 class Usage : public std::runtime_error {
@@ -72,25 +54,18 @@ int ocf(const std::string& action) {
     std::fputs(meta_data().c_str(), stdout);
     return 0;
   }
-  const std::unique_ptr<Host> host = make_system_host();
   const Environment environment = environment_of_process();
-  Pacemaker manager(*host, value_of(environment, "OCF_RESOURCE_INSTANCE"));
+  Pacemaker manager(system_host(), value_of(environment, "OCF_RESOURCE_INSTANCE"));
   const Parameters parameters = Parameters::from(environment);
-  const auto sync = [&] {
-    Sync(*host, {.configfs = parameters.configfs,
-                 .cluster = parameters.cluster,
-                 .link = parameters.link,
-                 .port = parameters.port})
-        .run(Corosync().read(parameters.link));
-  };
-  return static_cast<int>(Agent(*host, manager, environment, sync, corosync_members).run(action));
+  const auto sync = [&] { Sync(system_host(), parameters).run(corosync_nodes(parameters.link)); };
+  return static_cast<int>(Agent(system_host(), manager, environment, sync, corosync_members).run(action));
 }
 
 /// --name VALUE pairs.
-Environment options_of(const std::vector<std::string>& arguments, const std::vector<std::string>& known) {
+Environment options_of(const std::vector<std::string>& arguments, const std::string& known) {
   Environment options;
   for (size_t i = 1; i < arguments.size(); i += 2) {
-    if (std::find(known.begin(), known.end(), arguments[i]) == known.end())
+    if (!names_of(known + " --cluster --link --port").contains(arguments[i]))
       throw Usage("unknown option " + arguments[i]);
     if (i + 1 == arguments.size()) throw Usage(arguments[i] + " needs a value");
     options[arguments[i]] = arguments[i + 1];
@@ -106,15 +81,18 @@ int number_option(const Environment& options, const std::string& name, int other
   return static_cast<int>(number);
 }
 
+void take_sync_options(const Environment& given, SyncOptions& options) {
+  options = {.configfs = value_of(given, "--configfs", kConfigfs),
+             .cluster = value_of(given, "--cluster"),
+             .link = number_option(given, "--link", 0, kLastLink),
+             .port = number_option(given, "--port", kO2netPort, kLastPort)};
+}
+
 int sync(const std::vector<std::string>& arguments) {
-  const Environment given = options_of(arguments, {"--configfs", "--cluster", "--link", "--port"});
-  const SyncOptions options{.configfs = value_of(given, "--configfs", kConfigfs),
-                            .cluster = value_of(given, "--cluster"),
-                            .link = number_option(given, "--link", 0, kLastLink),
-                            .port = number_option(given, "--port", kO2netPort, kLastPort)};
-  const std::unique_ptr<Host> host = make_system_host();
-  const ClusterNodes nodes = Corosync().read(options.link);
-  Sync(*host, options).run(nodes);
+  SyncOptions options;
+  take_sync_options(options_of(arguments, "--configfs"), options);
+  const ClusterNodes nodes = corosync_nodes(options.link);
+  Sync(system_host(), options).run(nodes);
   for (const ClusterNode& node : nodes.nodes)
     std::printf("%u %s %s%s\n", node.id, node.name.c_str(), node.address.c_str(),
                 node.id == nodes.own ? " *" : "");
@@ -128,31 +106,21 @@ int check(std::vector<std::string> arguments) {
     if (options.device[0] != '/') throw Usage("DEVICE is an absolute path, not " + options.device);
     arguments.pop_back();
   }
-  const Environment given = options_of(arguments, {"--nodes", "--uuid", "--cluster", "--link", "--port"});
+  const Environment given = options_of(arguments, "--nodes --uuid");
   const std::string nodes = value_of(given, "--nodes", "all");
   if (nodes != "all" && nodes != "own") throw Usage("--nodes is all or own, not " + nodes);
   options.uuid = value_of(given, "--uuid");
-  options.cluster = value_of(given, "--cluster");
-  options.link = number_option(given, "--link", 0, kLastLink);
-  options.port = number_option(given, "--port", kO2netPort, kLastPort);
+  take_sync_options(given, options);
   if (::geteuid() != 0) throw Failure(Ocf::permission, "only root can check what a volume needs");
-  const std::unique_ptr<Host> host = make_system_host();
-  Corosync corosync;
-  Check check(*host, corosync, options);
-  const std::vector<Finding> findings = check.here();
+  Check check(system_host(), corosync_nodes, options);
   const auto print = [](const std::string& text) { std::fputs(text.c_str(), stdout); };
-  print(report(check.own_name(), findings));
-  const bool ready = std::ranges::all_of(findings, [](const Finding& one) { return one.lacking.empty(); });
+  const bool ready = check.here(print);
   return (nodes == "own" || check.others(print)) && ready ? 0 : 1;
 }
 
 constexpr int kLongest = 3600'000;                               // ms
 constexpr const char* kFenceTimeout = "O2MEMBER_FENCE_TIMEOUT";  // in ms, for what the watch runs
 constexpr const char* kBySbd = "PATH=$PATH:/usr/sbin:/sbin exec o2member sbd";
-
-bool has_sbd() {
-  return !sbd_disks(*make_system_host(), environment_of_process()).empty();
-}
 
 void check_fence(const std::string& command) {
   if (command.empty())
@@ -166,11 +134,10 @@ void check_fence(const std::string& command) {
 }
 
 int sbd(const std::string& node) {
-  const std::unique_ptr<Host> host = make_system_host();
   const Environment environment = environment_of_process();
   const long limit = number_of(value_of(environment, kFenceTimeout), kLongest);
-  end_by_sbd(*host, sbd_disks(*host, environment), node, "reset", Milliseconds(limit > 0 ? limit : kLongest),
-             node, corosync_members);
+  end_by_sbd(system_host(), sbd_disks(system_host(), environment), node, "reset",
+             Milliseconds(limit > 0 ? limit : kLongest), node, corosync_members);
   return 0;
 }
 
@@ -185,18 +152,15 @@ int watch_command(const std::vector<std::string>& arguments) {
     }
   }
   const Environment given =
-      options_of(others, {"--fence", "--configfs", "--cluster", "--patience", "--startup-patience",
-                          "--fence-timeout", "--stall-timeout", "--link", "--port"});
-  const bool by_sbd = !given.contains("--fence") && has_sbd();
+      options_of(others, "--fence --configfs --patience --startup-patience --fence-timeout --stall-timeout");
+  take_sync_options(given, options);
+  const bool by_sbd =
+      !given.contains("--fence") && !sbd_disks(system_host(), environment_of_process()).empty();
   options.fence = by_sbd ? kBySbd : value_of(given, "--fence");
-  options.configfs = value_of(given, "--configfs", kConfigfs);
-  options.cluster = value_of(given, "--cluster");
   options.patience = {.lost = Milliseconds(number_option(given, "--patience", 2000, kLongest)),
                       .startup = Milliseconds(number_option(given, "--startup-patience", 20'000, kLongest))};
   options.fence_limit =
       Milliseconds(number_option(given, "--fence-timeout", by_sbd ? 600'000 : 120'000, kLongest));
-  options.link = number_option(given, "--link", 0, kLastLink);
-  options.port = number_option(given, "--port", kO2netPort, kLastPort);
   options.patience_given = given.contains("--patience");
   options.by_sbd = options.fence.find("o2member sbd") != std::string::npos;
   const int stall = number_option(given, "--stall-timeout", kStallSeconds * 1000, kLongest);
@@ -221,7 +185,7 @@ int fence_o2sbd(const std::vector<std::string>& arguments) {
   if (arguments.size() > 1) options += "port=" + arguments[1] + "\n";
   if (arguments.empty()) options.assign(std::istreambuf_iterator<char>(std::cin), {});
   std::string output;
-  const int status = fence_agent(*make_system_host(), options, output, corosync_members);
+  const int status = fence_agent(system_host(), options, output, corosync_members);
   std::fputs(output.c_str(), stdout);
   return status;
 }
@@ -258,7 +222,5 @@ int main_of(const std::string& called, const std::vector<std::string>& arguments
 }  // namespace o2member
 
 int main(int argc, char** argv) {
-  const std::string path = argv[0];
-  return o2member::main_of(path.substr(path.find_last_of('/') + 1),
-                           std::vector<std::string>(argv + 1, argv + argc));
+  return o2member::main_of(o2member::last_component(argv[0]), {argv + 1, argv + argc});
 }

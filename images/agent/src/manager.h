@@ -1,19 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <ctime>
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "host.h"
-#include "text.h"
+#include "xml.h"
 
 namespace o2member {
 
-/// By node.
-using Moments = std::map<std::string, Clock::time_point, std::less<>>;
+/// Exit codes of Pacemaker's tools (crm_error(8)).
+inline constexpr int kCrmDisconnected = 102;
+inline constexpr int kCrmNoSuch = 105;
+inline constexpr int kCrmExists = 108;
+
+inline const std::vector<std::string> kShowNodes = {"crm_mon", "--one-shot", "--output-as=xml",
+                                                    "--include=none,nodes,options,fencing"};
+
+/// The id of a resource without the number of a clone's instance.
+inline std::string without_instance(const std::string& id) {
+  return id.substr(0, id.find(':'));
+}
 
 /// What the cluster manager knows of a node.
 enum class NodeState {
@@ -28,12 +32,8 @@ enum class NodeState {
 /// Why a node in this state may still write, and what to do about it.
 std::string why_unproven(const std::string& node, NodeState state);
 
-class Manager {
+class Manager : Pinned {
  public:
-  Manager() = default;
-  Manager(const Manager&) = delete;
-  Manager& operator=(const Manager&) = delete;
-  virtual ~Manager() = default;
   /// Of each of `nodes`, all from one look: asking takes seconds on a busy machine. A fencing that ended
   /// before `since` was of an earlier life, and proves nothing.
   virtual std::map<std::string, NodeState> states_of(const Names& nodes, const Moments& since) = 0;
@@ -61,22 +61,23 @@ class Pacemaker : public Manager {
   Names back_since(const Moments& since) override;
   std::string requirement_of(const std::string& resource) override;
   /// Of all nodes that what crm_mon --output-as=xml has printed tells of.
-  static std::map<std::string, NodeState> states_in(const std::string& xml);
+  static std::map<std::string, NodeState> states_in(const Xml& shown);
   /// The nodes that have no manager and of which `status`, that section of the CIB, remembers no o2member
   /// that runs: the history of `resource` there ends with a stop or with a probe that found nothing. Fencing
   /// erases it, but so does a cluster manager that is stopped everywhere: none at all counts where the node
   /// is among the `fenced`.
-  static Names gone_in(const std::string& status, const Names& fenced, const std::string& resource = "");
+  static Names gone_in(const Xml& status, const Names& fenced, const std::string& resource = "");
 
  private:
-  Names fenced_since(const std::string& shown, const Moments& since);
-  std::optional<std::string> ask(const std::vector<std::string>& argv);
+  Names fenced_since(const Xml& shown, const Moments& since);
+  /// An empty element, and said why, when the tool fails.
+  Xml ask(const std::vector<std::string>& argv);
   Host& host_;
   const std::string resource_;
 };
 
 /// When each node was last fenced with success, in seconds since 1970, by what crm_mon --output-as=xml has
 /// printed; 0 where the time cannot be read.
-std::map<std::string, std::time_t> fenced_in(const std::string& shown);
+std::map<std::string, std::time_t> fenced_in(const Xml& shown);
 
 }  // namespace o2member

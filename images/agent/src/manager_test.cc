@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "manager.h"
 
-#include <gtest/gtest.h>
-
-#include "failure.h"
 #include "test/agent_fixture.h"
 
 namespace o2member {
@@ -28,19 +25,19 @@ std::string node(const std::string& name, const std::string& online, const std::
 
 TEST(PacemakerState, TellsOnlineDownAndUnclean) {
   const auto states = Pacemaker::states_in(
-      crm_mon("true", node("node10", "false", "false") + node("node1", "true", "false") +
-                          node("node2", "false", "true") + node("node3", "true", "true")));
+      Xml(crm_mon("true", node("node10", "false", "false") + node("node1", "true", "false") +
+                              node("node2", "false", "true") + node("node3", "true", "true"))));
   EXPECT_EQ(states.at("node1"), NodeState::online);
   EXPECT_EQ(states.at("node10"), NodeState::down);
   EXPECT_EQ(states.at("node2"), NodeState::unclean);
   EXPECT_EQ(states.at("node3"), NodeState::unclean) << "in the membership, but with a failed stop";
   EXPECT_EQ(states.size(), 4U) << "the names as they are, no part of one";
-  EXPECT_TRUE(Pacemaker::states_in("").empty());
+  EXPECT_TRUE(Pacemaker::states_in(Xml("")).empty());
 }
 
 TEST(PacemakerState, WithoutFencingNobodyIsProvenDown) {
   const auto states = Pacemaker::states_in(
-      crm_mon("false", node("node1", "true", "false") + node("node2", "false", "false")));
+      Xml(crm_mon("false", node("node1", "true", "false") + node("node2", "false", "false"))));
   EXPECT_EQ(states.at("node2"), NodeState::unclean);
   EXPECT_EQ(states.at("node1"), NodeState::online);
 }
@@ -130,7 +127,7 @@ TEST(PacemakerState, AFencingOfAnEarlierLifeProvesNothing) {
 
 TEST(PacemakerState, AMonitorThatWasUnderWayDoesNotHideTheStop) {
   const auto gone = [](const std::string& operations) {
-    return Pacemaker::gone_in("<status>" + history("node2", operations) + "</status>", {});
+    return Pacemaker::gone_in(Xml("<status>" + history("node2", operations) + "</status>"), {});
   };
   EXPECT_EQ(gone(operation("monitor", -1, 193) + operation("stop", 20, 0)), Names{"node2"});
   EXPECT_EQ(gone(operation("monitor", -1, 193)), Names{});
@@ -188,17 +185,17 @@ std::string fence_at(const std::string& target, const std::string& completed,
 }
 
 TEST(FenceHistory, HasTheLastSuccessOfEachNodeWhateverTheTimeIsWrittenLike) {
-  const auto fenced = fenced_in(
+  const auto fenced = fenced_in(Xml(
       "<r><fence_history>" + fence_at("utc", "2026-12-18 15:31:04Z") +
       fence_at("utc", "2026-12-17 15:31:04Z") + fence_at("fraction", "2026-12-18 15:31:04.250000Z") +
       fence_at("east", "2026-12-18 16:31:04 +01:00") + fence_at("west", "2026-12-18 10:01:04.123456 -05:30") +
       fence_at("other", "Fri Dec 18 15:31:04 2026") + fence_at("on", "2026-12-18 15:31:04Z", "on") +
-      fence_at("failed", "2026-12-18 15:31:04Z", "off", "failed") + "</fence_history></r>");
+      fence_at("failed", "2026-12-18 15:31:04Z", "off", "failed") + "</fence_history></r>"));
   const std::time_t when = 1'797'607'864;
   const std::map<std::string, std::time_t> all = {
       {"utc", when}, {"fraction", when}, {"east", when}, {"west", when}, {"other", 0}};
   EXPECT_EQ(fenced, all);
-  EXPECT_TRUE(fenced_in("no XML").empty());
+  EXPECT_TRUE(fenced_in(Xml("no XML")).empty());
 }
 
 // What `crm_resource --refresh` leaves of a node in maintenance.

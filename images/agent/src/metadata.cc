@@ -3,6 +3,20 @@
 
 namespace o2member {
 
+namespace {
+
+/// `otherwise`: its default; none: it is required, and no two resources have the same.
+std::string parameter(const std::string& name, const std::string& type, const char* otherwise,
+                      const std::string& brief, const std::string& text) {
+  const std::string needed = otherwise == nullptr ? "1" : "0";
+  return "<parameter name=\"" + name + "\" unique=\"" + needed + "\" required=\"" + needed +
+         "\">\n<longdesc lang=\"en\">" + text + "</longdesc>\n<shortdesc lang=\"en\">" + brief +
+         "</shortdesc>\n<content type=\"" + type +
+         (otherwise == nullptr ? "" : std::string("\" default=\"") + otherwise) + "\"/>\n</parameter>\n";
+}
+
+}  // namespace
+
 std::string meta_data() {
   return R"(<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
@@ -17,59 +31,32 @@ The nodes that OCFS2 uses come from corosync by "o2member sync"; their names the
 </longdesc>
 <shortdesc lang="en">OCFS2 volume with membership from the cluster manager</shortdesc>
 <parameters>
-<parameter name="device" unique="1" required="1">
-<longdesc lang="en">Block device of the volume, by a name that is the same on every node.</longdesc>
-<shortdesc lang="en">block device</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="directory" unique="1" required="1">
-<longdesc lang="en">Where to mount it. Made if it is not there.</longdesc>
-<shortdesc lang="en">mount point</shortdesc>
-<content type="string"/>
-</parameter>
-<parameter name="fstype" unique="0" required="0">
-<longdesc lang="en">Type of the file system. Only ocfs2 can be shared by this agent; anything else is refused.</longdesc>
-<shortdesc lang="en">file system type</shortdesc>
-<content type="string" default="ocfs2"/>
-</parameter>
-<parameter name="options" unique="0" required="0">
-<longdesc lang="en">Options for mount, comma-separated.</longdesc>
-<shortdesc lang="en">mount options</shortdesc>
-<content type="string" default=""/>
-</parameter>
-<parameter name="cluster" unique="0" required="0">
-<longdesc lang="en">Name of the cluster in configfs, where it is not the cluster_name of corosync.conf.</longdesc>
-<shortdesc lang="en">cluster name</shortdesc>
-<content type="string" default=""/>
-</parameter>
-<parameter name="configfs" unique="0" required="0">
-<longdesc lang="en">Where the node manager's clusters are in configfs.</longdesc>
-<shortdesc lang="en">configfs directory</shortdesc>
-<content type="string" default="/sys/kernel/config/cluster"/>
-</parameter>
-<parameter name="link" unique="0" required="0">
-<longdesc lang="en">Link of corosync's network whose addresses OCFS2 connects to, the same for every volume.</longdesc>
-<shortdesc lang="en">number of the link</shortdesc>
-<content type="integer" default="0"/>
-</parameter>
-<parameter name="port" unique="0" required="0">
-<longdesc lang="en">TCP port that OCFS2 connects to, the same on every node and for every volume.</longdesc>
-<shortdesc lang="en">TCP port</shortdesc>
-<content type="integer" default="7777"/>
-</parameter>
-<parameter name="force_unmount" unique="0" required="0">
-<longdesc lang="en">Whether stop kills the processes and detaches the loop devices that use the volume. Without it such a stop
-fails, and the node is fenced.</longdesc>
-<shortdesc lang="en">end what uses the volume</shortdesc>
-<content type="boolean" default="false"/>
-</parameter>
-<parameter name="stall_timeout" unique="0" required="0">
-<longdesc lang="en">Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. Must be longer
-than storage and network take to fail over. 0: they are not checked.</longdesc>
-<shortdesc lang="en">limit for a disk or connection that hangs</shortdesc>
-<content type="integer" default="120"/>
-</parameter>
-</parameters>
+)" +
+         parameter("device", "string", nullptr, "block device",
+                   "Block device of the volume, by a name that is the same on every node.") +
+         parameter("directory", "string", nullptr, "mount point",
+                   "Where to mount it. Made if it is not there.") +
+         parameter(
+             "fstype", "string", "ocfs2", "file system type",
+             "Type of the file system. Only ocfs2 can be shared by this agent; anything else is refused.") +
+         parameter("options", "string", "", "mount options", "Options for mount, comma-separated.") +
+         parameter("cluster", "string", "", "cluster name",
+                   "Name of the cluster in configfs, where it is not the cluster_name of corosync.conf.") +
+         parameter("configfs", "string", kConfigfs, "configfs directory",
+                   "Where the node manager's clusters are in configfs.") +
+         parameter(
+             "link", "integer", "0", "number of the link",
+             "Link of corosync's network whose addresses OCFS2 connects to, the same for every volume.") +
+         parameter("port", "integer", "7777", "TCP port",
+                   "TCP port that OCFS2 connects to, the same on every node and for every volume.") +
+         parameter("force_unmount", "boolean", "false", "end what uses the volume",
+                   "Whether stop kills the processes and detaches the loop devices that use the volume. "
+                   "Without it such a stop fails, and the node is fenced.") +
+         parameter(
+             "stall_timeout", "integer", "120", "limit for a disk or connection that hangs",
+             "Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. "
+             "Must be longer than storage and network take to fail over. 0: they are not checked.") +
+         R"(</parameters>
 <actions>
 <action name="start" timeout="120s"/>
 <action name="stop" timeout="120s"/>

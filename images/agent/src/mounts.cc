@@ -4,11 +4,7 @@
 #include <sys/sysmacros.h>
 
 #include <algorithm>
-#include <functional>
 #include <tuple>
-
-#include "failure.h"
-#include "text.h"
 
 namespace o2member {
 
@@ -24,18 +20,13 @@ std::string backing_of(Host& host, const std::string& device) {
 
 }  // namespace
 
-bool Mount::read_only() const {
-  return super_options == "ro" || super_options.starts_with("ro,");
-}
-
 std::vector<Mount> read_mounts(Host& host, const std::string& process) {
   const auto text = host.read(process + "/mountinfo");
-  if (!text) throw Failure(Ocf::generic, process + "/mountinfo cannot be read: is /proc mounted?");
+  if (!text) fail(process + "/mountinfo cannot be read: is /proc mounted?");
   std::vector<Mount> mounts;
-  for (const std::string& line : lines_of(*text)) {
-    const std::vector<std::string> words = words_of(line);
-    const auto dash = std::find(words.begin(), words.end(), "-");
-    if (words.size() < 6 || words.end() - dash < 4) continue;
+  for (const auto& words : rows_of(*text, 6)) {
+    const auto dash = std::ranges::find(words, "-");
+    if (words.end() - dash < 4) continue;
     mounts.push_back({.device = words[2],
                       .point = unescaped(words[4]),
                       .fstype = dash[1],
@@ -81,12 +72,32 @@ std::vector<Mount> to_unmount(const std::vector<Mount>& mounts, const MountOf& w
 
 std::vector<Export> exports_within(Host& host, const std::string& directory) {
   std::vector<Export> exports;
-  for (const std::string& line : lines_of(host.read("/var/lib/nfs/etab").value_or(""))) {
-    const std::vector<std::string> words = words_of(line);
-    if (words.size() >= 2 && is_within(unescaped(words[0]), directory))
+  for (const auto& words : rows_of(host.text_of("/var/lib/nfs/etab"), 2))
+    if (is_within(unescaped(words[0]), directory))
       exports.push_back({.path = unescaped(words[0]), .client = words[1].substr(0, words[1].find('('))});
-  }
   return exports;
+}
+
+std::optional<StateFile> StateFile::read(Host& host, const std::string& directory) {
+  const std::vector<std::string> words = words_of(host.text_of(path(directory)));
+  if (words.size() < 2) return std::nullopt;
+  return StateFile{.uuid = words[0], .number = words[1]};
+}
+
+int StateFile::write(Host& host, const std::string& directory) const {
+  host.make_directory(without_slash(kRun));
+  return host.replace(path(directory), uuid + " " + number + "\n");
+}
+
+std::vector<std::string> StateFile::directories(Host& host) {
+  std::vector<std::string> found;
+  for (const std::string& name : host.names_in(without_slash(kRun))) {
+    if (!name.ends_with(".state")) continue;
+    std::string& directory = found.emplace_back();
+    for (size_t i = 0; i < name.rfind('.'); ++i)
+      directory += name[i] == '%' && name[++i] == '-' ? '/' : name[i];
+  }
+  return found;
 }
 
 }  // namespace o2member

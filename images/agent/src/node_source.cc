@@ -6,16 +6,12 @@
 #include <netdb.h>
 
 #include <cstdlib>
-#include <memory>
-#include <optional>
-
-#include "failure.h"
 
 namespace o2member {
 
 namespace {
 
-class Cmap {
+class Cmap : Pinned {
  public:
   Cmap() {
     const cs_error_t error = cmap_initialize(&handle_);
@@ -23,9 +19,7 @@ class Cmap {
       throw Failure(Ocf::installed,
                     std::string("corosync does not answer (") + cs_strerror(error) + "): is it running?");
   }
-  Cmap(const Cmap&) = delete;
-  Cmap& operator=(const Cmap&) = delete;
-  ~Cmap() { cmap_finalize(handle_); }
+  ~Cmap() override { cmap_finalize(handle_); }
 
   std::string text(const std::string& key) const {
     char* value = nullptr;
@@ -55,11 +49,10 @@ bool is_address(const std::string& text) {
 bool is_there(int error, const std::string& key) {
   if (error == CS_OK) return true;
   if (error == CS_ERR_NOT_EXIST) return false;
-  throw Failure(Ocf::generic,
-                "corosync does not tell " + key + ": " + cs_strerror(static_cast<cs_error_t>(error)));
+  fail("corosync does not tell " + key + ": " + cs_strerror(static_cast<cs_error_t>(error)));
 }
 
-ClusterNodes Corosync::read(int link) {
+ClusterNodes corosync_nodes(int link) {
   const Cmap cmap;
   ClusterNodes all;
   all.cluster = cmap.text("totem.cluster_name");
@@ -85,7 +78,7 @@ ClusterNodes Corosync::read(int link) {
 std::optional<Names> corosync_members() {
   try {
     Names members;
-    for (const ClusterNode& node : Corosync().read(0).nodes)
+    for (const ClusterNode& node : corosync_nodes(0).nodes)
       if (node.joined) members.insert(node.name);
     return members;
   } catch (const Failure&) {

@@ -2,12 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <optional>
-#include <string>
-#include <vector>
 
-#include "text.h"
+#include "host.h"
 
 namespace o2member {
 
@@ -25,22 +21,9 @@ struct ClusterNodes {
   uint32_t token = 0;  ///< ms until corosync misses a node
 };
 
-/// Who is configured to be in the cluster, running or not.
-class NodeSource {
- public:
-  NodeSource() = default;
-  NodeSource(const NodeSource&) = delete;
-  NodeSource& operator=(const NodeSource&) = delete;
-  virtual ~NodeSource() = default;
-  /// Addresses are those of this link of the manager's network, from 0. Throws Failure.
-  virtual ClusterNodes read(int link) = 0;
-};
-
-/// corosync's cmap: nodelist.node.*, totem.cluster_name (corosync.conf(5), cmap_keys(7)).
-class Corosync : public NodeSource {
- public:
-  ClusterNodes read(int link) override;
-};
+/// Who is configured to be in the cluster, running or not, by corosync's cmap (corosync.conf(5),
+/// cmap_keys(7)). Addresses are those of this link of its network, from 0. Throws Failure.
+ClusterNodes corosync_nodes(int link);
 
 /// Who is a member of corosync now; nothing when it does not answer.
 std::optional<Names> corosync_members();

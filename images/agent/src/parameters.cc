@@ -3,11 +3,6 @@
 
 #include <unistd.h>
 
-#include "failure.h"
-#include "text.h"
-
-extern char** environ;
-
 namespace o2member {
 
 namespace {
@@ -42,11 +37,6 @@ Environment environment_of_process() {
   return environment;
 }
 
-std::string value_of(const Environment& environment, const std::string& name, const std::string& otherwise) {
-  const auto found = environment.find(name);
-  return found == environment.end() || found->second.empty() ? otherwise : found->second;
-}
-
 std::string meta_of(const Environment& environment, const std::string& name, const std::string& otherwise) {
   return value_of(environment, "OCF_RESKEY_CRM_meta_" + name, otherwise);
 }
@@ -75,8 +65,7 @@ Parameters Parameters::from(const Environment& environment) {
   take_number("port", kLastPort, parameters.port);
   take_number("stall_timeout", 3600, parameters.stall_timeout);
   parameters.force_unmount = is_true(value_of(environment, "OCF_RESKEY_force_unmount"));
-  for (std::string* path : {&parameters.directory, &parameters.configfs})
-    while (path->size() > 1 && path->back() == '/') path->pop_back();
+  for (std::string* path : {&parameters.directory, &parameters.configfs}) *path = without_slash(*path);
   return parameters;
 }
 
@@ -131,10 +120,6 @@ Names Notification::members() const {
   // Stops come before starts in a transition: what stops and starts again is not there in between.
   if (operation != "stop") names.insert(start.begin(), start.end());
   return names;
-}
-
-Names Notification::gone() const {
-  return is("post", "stop") ? stop : Names{};
 }
 
 }  // namespace o2member

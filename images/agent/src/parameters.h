@@ -1,18 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <map>
-#include <string>
-
 #include "host.h"
-#include "text.h"
 
 namespace o2member {
 
-using Environment = std::map<std::string, std::string, std::less<>>;
-
 inline constexpr const char* kConfigfs = "/sys/kernel/config/cluster";
-
 inline constexpr int kO2netPort = 7777;
 inline constexpr int kLastLink = 7;
 inline constexpr int kLastPort = 65535;
@@ -21,26 +14,27 @@ inline constexpr int kStallSeconds = 120;
 
 /// Environment of this process.
 Environment environment_of_process();
-/// Value, or `otherwise` where the variable is not set or empty.
-std::string value_of(const Environment& environment, const std::string& name,
-                     const std::string& otherwise = "");
 /// Pacemaker's meta attribute of this name, which it hands to agents as OCF_RESKEY_CRM_meta_NAME.
 std::string meta_of(const Environment& environment, const std::string& name,
                     const std::string& otherwise = "");
 /// The limit that Pacemaker has set for this action, which it names in milliseconds.
 Milliseconds action_timeout(const Environment& environment, Milliseconds otherwise);
 
-/// What the resource is, from OCF_RESKEY_*.
-struct Parameters {
+/// Where the kernel has the nodes, and how they connect.
+struct SyncOptions {
+  std::string configfs = kConfigfs;
+  std::string cluster;    ///< empty: the cluster manager's name of it, or the one that there is
+  int link = 0;           ///< of the cluster manager's network: where o2net's addresses come from
+  int port = kO2netPort;  ///< of o2net, the same everywhere
+};
+
+/// What the resource is, from OCF_RESKEY_*. A number is -1 where what was given is none.
+struct Parameters : SyncOptions {
   std::string device;
   std::string directory;  ///< without a slash at the end
   std::string fstype = "ocfs2";
   std::string options;
-  std::string cluster;  ///< empty: the one that there is
-  std::string configfs = kConfigfs;
-  int link = 0;           ///< of the cluster manager's network, 0 to 7; -1: what was given is none
-  int port = kO2netPort;  ///< of o2net, 1 to 65535; the same
-  int stall_timeout = kStallSeconds;  ///< seconds, see Health; the same
+  int stall_timeout = kStallSeconds;  ///< see Health
   bool force_unmount = false;         ///< stop ends what uses the volume
 
   static Parameters from(const Environment& environment);
@@ -71,7 +65,7 @@ struct Notification {
   /// Who is none any more: only what a post-stop notification names. That a node is missing from the active
   /// list is no reason: the notification that follows a fencing carries no such list at all, and others may
   /// be sent while a lost node is not fenced yet.
-  Names gone() const;
+  Names gone() const { return is("post", "stop") ? stop : Names{}; }
 };
 
 }  // namespace o2member

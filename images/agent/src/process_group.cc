@@ -4,11 +4,6 @@
 #include <sys/uio.h>
 
 #include <algorithm>
-#include <cstring>
-#include <exception>
-
-#include "failure.h"
-#include "watch_core.h"
 
 namespace o2member {
 
@@ -17,12 +12,6 @@ namespace {
 constexpr Milliseconds kAgain{10};
 constexpr Milliseconds kGoodBye{10'000};
 
-ProcessGroup& group_of(cpg_handle_t handle) {
-  void* context = nullptr;
-  cpg_context_get(handle, &context);
-  return *static_cast<ProcessGroup*>(context);
-}
-
 NodeSet set_of(const cpg_address* nodes, size_t count) {
   NodeSet set;
   for (size_t i = 0; i < count; ++i)
@@ -30,7 +19,7 @@ NodeSet set_of(const cpg_address* nodes, size_t count) {
   return set;
 }
 
-constexpr uint32_t kMagic = 0x6f326d71;  // "o2mq"
+constexpr uint32_t kInquiryMagic = 0x6f326d71;  // "o2mq"
 constexpr const char* kName = "o2member";
 
 }  // namespace
@@ -45,10 +34,13 @@ cs_error_t insist(Host& host, Milliseconds limit, const std::function<cs_error_t
 
 // No exception may go through corosync's C. What was told is lost then, so that the connection ends, too: the
 // next begins with what configfs has.
-template <typename Handle>
-void ProcessGroup::guarded(ProcessGroup& group, const Handle& handle) {
+template <typename Work>
+void ProcessGroup::guarded(cpg_handle_t handle, const Work& work) {
+  void* context = nullptr;
+  cpg_context_get(handle, &context);
+  ProcessGroup& group = *static_cast<ProcessGroup*>(context);
   try {
-    handle();
+    work(group);
   } catch (const std::exception& failure) {
     group.host_.say(failure.what());
     group.failed_ = true;
@@ -57,8 +49,7 @@ void ProcessGroup::guarded(ProcessGroup& group, const Handle& handle) {
 
 void ProcessGroup::on_message(cpg_handle_t handle, const cpg_name* /*group*/, uint32_t node, uint32_t /*pid*/,
                               void* data, size_t size) {
-  ProcessGroup& group = group_of(handle);
-  guarded(group, [&] { group.message(node, data, size); });
+  guarded(handle, [&](ProcessGroup& group) { group.message(node, data, size); });
 }
 
 void ProcessGroup::on_change(cpg_handle_t handle, const cpg_name* /*group*/, const cpg_address* members,
@@ -70,8 +61,9 @@ void ProcessGroup::on_change(cpg_handle_t handle, const cpg_name* /*group*/, con
   for (size_t i = 0; i < gone_count; ++i)
     if (gone[i].nodeid < kMaxNodes) (gone[i].reason == CPG_REASON_LEAVE ? left : lost).set(gone[i].nodeid);
   // A watch that was started again may be back before the end of the last one is told.
-  ProcessGroup& group = group_of(handle);
-  guarded(group, [&] { group.changed(now, set_of(joined, joined_count), left & ~now, lost & ~now); });
+  guarded(handle, [&](ProcessGroup& group) {
+    group.changed(now, set_of(joined, joined_count), left & ~now, lost & ~now);
+  });
 }
 
 int ProcessGroup::descriptor() const {
@@ -92,7 +84,7 @@ void ProcessGroup::disconnect() {
 uint32_t ProcessGroup::open() {
   cpg_callbacks_t callbacks{.cpg_deliver_fn = on_message, .cpg_confchg_fn = on_change};
   if (const cs_error_t error = cpg_initialize(&handle_, &callbacks); error != CS_OK)
-    throw Failure(Ocf::generic, std::string("corosync's process groups: ") + cs_strerror(error));
+    fail(std::string("corosync's process groups: ") + cs_strerror(error));
   connected_ = true;
   failed_ = false;
   cpg_context_set(handle_, this);
@@ -105,7 +97,7 @@ void ProcessGroup::join(const std::string& name) {
   name_.length = static_cast<uint32_t>(name.size());
   std::memcpy(name_.value, name.data(), name.size());
   if (const cs_error_t error = cpg_join(handle_, &name_); error != CS_OK)
-    throw Failure(Ocf::generic, "cannot join the group " + name + ": " + cs_strerror(error));
+    fail("cannot join the group " + name + ": " + cs_strerror(error));
 }
 
 bool ProcessGroup::say_good_bye() {
@@ -120,23 +112,17 @@ bool ProcessGroup::multicast(const void* data, size_t size) {
 
 Inquiry::Bytes Inquiry::encode() const {
   Bytes bytes{};
-  uint8_t* at = wire::put(bytes.data(), kMagic);
-  at = wire::put(at, static_cast<uint8_t>(type));
-  at = wire::put(at, number);
-  std::memcpy(at, uuid.data(), std::min<size_t>(uuid.size(), 32));
+  std::memcpy(wire::put(bytes.data(), kInquiryMagic, type, number), uuid.data(),
+              std::min<size_t>(uuid.size(), 32));
   return bytes;
 }
 
 bool Inquiry::decode(const void* data, size_t size, Inquiry& inquiry) {
   if (size != kSize) return false;
   uint32_t magic = 0;
-  uint8_t type = 0;
-  const uint8_t* at = wire::get(static_cast<const uint8_t*>(data), magic);
-  at = wire::get(at, type);
-  at = wire::get(at, inquiry.number);
+  const uint8_t* at = wire::get(data, magic, inquiry.type, inquiry.number);
   inquiry.uuid.assign(at, at + 32);
-  inquiry.type = static_cast<Type>(type);
-  return magic == kMagic && type >= 1 && type <= 2 &&
+  return magic == kInquiryMagic && (inquiry.type == Type::question || inquiry.type == Type::answer) &&
          inquiry.uuid.find_first_not_of("0123456789ABCDEF") == std::string::npos;
 }
 
@@ -155,9 +141,5 @@ void WatchGroup::message(uint32_t from, const void* data, size_t size) {
   Inquiry inquiry;
   if (Inquiry::decode(data, size, inquiry)) told_(from, inquiry);
 }
-
-// Who is in a volume's group counts, not who is in this one.
-void WatchGroup::changed(const NodeSet& /*members*/, const NodeSet& /*joined*/, const NodeSet& /*left*/,
-                         const NodeSet& /*lost*/) {}
 
 }  // namespace o2member

@@ -3,12 +3,6 @@
 
 #include <corosync/cpg.h>
 
-#include <array>
-#include <cstdint>
-#include <functional>
-#include <string>
-
-#include "host.h"
 #include "watch_core.h"
 
 namespace o2member {
@@ -19,12 +13,10 @@ cs_error_t insist(Host& host, Milliseconds limit, const std::function<cs_error_t
 
 /// One of corosync's closed process groups: everything that is sent in it, and every change of who is in it,
 /// reaches all in one order. What comes calls message() and changed() from dispatch(), on its thread.
-class ProcessGroup {
+class ProcessGroup : Pinned {
  public:
   explicit ProcessGroup(Host& host) : host_(host) {}
-  ProcessGroup(const ProcessGroup&) = delete;
-  ProcessGroup& operator=(const ProcessGroup&) = delete;
-  virtual ~ProcessGroup() { disconnect(); }
+  ~ProcessGroup() override { disconnect(); }
 
   /// -1 while there is no connection.
   int descriptor() const;
@@ -54,8 +46,8 @@ class ProcessGroup {
                         size_t member_count, const cpg_address* gone, size_t gone_count,
                         const cpg_address* joined, size_t joined_count);
 
-  template <typename Handle>
-  static void guarded(ProcessGroup& group, const Handle& handle);
+  template <typename Work>
+  static void guarded(cpg_handle_t handle, const Work& work);
 
   Host& host_;
   cpg_handle_t handle_ = 0;
@@ -93,8 +85,8 @@ class WatchGroup : public ProcessGroup {
 
  private:
   void message(uint32_t from, const void* data, size_t size) override;
-  void changed(const NodeSet& members, const NodeSet& joined, const NodeSet& left,
-               const NodeSet& lost) override;
+  /// Who is in a volume's group counts, not who is in this one.
+  void changed(const NodeSet&, const NodeSet&, const NodeSet&, const NodeSet&) override {}
 
   const Told told_;
 };

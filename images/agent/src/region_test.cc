@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "region.h"
 
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
-#include "failure.h"
 #include "test/fake_host.h"
+#include "volume.h"
 
 namespace o2member {
 namespace {
@@ -59,6 +56,28 @@ TEST_F(RegionTest, SinceWhenAMemberLivesIsNotedAsLongAsItIsOne) {
 TEST_F(RegionTest, ANodeWhoseNumberCannotBeReadIsNotNone) {
   host.unreadable = {{std::string(kRoot) + "/lab/node/node2/num", ENOMEM}};
   EXPECT_THROW(ClusterTree::find(host, kRoot, "lab"), Failure);
+}
+
+TEST(VolumeRead, UuidIsCapitalHexadecimal) {
+  FakeHost host;
+  const auto volume = Volume::read(host, "/dev/shared0");
+  ASSERT_TRUE(volume);
+  EXPECT_EQ(volume->uuid, kUuid);
+  EXPECT_EQ(volume->cluster, "lab");
+}
+
+TEST(VolumeRead, AnOldSuperblockOfAnotherBlockSizeIsNotTaken) {
+  FakeHost host;
+  host.superblocks["/dev/shared0"] = Superblock{.block_bits = 9}.bytes();
+  EXPECT_FALSE(Volume::read(host, "/dev/shared0"));
+  host.superblocks["/dev/shared0"] = std::string(512, '\0');
+  EXPECT_FALSE(Volume::read(host, "/dev/shared0"));
+}
+
+TEST(VolumeRead, AClusterNameMayFillItsField) {
+  FakeHost host;
+  host.superblocks["/dev/shared0"] = Superblock{.cluster = "sixteencharsname"}.bytes();
+  EXPECT_EQ(Volume::read(host, "/dev/shared0")->cluster, "sixteencharsname");
 }
 
 }  // namespace

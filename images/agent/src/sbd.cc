@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "sbd.h"
 
-#include <strings.h>
-
 #include <algorithm>
-#include <optional>
 #include <utility>
 
-#include "failure.h"
-#include "holders.h"
+#include "mounts.h"
 
 namespace o2member {
 
@@ -16,109 +12,87 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr Milliseconds kBetweenLooks{1000};
+constexpr Milliseconds kBetweenReads{1000};
 constexpr Milliseconds kWriting{20'000};  // sbd gives a disk 3 s for each access, and makes several
-constexpr long kLongest = 24L * 3600;
+constexpr long kLongestWait = 24L * 3600;
 
-Milliseconds timeout_in(const std::string& header, const std::string& name) {
-  for (const std::string& line : lines_of(header))
-    if (line.starts_with("Timeout (" + name + ")"))
-      return seconds(std::max(0L, number_of(trimmed(line.substr(line.find(':') + 1)), kLongest)));
-  return Milliseconds(0);
-}
+/// Of what `sbd list` prints; a fourth is the sender.
+enum Column { kNumber, kNode, kMessage, kColumns };
 
-/// The slot of one node on one disk.
-class Slot {
- public:
-  Slot(Host& host, std::string disk, std::string node)
-      : host_(host), disk_(std::move(disk)), node_(std::move(node)) {}
-
-  Milliseconds timeout(const std::string& name) {
-    const CommandResult header = host_.run({"sbd", "-d", disk_, "dump"});
-    last_ = trimmed(header.output);
-    return header.status == 0 ? timeout_in(header.output, name) : Milliseconds(0);
-  }
-
-  void look() {
-    const CommandResult list = host_.run({"sbd", "-d", disk_, "list"});
-    last_ = trimmed(list.output);
-    read_ = list.status == 0;
-    if (!read_) return;
-    std::string message;
-    for (const std::string& line : lines_of(list.output)) {
-      const std::vector<std::string> words = words_of(line);  // number, node, message, sender
-      if (words.size() >= 3 && ::strcasecmp(words[1].c_str(), node_.c_str()) == 0 &&
-          (words[2] == "reset" || words[2] == "off"))
-        message = line;
-    }
-    if (message == message_) return;
-    message_ = message;
-    since_ = host_.now();
-  }
-
-  /// What it says now has been there for so long, as far as it was looked at.
-  bool holds_message(Milliseconds time = Milliseconds(0)) const {
-    return read_ && !message_.empty() && host_.now() - since_ >= time;
-  }
-  bool is_clear() const { return read_ && message_.empty(); }
-  std::string text() const { return disk_ + ": " + (last_.empty() ? "no slot" : last_); }
-
- private:
-  Host& host_;
-  const std::string disk_;
-  const std::string node_;
-  bool read_ = false;
-  std::string message_;
-  Clock::time_point since_{};
-  std::string last_;
-};
-
+/// The slots of one node on all disks.
 class Slots {
  public:
   Slots(Host& host, const std::vector<std::string>& disks, const std::string& node)
-      : host_(host), disks_(disks), node_(node) {
-    for (const std::string& disk : disks) slots_.emplace_back(host, disk, node);
+      : host_(host), node_(node) {
+    for (const std::string& disk : disks) slots_.emplace_back().disk = disk;
   }
 
   /// The longest that any disk says.
   Milliseconds timeout(const std::string& name) {
-    Milliseconds longest{0};
-    for (Slot& slot : slots_) longest = std::max(longest, slot.timeout(name));
-    return longest;
+    long longest = 0;
+    for (Slot& slot : slots_) {
+      const CommandResult header = host_.run({"sbd", "-d", slot.disk, "dump"});
+      slot.said = trimmed(header.output);
+      for (const std::string& line : lines_of(header.status == 0 ? header.output : ""))
+        if (line.starts_with("Timeout (" + name + ")"))
+          longest = std::max(longest, number_of(trimmed(line.substr(line.find(':') + 1)), kLongestWait));
+    }
+    return seconds(longest);
   }
 
   // In the background: sbd waits for msgwait itself, and says nothing that could be relied on.
   void send(const std::string& message) {
     std::vector<std::string> argv = {"sh", "-c", "sbd \"$@\" >/dev/null 2>&1 &", "sh"};
-    for (const std::string& disk : disks_) argv.insert(argv.end(), {"-d", disk});
+    for (const Slot& slot : slots_) argv.insert(argv.end(), {"-d", slot.disk});
     argv.insert(argv.end(), {"message", node_, message});
     host_.run(argv);
   }
 
   void look() {
-    for (Slot& slot : slots_) slot.look();
+    for (Slot& slot : slots_) {
+      const CommandResult list = host_.run({"sbd", "-d", slot.disk, "list"});
+      slot.said = trimmed(list.output);
+      slot.read = list.status == 0;
+      if (!slot.read) continue;
+      std::string message;
+      for (const auto& words : rows_of(list.output, kColumns))
+        if (lowered(words[kNode]) == lowered(node_) &&
+            (words[kMessage] == "reset" || words[kMessage] == "off"))
+          message = joined(words);
+      if (std::exchange(slot.message, message) != message) slot.since = host_.now();
+    }
   }
+  /// What they say now has been there for so long, as far as it was looked at.
   bool hold_message(Milliseconds time = Milliseconds(0)) const {
-    return most([&](const Slot& slot) { return slot.holds_message(time); });
+    return most([&](const Slot& slot) {
+      return slot.read && !slot.message.empty() && host_.now() - slot.since >= time;
+    });
   }
   bool are_clear() const {
-    return most([](const Slot& slot) { return slot.is_clear(); });
+    return most([](const Slot& slot) { return slot.read && slot.message.empty(); });
   }
   std::string text() const {
-    std::string all;
-    for (const Slot& slot : slots_) all += (all.empty() ? "" : "; ") + slot.text();
-    return all;
+    std::vector<std::string> all;
+    for (const Slot& slot : slots_)
+      all.push_back(slot.disk + ": " + (slot.said.empty() ? "no slot" : slot.said));
+    return joined(all, "; ");
   }
 
  private:
+  struct Slot {
+    std::string disk;
+    std::string said;  ///< by sbd, the last time
+    bool read;
+    std::string message;
+    Clock::time_point since;
+  };
+
   /// A node outside the cluster reads more than half of the disks, or its watchdog resets it.
-  template <typename Is>
-  bool most(const Is& is) const {
+  bool most(const std::function<bool(const Slot&)>& is) const {
     return 2 * static_cast<size_t>(std::ranges::count_if(slots_, is)) > slots_.size();
   }
 
   Host& host_;
-  const std::vector<std::string>& disks_;
   const std::string& node_;
   std::vector<Slot> slots_;
 };
@@ -127,18 +101,16 @@ class Slots {
 std::vector<std::string> setting(Host& host, const std::string& name, std::string value = "") {
   for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
     if (!value.empty()) break;
-    for (const std::string& line : lines_of(host.read(path).value_or("")))
+    for (const std::string& line : lines_of(host.text_of(path)))
       if (const std::string text = trimmed(line); text.starts_with(name + "="))
         value = text.substr(text.find('=') + 1);
   }
-  for (char& c : value)
-    if (c == '"' || c == '\'' || c == ';') c = ' ';
-  return words_of(value);
+  return split(value, " \t\r\n\"';");
 }
 
 // The name that sbd takes at its next start.
 std::string configured_name(Host& host) {
-  std::string name = trimmed(host.read("/proc/sys/kernel/hostname").value_or(""));
+  std::string name = host.text_of("/proc/sys/kernel/hostname");
   const std::vector<std::string> options = setting(host, "SBD_OPTS");
   for (size_t i = 0; i < options.size(); ++i)
     if (options[i].starts_with("-n"))
@@ -151,7 +123,7 @@ Environment slots_being_read(Host& host) {
   Environment slots;
   for (const Process& process : processes(host)) {
     if (process.name != "sbd") continue;
-    const auto words = words_of(host.read(process.path() + "/cmdline").value_or(""));
+    const auto words = words_of(host.text_of(process.path() + "/cmdline"));
     if (words.size() > 6 && words[1] == "watcher:" && words[4] == "slot:") slots[words[2]] = words[5];
   }
   return slots;
@@ -168,10 +140,9 @@ void check_own_slot(Host& host, const std::string& own) {
   if (disks.empty()) return;
   const Environment read = slots_being_read(host);
   for (const std::string& disk : disks)
-    for (const std::string& line : lines_of(host.run({"sbd", "-d", disk, "list"}).output)) {
-      const std::vector<std::string> words = words_of(line);
-      if (words.size() < 3 || lowered(words[1]) != lowered(own)) continue;
-      if (read.contains(disk) ? read.at(disk) != words[0] : configured_name(host) != lowered(own))
+    for (const auto& words : rows_of(host.run({"sbd", "-d", disk, "list"}).output, kColumns)) {
+      if (lowered(words[kNode]) != lowered(own)) continue;
+      if (read.contains(disk) ? read.at(disk) != words[kNumber] : configured_name(host) != lowered(own))
         throw Failure(Ocf::args, "sbd here does not read the slot " + own + " of " + disk +
                                      ": set SBD_OPTS=\"-n " + own +
                                      "\" in /etc/default/sbd and restart corosync");
@@ -187,11 +158,10 @@ Names nodes_of_sbd(Host& host, const std::vector<std::string>& disks) {
   Names nodes;
   for (const std::string& disk : disks) {
     const CommandResult list = host.run({"sbd", "-d", disk, "list"});
-    if (list.status != 0) continue;
-    for (const std::string& line : lines_of(list.output))
-      if (const auto words = words_of(line); words.size() >= 3) nodes.insert(words[1]);
+    for (const auto& words : rows_of(list.status == 0 ? list.output : "", kColumns))
+      nodes.insert(words[kNode]);
   }
-  if (nodes.empty()) throw Failure(Ocf::generic, "sbd has no slot of any node on its disks");
+  if (nodes.empty()) fail("sbd has no slot of any node on its disks");
   return nodes;
 }
 
@@ -203,7 +173,7 @@ void end_by_sbd(Host& host, const std::vector<std::string>& disks, const std::st
   const Clock::time_point begun = host.now();
   Slots slots(host, disks, node);
   const Milliseconds wait = slots.timeout("msgwait");
-  if (wait.count() == 0) throw Failure(Ocf::generic, "sbd tells no msgwait: " + slots.text());
+  if (wait.count() == 0) fail("sbd tells no msgwait: " + slots.text());
   if (wait + kWriting > limit)
     throw Failure(Ocf::configured, "sbd needs " + std::to_string((wait + kWriting).count()) +
                                        " ms to end a node, and has " + std::to_string(limit.count()));
@@ -218,7 +188,7 @@ void end_by_sbd(Host& host, const std::vector<std::string>& disks, const std::st
   bool inside = host.read("/etc/corosync/corosync.conf").has_value();  // until corosync answers
   bool told = false;
   Clock::time_point last_inside = begun;
-  for (;; host.pause(kBetweenLooks)) {
+  for (;; host.pause(kBetweenReads)) {
     slots.look();
     if (const auto all = members()) inside = names_of(lowered(joined(*all))).contains(lowered(member));
     const Clock::time_point now = host.now();
@@ -229,8 +199,8 @@ void end_by_sbd(Host& host, const std::vector<std::string>& disks, const std::st
           node +
           " has not obeyed sbd's message and is still in corosync: can it read sbd's disks? Switch it off");
     if (!stood && now - sent >= kWriting)
-      throw Failure(Ocf::generic, "the message to " + node + " is not on the disk: " + slots.text());
-    if (now - begun >= limit) throw Failure(Ocf::generic, "no proof of the end of " + node);
+      fail("the message to " + node + " is not on the disk: " + slots.text());
+    if (now - begun >= limit) fail("no proof of the end of " + node);
     if (stood && slots.are_clear()) {
       // sbd clears its slot when it starts: after a reset, but also when it was just started again, and then
       // it has missed the message. What it is sent now it cannot miss, so that the next start is another

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <string>
-#include <vector>
-
-#include "host.h"
 #include "node_source.h"
-#include "parameters.h"
-#include "text.h"
 
 namespace o2member {
 

@@ -1,19 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "sbd.h"
 
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
-#include <algorithm>
-
-#include "failure.h"
 #include "test/fake_host.h"
 
 namespace o2member {
 namespace {
-
-using std::chrono::seconds;
-using testing::HasSubstr;
 
 constexpr seconds kWait{30};
 constexpr seconds kWatchdog{15};
@@ -22,7 +13,7 @@ constexpr seconds kWatchdog{15};
 class Sbd : public testing::Test {
  protected:
   Sbd() {
-    host.on_run = [this](const std::vector<std::string>& argv) { return run(argv); };
+    host.on_run = [this](const Argv& argv) { return run(argv); };
     host.on_pause = [this] { node2(); };
   }
 
@@ -42,12 +33,8 @@ class Sbd : public testing::Test {
   /// What it fails with; empty: the reset is proven.
   std::string reset(Milliseconds limit = seconds(600)) {
     begun_ = host.now();
-    try {
-      end_by_sbd(host, disks, "node2", "reset", limit, "node2", [this] { return members; });
-      return {};
-    } catch (const Failure& failure) {
-      return failure.what();
-    }
+    return failure_of(
+        [&] { end_by_sbd(host, disks, "node2", "reset", limit, "node2", [this] { return members; }); });
   }
   seconds taken() const { return std::chrono::duration_cast<seconds>(now() - begun_); }
   void start_sbd() {
@@ -60,7 +47,7 @@ class Sbd : public testing::Test {
  private:
   Clock::time_point now() const { return const_cast<FakeHost&>(host).now(); }
 
-  std::optional<CommandResult> run(const std::vector<std::string>& argv) {
+  std::optional<CommandResult> run(const Argv& argv) {
     if (argv[0] == "sh") {
       ++sent;
       for (size_t i = 4; i + 1 < argv.size(); ++i)
@@ -198,6 +185,48 @@ TEST_F(Sbd, ACorosyncThatNeverAnswersHasLostNobody) {
   host.files["/etc/corosync/corosync.conf"] = "";
   members.reset();
   EXPECT_THAT(reset(), HasSubstr("no proof"));
+}
+
+class FenceAgent : public testing::Test {
+ protected:
+  FenceAgent() {
+    host.files["/etc/default/sbd"] = "SBD_DEVICE=/dev/sbd\n";
+    host.answers["sbd -d /dev/sbd dump"] = {0, "Timeout (watchdog) : 5\nTimeout (msgwait)  : 10\n"};
+    host.answers["sh"] = {0, ""};
+    says("clear");
+  }
+  void says(const std::string& message) {
+    host.answers["sbd -d /dev/sbd list"] = {0, "0\tnode1\tclear\t\n1\tnode2\t" + message + "\tnode1\n"};
+  }
+  int run(const std::string& options) {
+    return fence_agent(host, options, output, [] { return Names{"node1"}; });
+  }
+  FakeHost host;
+  std::string output;
+};
+
+TEST_F(FenceAgent, SucceedsWithTheProofAlone) {
+  EXPECT_EQ(run("action=reboot\nport=node2\n"), 1);
+  EXPECT_THAT(host.said_text(), HasSubstr("is not on the disk"));
+  says("reset");
+  EXPECT_EQ(run("action=reboot\nnodename=node2\nport=node2\n"), 0) << host.said_text();
+  EXPECT_THAT(host.calls_text(), HasSubstr("-d /dev/sbd message node2 reset"));
+  says("off");
+  EXPECT_EQ(run("nodename=node2\naction=off\n"), 0);
+  EXPECT_THAT(host.calls_text(), HasSubstr("-d /dev/sbd message node2 off"));
+}
+
+TEST_F(FenceAgent, ListsWhoHasASlot) {
+  EXPECT_EQ(run("action=list\n"), 0);
+  EXPECT_EQ(output, "node1\nnode2\n");
+  EXPECT_EQ(run("action=monitor\n"), 0);
+  EXPECT_EQ(run("action=monitor\ndevices=/dev/other\n"), 1) << "that cannot be read";
+}
+
+TEST_F(FenceAgent, RefusesWhatItCannotDo) {
+  EXPECT_EQ(run("action=on\nport=node2\n"), 1);
+  EXPECT_EQ(run("action=off\n"), 1);
+  EXPECT_THAT(host.said_text(), HasSubstr("off: which node?"));
 }
 
 }  // namespace

@@ -1,24 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Two volumes of one watch, which miss the same node.
-#include "shared_fences.h"
-
 #include <fcntl.h>
-#include <gtest/gtest.h>
-#include <poll.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include <filesystem>
-#include <fstream>
-#include <string>
+#include "test/testing.h"
+#include "volume_watch.h"
 
 namespace o2member {
 namespace {
 
-using std::chrono::seconds;
-
 /// A volume whose node 2 of two is lost.
-class Volume : WatchActions {
+class Volume : IdleActions {
  public:
   explicit Volume(SharedFences& fences) : fences_(fences) {
     const NodeSet both(0b110);
@@ -41,10 +32,6 @@ class Volume : WatchActions {
   int asked = 0, proven = 0;
 
  private:
-  bool link(uint32_t /*node*/) override { return true; }
-  bool unlink(uint32_t /*node*/) override { return true; }
-  bool in_recovery(uint32_t /*node*/) override { return false; }
-  void inquire(uint64_t /*number*/) override {}
   bool send(const Message& message) override {
     proven += message.type == Message::Type::fenced ? 1 : 0;
     return true;
@@ -64,15 +51,10 @@ class Volume : WatchActions {
 };
 
 /// A fencing command that writes down that it runs, and ends when it is let; two in a test.
-class SharedFencesTest : public testing::Test {
+class SharedFencesTest : public DirectoryTest {
  protected:
-  ~SharedFencesTest() override { std::filesystem::remove_all(dir_); }
-
-  static std::string make_dir() {
-    std::string dir = "/tmp/o2member-XXXXXX";
-    EXPECT_NE(::mkdtemp(dir.data()), nullptr);
-    for (const char* gate : {"/a", "/b"}) EXPECT_EQ(::mkfifo((dir + gate).c_str(), 0600), 0);
-    return dir;
+  SharedFencesTest() {
+    for (const char* gate : {"/a", "/b"}) make_fifo(gate);
   }
   std::string command() const {
     // Each has a gate of its own: two that read from one would share a line between them.
@@ -91,23 +73,16 @@ class SharedFencesTest : public testing::Test {
     const std::string line = std::string(word) + "\n";
     EXPECT_EQ(::write(fd, line.data(), line.size()), static_cast<ssize_t>(line.size()));
     ::close(fd);
-    pollfd ready{fences_.descriptor(), POLLIN, 0};
-    ASSERT_EQ(::poll(&ready, 1, 60'000), 1) << "no answer within a minute";
+    ASSERT_TRUE(is_readable_in_a_minute(fences_.descriptor()));
     SharedFences::Result result{};
     if (!fences_.next(result)) return;
     for (Volume* volume : {&first_, &second_}) volume->answer(result, now);
     EXPECT_FALSE(fences_.next(result)) << "each is told once";
   }
-  int runs() const {
-    std::ifstream file(dir_ + "/runs");
-    int count = 0;
-    for (std::string line; std::getline(file, line);) ++count;
-    return count;
-  }
+  int runs() const { return static_cast<int>(lines_of(system_host().text_of(dir_ + "/runs")).size()); }
   static Clock::time_point at(int second) { return Clock::time_point{} + seconds(second); }
 
   int ended_ = 0;
-  const std::string dir_ = make_dir();
   SharedFences fences_{command()};
   Volume first_{fences_}, second_{fences_};
 };

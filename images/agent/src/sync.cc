@@ -3,9 +3,7 @@
 
 #include <cerrno>
 
-#include "cluster_tree.h"
-#include "failure.h"
-#include "text.h"
+#include "region.h"
 
 namespace o2member {
 
@@ -33,9 +31,6 @@ void check_nodes(const ClusterNodes& wanted) {
     throw Failure(Ocf::configured, "the cluster has no name: set totem.cluster_name in corosync.conf");
 }
 
-Sync::Sync(Host& host, SyncOptions options, Resolve resolve)
-    : host_(host), options_(std::move(options)), resolve_(std::move(resolve)) {}
-
 void Sync::run(const ClusterNodes& wanted) {
   check_nodes(wanted);
   // Before the lock: a resolver may take long, and others start meanwhile.
@@ -44,27 +39,28 @@ void Sync::run(const ClusterNodes& wanted) {
   // Volumes start side by side when a machine boots: each would take the node that another has half made for
   // one that is out of step.
   const auto guard = host_.lock("sync", kOthers);
-  if (!guard) throw Failure(Ocf::generic, "another o2member is filling configfs and does not end");
+  if (!guard) fail("another o2member is filling configfs and does not end");
   prepare_kernel();
   cluster_path_ = options_.configfs + "/" + (options_.cluster.empty() ? wanted.cluster : options_.cluster);
   if (!host_.is_directory(cluster_path_)) {
     const int error = host_.make_directory(cluster_path_);
     if (error != 0)
-      throw Failure(Ocf::generic, "cannot make " + cluster_path_ + ": " + errno_text(error) +
-                                      "; the kernel has one cluster at a time, and there is: " +
-                                      joined(clusters_below(host_, options_.configfs)));
+      fail("cannot make " + cluster_path_ + ": " + errno_text(error) +
+           "; the kernel has one cluster at a time, and there is: " +
+           joined(clusters_below(host_, options_.configfs)));
   }
   Names names;
   for (const ClusterNode& node : wanted.nodes) names.insert(node.name);
   // First who has left: a number may go from one name to another.
-  for (const std::string& name : host_.list(cluster_path_ + "/node").value_or(std::vector<std::string>{}))
-    if (!names.contains(name)) drop(name);
+  for (const std::string& name : host_.names_in(cluster_path_ + "/node"))
+    if (!names.contains(name) && remove(name) != 0)
+      host_.say(name + " is no node of corosync's any more; it is kept until no volume is mounted here");
   std::string failed;
   for (size_t i = 0; i < wanted.nodes.size(); ++i) {
     const ClusterNode& node = wanted.nodes[i];
     if (!bring(node, addresses[i], node.id == wanted.own)) failed += " " + node.name;
   }
-  if (!failed.empty()) throw Failure(Ocf::generic, "not in step with corosync:" + failed);
+  if (!failed.empty()) fail("not in step with corosync:" + failed);
 }
 
 void Sync::prepare_kernel() {
@@ -79,7 +75,7 @@ void Sync::prepare_kernel() {
   }
   const std::string stack = trimmed(host_.read(kClusterStack).value_or("o2cb"));
   if (stack != "o2cb" && !set(kClusterStack, "o2cb"))
-    throw Failure(Ocf::generic, std::string(kClusterStack) + " is " + stack + " and cannot be made o2cb");
+    fail(std::string(kClusterStack) + " is " + stack + " and cannot be made o2cb");
   const auto mode = host_.read(kHeartbeatMode);
   if (!mode)
     throw Failure(
@@ -102,20 +98,18 @@ bool Sync::bring(const ClusterNode& node, const std::string& address, bool own) 
                                     "--link) to a link of corosync that has one"));
     return false;
   }
-  if (!host_.is_directory(node_path(node.name))) return make(node, address, own);
-  const bool same = attribute(node.name, "num") == std::to_string(node.id) &&
-                    attribute(node.name, "ipv4_address") == address &&
-                    attribute(node.name, "ipv4_port") == std::to_string(options_.port);
-  if (same)
-    return attribute(node.name, "local") == (own ? "1" : "0") ||
-           set(node_path(node.name) + "/local", own ? "1" : "0");
-  // Made by somebody else, or changed in corosync: possible only where nobody can have it in use.
-  const int error = has_regions(host_, cluster_path_) ? EBUSY : host_.remove_directory(node_path(node.name));
+  const std::string path = node_path(node.name);
+  if (!host_.is_directory(path)) return make(node, address, own);
+  const std::string number = host_.text_of(path + "/num");
+  const std::string has = host_.text_of(path + "/ipv4_address") + ":" + host_.text_of(path + "/ipv4_port");
+  const std::string wanted = address + ":" + std::to_string(options_.port);
+  if (number == std::to_string(node.id) && has == wanted)
+    return host_.text_of(path + "/local") == (own ? "1" : "0") || set(path + "/local", own ? "1" : "0");
+  // Made by somebody else, or changed in corosync.
+  const int error = remove(node.name);
   if (error == 0) return make(node, address, own);
-  host_.say(node.name + " has number " + attribute(node.name, "num") + " and address " +
-            attribute(node.name, "ipv4_address") + ":" + attribute(node.name, "ipv4_port") +
-            ", and corosync says " + std::to_string(node.id) + " and " + address + ":" +
-            std::to_string(options_.port) +
+  host_.say(node.name + " has number " + number + " and address " + has + ", and corosync says " +
+            std::to_string(node.id) + " and " + wanted +
             "; it can be changed when no volume is mounted here: " + errno_text(error));
   return false;
 }
@@ -135,20 +129,14 @@ bool Sync::make(const ClusterNode& node, const std::string& address, bool own) {
   return false;
 }
 
-void Sync::drop(const std::string& name) {
-  const int error = has_regions(host_, cluster_path_) ? EBUSY : host_.remove_directory(node_path(name));
-  if (error != 0)
-    host_.say(name + " is no node of corosync's any more; it is kept until no volume is mounted here");
-}
-
-std::string Sync::attribute(const std::string& node, const std::string& name) {
-  return trimmed(host_.read(node_path(node) + "/" + name).value_or(""));
+int Sync::remove(const std::string& name) {
+  return regions_of(host_, cluster_path_).empty() ? host_.remove_directory(node_path(name)) : EBUSY;
 }
 
 bool Sync::set(const std::string& path, const std::string& value) {
   const int error = host_.write(path, value);
   // Some stores drop what they do not like without a word.
-  const bool kept = error == 0 && trimmed(host_.read(path).value_or("")) == value;
+  const bool kept = error == 0 && host_.text_of(path) == value;
   if (!kept) host_.say(path + " does not take " + value + (error == 0 ? "" : ": " + errno_text(error)));
   return kept;
 }

@@ -1,21 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <functional>
-#include <string>
-
-#include "host.h"
 #include "node_source.h"
 #include "parameters.h"
 
 namespace o2member {
-
-struct SyncOptions {
-  std::string configfs = kConfigfs;
-  std::string cluster;    ///< empty: the cluster manager's name of it
-  int link = 0;           ///< of the cluster manager's network: where o2net's addresses come from
-  int port = kO2netPort;  ///< of o2net, the same everywhere
-};
 
 /// Throws Failure where OCFS2 cannot have these nodes, whatever the kernel says.
 void check_nodes(const ClusterNodes& wanted);
@@ -27,7 +16,8 @@ void check_nodes(const ClusterNodes& wanted);
 class Sync {
  public:
   using Resolve = std::function<std::string(const std::string&)>;
-  Sync(Host& host, SyncOptions options, Resolve resolve = ipv4_of);
+  Sync(Host& host, SyncOptions options, Resolve resolve = ipv4_of)
+      : host_(host), options_(std::move(options)), resolve_(std::move(resolve)) {}
 
   /// One at a time on this machine. Throws Failure with what could not be done; what could has been done
   /// then.
@@ -39,9 +29,9 @@ class Sync {
   /// empty.
   bool bring(const ClusterNode& node, const std::string& address, bool own);
   bool make(const ClusterNode& node, const std::string& address, bool own);
-  void drop(const std::string& name);
+  /// 0 or an errno: possible only where nobody can have it in use.
+  int remove(const std::string& name);
   std::string node_path(const std::string& name) const { return cluster_path_ + "/node/" + name; }
-  std::string attribute(const std::string& node, const std::string& name);
   bool set(const std::string& path, const std::string& value);
 
   Host& host_;

@@ -1,16 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "sync.h"
 
-#include <cerrno>
-
-#include "cluster_tree.h"
-#include "failure.h"
+#include "region.h"
 #include "test/agent_fixture.h"
 
 namespace o2member {
 namespace {
-
-using testing::HasSubstr;
 
 class SyncTest : public testing::Test {
  protected:
@@ -21,14 +16,8 @@ class SyncTest : public testing::Test {
   // What went wrong, or "".
   std::string sync() {
     host.calls.clear();
-    try {
-      Sync(host, options, [](const std::string& name) {
-        return name == "b.example" ? "10.77.0.2" : name;
-      }).run(wanted);
-    } catch (const Failure& failure) {
-      return failure.what();
-    }
-    return "";
+    const auto resolve = [](const std::string& name) { return name == "b.example" ? "10.77.0.2" : name; };
+    return failure_of([&] { Sync(host, options, resolve).run(wanted); });
   }
   std::string node(const std::string& name) {
     const std::string dir = std::string(kRoot) + "/lab/node/" + name;
@@ -38,7 +27,7 @@ class SyncTest : public testing::Test {
       text += trimmed(*host.read(dir + "/" + attribute)) + " ";
     return text;
   }
-  void TearDown() override { EXPECT_THAT(host.strays, testing::IsEmpty()); }
+  void TearDown() override { EXPECT_THAT(host.strays, IsEmpty()); }
 };
 
 TEST_F(SyncTest, WhatIsInStepIsLeftAlone) {
@@ -156,7 +145,7 @@ TEST_F(SyncTest, TheModulesAreLoadedWhereTheyAreMissing) {
             "mount -t configfs none /sys/kernel/config");
 }
 
-class SyncAtStart : public AgentTest {};
+using SyncAtStart = AgentTest;
 
 TEST_F(SyncAtStart, BringsANewNodeInBeforeItIsLinked) {
   int synced = 0;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include <dirent.h>
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <spawn.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,29 +13,22 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdarg>
-#include <cstdio>
-#include <cstdlib>
 #include <cstring>
-#include <ctime>
 #include <filesystem>
-#include <memory>
 #include <thread>
 #include <utility>
 
-#include "failure.h"
 #include "host.h"
-
-extern char** environ;
 
 namespace o2member {
 
 namespace {
 
-constexpr const char* kRunDirectory = "/run/o2member";
-constexpr size_t kSector = 4096;  // the largest that disks have
+constexpr timeval kAnswerLimit{3, 0};  // for a TCP connection
+constexpr size_t kSector = 4096;       // the largest that disks have
 constexpr Milliseconds kReader{1000};
 
-class Fd : public Guard {
+class Fd : public Pinned {
  public:
   explicit Fd(int fd) : fd_(fd) {}
   ~Fd() override { reset(); }
@@ -46,10 +40,6 @@ class Fd : public Guard {
 
  private:
   int fd_;
-};
-
-struct CloseDirectory {
-  void operator()(DIR* directory) const { ::closedir(directory); }
 };
 
 int status_of(int raw) {
@@ -86,29 +76,11 @@ class SystemHost : public Host {
     return target;
   }
 
-  int write(const std::string& path, const std::string& text) override {
-    const Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-    if (!fd) return errno;
-    const ssize_t written = ::write(fd.get(), text.data(), text.size());
-    if (written < 0) return errno;
-    return static_cast<size_t>(written) == text.size() ? 0 : EIO;
-  }
+  int write(const std::string& path, const std::string& text) override { return write_whole(path, text, 0); }
 
   int replace(const std::string& path, const std::string& text) override {
     const std::string fresh = path + ".new";
-    int error = 0;
-    {
-      const Fd fd(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-      if (!fd) return errno;
-      const ssize_t written = ::write(fd.get(), text.data(), text.size());
-      if (written < 0) {
-        error = errno;
-      } else if (static_cast<size_t>(written) != text.size()) {
-        error = EIO;
-      } else {
-        error = result_of(::fsync(fd.get()));
-      }
-    }
+    int error = write_whole(fresh, text, O_SYNC);
     if (error == 0) error = result_of(::rename(fresh.c_str(), path.c_str()));
     if (error != 0) ::unlink(fresh.c_str());
     return error;
@@ -116,11 +88,8 @@ class SystemHost : public Host {
 
   std::optional<std::string> read(const std::string& path) override {
     const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!fd) return nothing(path);
-    int error = 0;
-    std::string text = drain(fd.get(), error);
-    errno = error;
-    return error == 0 ? std::optional(std::move(text)) : nothing(path);
+    std::string text;
+    return fd && drain(fd.get(), text) ? std::optional(std::move(text)) : nothing(path);
   }
 
   std::optional<std::string> read_at(const std::string& path, long offset, size_t size, From from) override {
@@ -142,7 +111,7 @@ class SystemHost : public Host {
   // In a process of its own, which may hang for ever and so must hold no pipe or lock of the caller's.
   bool disk_answers(const std::string& path, Milliseconds limit) override {
     const pid_t pid = ::fork();
-    if (pid < 0) throw Failure(Ocf::generic, "no process to read " + path + ": " + errno_text(errno));
+    if (pid < 0) fail("no process to read " + path + ": " + errno_text(errno));
     if (pid == 0) {
       ::close_range(0, ~0U, 0);
       ::_exit(read_at(path, 0, kSector, From::disk) ? 0 : 1);
@@ -173,20 +142,13 @@ class SystemHost : public Host {
     return false;
   }
 
-  std::optional<std::vector<std::string>> list(const std::string& path) override {
-    const std::unique_ptr<DIR, CloseDirectory> directory(::opendir(path.c_str()));
-    if (!directory) return nothing(path);
-    std::vector<std::string> names;
-    for (;;) {
-      errno = 0;
-      const dirent* entry = ::readdir(directory.get());
-      if (entry == nullptr) break;
-      const std::string name = entry->d_name;
-      if (name != "." && name != "..") names.push_back(name);
-    }
-    if (errno != 0) return nothing(path);
-    std::sort(names.begin(), names.end());
-    return names;
+  std::optional<Names> list(const std::string& path) override {
+    Names names;
+    std::error_code error;
+    for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error))
+      names.insert(at->path().filename());
+    errno = error.value();
+    return error ? nothing(path) : std::optional(names);
   }
 
   std::optional<dev_t> block_device(const std::string& path) override {
@@ -206,21 +168,18 @@ class SystemHost : public Host {
     posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
     posix_spawn_file_actions_adddup2(&actions, into.get(), 1);
     posix_spawn_file_actions_adddup2(&actions, into.get(), 2);
-    std::vector<char*> words;
-    for (const std::string& word : argv) words.push_back(const_cast<char*>(word.c_str()));
-    words.push_back(nullptr);
     pid_t pid = -1;
-    const int error = ::posix_spawnp(&pid, words[0], &actions, nullptr, words.data(), environ);
+    const int error = ::posix_spawnp(&pid, argv[0].c_str(), &actions, nullptr, argv_of(argv).data(), environ);
     posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return {127, argv[0] + ": " + errno_text(error)};
+    if (error != 0) return {kNoProgram, argv[0] + ": " + errno_text(error)};
     into.reset();
     return collect(pid, from.get(), meanwhile);
   }
 
-  std::unique_ptr<Guard> lock(const std::string& name, Milliseconds limit) override {
-    const int made = result_of(::mkdir(kRunDirectory, 0755));
-    auto fd = std::make_unique<Fd>(::open((std::string(kRunDirectory) + "/" + name + ".lock").c_str(),
-                                          O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  Lock lock(const std::string& name, Milliseconds limit) override {
+    const int made = make_directory(kRun);
+    auto fd =
+        std::make_unique<Fd>(::open((kRun + name + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (!*fd) throw no_lock(name, errno == ENOENT ? made : errno);
     for (const auto end = now() + limit; ::flock(fd->get(), LOCK_EX | LOCK_NB) != 0;) {
       if (errno != EWOULDBLOCK) throw no_lock(name, errno);
@@ -245,55 +204,45 @@ class SystemHost : public Host {
 
   static Failure no_lock(const std::string& name, int error) {
     return {error == EACCES || error == EPERM ? Ocf::permission : Ocf::generic,
-            std::string(kRunDirectory) + "/" + name + ".lock cannot be locked: " + errno_text(error)};
+            kRun + name + ".lock cannot be locked: " + errno_text(error)};
   }
 
   /// What is not there is nothing; what cannot be looked at may be anything.
   static std::nullopt_t nothing(const std::string& path) {
     for (const int absent : {ENOENT, ENOTDIR, ENODEV, ENXIO, ESRCH})
       if (errno == absent) return std::nullopt;
-    throw Failure(Ocf::generic, path + " cannot be read: " + errno_text(errno));
+    fail(path + " cannot be read: " + errno_text(errno));
   }
 
-  static std::string drain(int fd) {
-    int error = 0;
-    return drain(fd, error);
+  static int write_whole(const std::string& path, const std::string& text, int flags) {
+    const Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | flags, 0644));
+    const ssize_t written = fd ? ::write(fd.get(), text.data(), text.size()) : -1;
+    if (written < 0) return errno;
+    return static_cast<size_t>(written) == text.size() ? 0 : EIO;
   }
 
-  static std::string drain(int fd, int& error) {
-    std::string text;
-    char buffer[4096];
-    for (;;) {
+  /// Appends what can be read; true at the end of the file, else errno says why not.
+  static bool drain(int fd, std::string& text) {
+    for (char buffer[4096];;) {
       const ssize_t size = ::read(fd, buffer, sizeof buffer);
       if (size > 0) text.append(buffer, static_cast<size_t>(size));
-      if (size < 0 && errno == EINTR) continue;
-      if (size <= 0) {
-        error = size < 0 ? errno : 0;
-        return text;
-      }
+      if (size == 0 || (size < 0 && errno != EINTR)) return size == 0;
     }
   }
 
   // Ends with the program: what it leaves in the background may hold the pipe for as long as it likes.
   static CommandResult collect(pid_t pid, int from, const std::function<void()>& meanwhile) {
     ::fcntl(from, F_SETFL, O_NONBLOCK);
-    std::string output;
-    for (;;) {
+    for (std::string output;; meanwhile()) {
       pollfd ready{from, POLLIN, 0};
       ::poll(&ready, 1, 20);
-      const std::string more = drain(from);
-      output += more;
-      int raw = 0;
-      const pid_t ended = ::waitpid(pid, &raw, WNOHANG);
-      if (ended == pid) return {status_of(raw), output + drain(from)};
-      if (ended < 0 && errno != EINTR) return {126, output + errno_text(errno)};
       // A closed pipe is always ready.
-      if (more.empty() && (ready.revents & POLLHUP) != 0) {
-        while (::waitpid(pid, &raw, 0) < 0 && errno == EINTR) {
-        }
-        return {status_of(raw), output};
-      }
-      meanwhile();
+      const bool closed = drain(from, output);
+      int raw = 0;
+      const pid_t ended = ::waitpid(pid, &raw, closed ? 0 : WNOHANG);
+      if (ended < 0 && errno != EINTR) return {126, output + errno_text(errno)};
+      drain(from, output);
+      if (ended == pid) return {status_of(raw), output};
     }
   }
 };
@@ -315,8 +264,51 @@ void tell(const char* format, ...) {
   to_stderr(line, std::min(static_cast<size_t>(size), sizeof line - 1), Milliseconds(0));
 }
 
-std::unique_ptr<Host> make_system_host() {
-  return std::make_unique<SystemHost>();
+bool Host::tries(const std::function<void()>& work, const std::string& preface) {
+  try {
+    work();
+    return true;
+  } catch (const Failure& failure) {
+    say(preface + failure.what());
+    return false;
+  }
+}
+
+Host& system_host() {
+  static SystemHost host;
+  return host;
+}
+
+std::vector<char*> argv_of(const std::vector<std::string>& words) {
+  std::vector<char*> argv(words.size() + 1);
+  std::ranges::transform(words, argv.begin(),
+                         [](const auto& word) { return const_cast<char*>(word.c_str()); });
+  return argv;
+}
+
+std::string unreachable(const std::string& address, int port) {
+  sockaddr_in to{
+      .sin_family = AF_INET, .sin_port = htons(static_cast<uint16_t>(port)), .sin_addr = {}, .sin_zero = {}};
+  if (::inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return "no IPv4 address";
+  const Fd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!fd) return errno_text(errno);
+  ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &kAnswerLimit, sizeof kAnswerLimit);
+  const int error = result_of(::connect(fd.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to));
+  // Nothing listens there before the node has had its first volume.
+  return error == 0 || error == ECONNREFUSED ? "" : errno_text(error == EINPROGRESS ? ETIMEDOUT : error);
+}
+
+bool tell_ready(const std::string& socket) {
+  if (socket.empty()) return true;
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  errno = ENAMETOOLONG;
+  if (socket.copy(address.sun_path, sizeof address.sun_path - 1) < socket.size()) return false;
+  if (socket[0] == '@') address.sun_path[0] = '\0';
+  const Fd fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  constexpr std::string_view kReady = "READY=1";
+  return fd && ::sendto(fd.get(), kReady.data(), kReady.size(), MSG_NOSIGNAL,
+                        reinterpret_cast<const sockaddr*>(&address),
+                        static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + socket.size())) >= 0;
 }
 
 }  // namespace o2member

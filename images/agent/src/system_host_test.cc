@@ -1,27 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <fcntl.h>
-#include <gtest/gtest.h>
 #include <sys/resource.h>
-#include <unistd.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
-#include <filesystem>
-
-#include "failure.h"
-#include "host.h"
+#include "test/testing.h"
 
 namespace o2member {
 namespace {
 
-class SystemHostTest : public testing::Test {
+class SystemHostTest : public DirectoryTest {
  protected:
-  ~SystemHostTest() override { std::filesystem::remove_all(dir_); }
-  static std::string make_dir() {
-    std::string dir = "/tmp/o2member-XXXXXX";
-    EXPECT_NE(::mkdtemp(dir.data()), nullptr);
-    return dir;
+  static void without_descriptors(const std::function<void()>& work) {
+    rlimit before{};
+    ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
+    const rlimit none{0, before.rlim_max};
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
+    work();
+    ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
   }
-  const std::string dir_ = make_dir();
-  const std::unique_ptr<Host> host_ = make_system_host();
+  Host* const host_ = &system_host();
 };
 
 TEST_F(SystemHostTest, WhatIsNotThereIsNothing) {
@@ -44,24 +42,14 @@ TEST_F(SystemHostTest, PartOfAFileIsAllOfThatPartOrNothing) {
 TEST_F(SystemHostTest, WhatCannotBeLookedAtIsNotNothing) {
   ASSERT_EQ(host_->write(dir_ + "/file", "text"), 0);
   EXPECT_THROW(host_->read(dir_), Failure) << "a directory";
-  rlimit before{};
-  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
-  const rlimit none{0, before.rlim_max};
-  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
-  EXPECT_THROW(host_->list(dir_), Failure) << "EMFILE";
-  EXPECT_THROW(host_->read(dir_ + "/file"), Failure);
-  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+  without_descriptors([&] { EXPECT_THROW(host_->list(dir_), Failure) << "EMFILE"; });
+  without_descriptors([&] { EXPECT_THROW(host_->read(dir_ + "/file"), Failure); });
   EXPECT_EQ(host_->read(dir_ + "/file"), "text");
   EXPECT_THROW(host_->is_directory(dir_ + "/" + std::string(300, 'n')), Failure) << "ENAMETOOLONG";
 }
 
 TEST_F(SystemHostTest, ALockThatCannotBeOpenedIsNotHeldBySomebodyElse) {
-  rlimit before{};
-  ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
-  const rlimit none{0, before.rlim_max};
-  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &none), 0);
-  EXPECT_THROW(host_->lock("test", Milliseconds(0)), Failure);
-  ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
+  without_descriptors([&] { EXPECT_THROW(host_->lock("test", Milliseconds(0)), Failure); });
 }
 
 TEST_F(SystemHostTest, SomethingElseCanBeDoneWhileAProgramRuns) {
@@ -96,6 +84,31 @@ TEST_F(SystemHostTest, AFileIsReplacedWholeOrNotAtAll) {
   std::filesystem::create_directory(path + ".new");  // nothing can be written there
   EXPECT_NE(host_->replace(path, "third"), 0);
   EXPECT_EQ(host_->read(path), "second");
+}
+
+TEST(ServiceManagerTest, HearsOnceThatTheServiceIsReady) {
+  const std::string name = "@o2member-test-" + std::to_string(::getpid());
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  name.copy(address.sun_path + 1, name.size() - 1, 1);
+  const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  ASSERT_GE(fd, 0);
+  ASSERT_EQ(::bind(fd, reinterpret_cast<const sockaddr*>(&address),
+                   static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size())),
+            0);
+  EXPECT_TRUE(tell_ready(name));
+  char heard[64];
+  const ssize_t length = ::recv(fd, heard, sizeof heard, 0);
+  EXPECT_EQ(std::string(heard, length > 0 ? static_cast<size_t>(length) : 0), "READY=1");
+  EXPECT_LT(::recv(fd, heard, sizeof heard, 0), 0);
+  ::close(fd);
+}
+
+TEST(ServiceManagerTest, WhereThereIsNoneNobodyIsTold) {
+  EXPECT_TRUE(tell_ready(""));
+  EXPECT_FALSE(tell_ready("/run/o2member-test-nobody"));
+  EXPECT_EQ(errno, ENOENT);
+  EXPECT_FALSE(tell_ready("/" + std::string(200, 'x')));
 }
 
 }  // namespace

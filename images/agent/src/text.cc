@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+
 #include "text.h"
 
 #include <cctype>
 #include <charconv>
 
 namespace o2member {
-
-namespace {
 
 std::vector<std::string> split(std::string_view text, std::string_view separators) {
   std::vector<std::string> parts;
@@ -19,20 +18,13 @@ std::vector<std::string> split(std::string_view text, std::string_view separator
   return parts;
 }
 
-bool is_octal(char c) {
-  return c >= '0' && c <= '7';
-}
-
-}  // namespace
-
 std::vector<std::string> words_of(std::string_view text) {
   return split(text, " \t\r\n");
 }
 
 Names names_of(std::string_view text) {
-  Names names;
-  for (std::string& word : words_of(text)) names.insert(std::move(word));
-  return names;
+  const std::vector<std::string> words = words_of(text);
+  return {words.begin(), words.end()};
 }
 
 std::vector<std::string> lines_of(std::string_view text) {
@@ -45,33 +37,44 @@ std::string trimmed(std::string_view text) {
   return std::string(text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1));
 }
 
-std::string joined(const Names& names, std::string_view separator) {
-  std::string text;
-  for (const std::string& name : names) {
-    if (!text.empty()) text += separator;
-    text += name;
-  }
+std::vector<std::vector<std::string>> rows_of(std::string_view text, size_t columns) {
+  std::vector<std::vector<std::string>> rows;
+  for (const std::string& line : lines_of(text))
+    if (auto words = words_of(line); words.size() >= columns) rows.push_back(std::move(words));
+  return rows;
+}
+
+std::string replaced(std::string text, std::string_view what, std::string_view by) {
+  for (size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size())
+    text.replace(at, what.size(), by);
   return text;
 }
 
-Names minus(const Names& all, const Names& without) {
-  Names rest;
-  for (const std::string& name : all)
-    if (!without.contains(name)) rest.insert(name);
-  return rest;
+Names minus(Names all, const Names& without) {
+  for (const std::string& name : without) all.erase(name);
+  return all;
+}
+
+std::string value_of(const Environment& environment, const std::string& name, const std::string& otherwise) {
+  const auto found = environment.find(name);
+  return found == environment.end() || found->second.empty() ? otherwise : found->second;
+}
+
+std::string last_component(const std::string& path) {
+  return path.substr(path.find_last_of('/') + 1);
+}
+
+std::string without_slash(std::string path) {
+  while (path.size() > 1 && path.back() == '/') path.pop_back();
+  return path;
 }
 
 std::string unescaped(std::string_view text) {
-  std::string plain;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '\\' && i + 3 < text.size() && is_octal(text[i + 1]) && is_octal(text[i + 2]) &&
-        is_octal(text[i + 3])) {
-      plain += static_cast<char>((text[i + 1] - '0') * 64 + (text[i + 2] - '0') * 8 + (text[i + 3] - '0'));
-      i += 3;
-    } else {
-      plain += text[i];
-    }
-  }
+  std::string plain(text);
+  for (size_t at = 0; (at = plain.find('\\', at)) != std::string::npos; ++at)
+    if (const std::string code = plain.substr(at + 1, 3);
+        code.size() == 3 && code.find_first_not_of("01234567") == std::string::npos)
+      plain.replace(at, 4, 1, static_cast<char>(std::stoi(code, nullptr, 8)));
   return plain;
 }
 

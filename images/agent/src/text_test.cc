@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "text.h"
 
-#include <gtest/gtest.h>
-
-#include "state_file.h"
+#include "mounts.h"
+#include "test/testing.h"
+#include "xml.h"
 
 namespace o2member {
 namespace {
@@ -38,6 +37,34 @@ TEST(Text, NumberOf) {
 TEST(Text, StateKeysAreTheirDirectoriesOwn) {
   EXPECT_NE(StateFile::key("/a/b"), StateFile::key("/a%-b"));
   EXPECT_EQ(StateFile::key("/a/b").find('/'), std::string::npos);
+}
+
+TEST(Xml, IsReadWithWhatStandsAroundIt) {
+  const Xml root(
+      "warning: late\n<?xml version=\"1.0\"?>\n<!-- <no/> -->\n<a x=\"1 &lt;&amp;&quot;2\" y='\"'>text\n"
+      "<b/><c><b z=\"3\"/></c></a> more");
+  ASSERT_TRUE(root);
+  EXPECT_EQ(root.get("@x"), "1 <&\"2");
+  EXPECT_EQ(root.get("@y"), "\"");
+  EXPECT_EQ(root.get("@z"), "");
+  EXPECT_EQ(root.all("*").size(), 2U);
+  EXPECT_EQ(root.all("c").at(0).get("b/@z"), "3");
+  EXPECT_EQ(root.get("d/b/@z"), "");
+  EXPECT_EQ(root.all(".//b").size(), 2U);
+}
+
+TEST(Xml, WhatIsNotWholeIsNothing) {
+  for (const char* text : {"", "no XML", "<", "<a", "<a>", "<a x>", "<a x=>", "<a x=\"1>", "<a><b></a>",
+                           "<a></b>", "<!-- <a/>", "<a></a"})
+    EXPECT_FALSE(Xml(text)) << text;
+  std::string deep;
+  for (int i = 0; i < 100'000; ++i) deep += "<a>";
+  EXPECT_FALSE(Xml(deep));
+}
+
+TEST(Xml, EscapedComesBackAsItWas) {
+  const std::string text = "a<b & \"c\" 'd'>";
+  EXPECT_EQ(Xml("<x y=\"" + xml_escaped(text) + "\"/>").get("@y"), text);
 }
 
 }  // namespace

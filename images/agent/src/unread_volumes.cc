@@ -4,19 +4,15 @@
 #include <sys/mman.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
 #include <cstring>
 #include <utility>
-
-#include "failure.h"
 
 namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kAgain{2000};
-constexpr Milliseconds kLimit{60'000};
+constexpr Milliseconds kReadAgain{2000};
+constexpr Milliseconds kReadLimit{60'000};
 
 }  // namespace
 
@@ -35,21 +31,15 @@ struct UnreadVolumes::Superblock {
   Volume get() const { return {uuid, local, other_stack, global_heartbeat, cluster}; }
 };
 
-void UnreadVolumes::Unmap::operator()(Superblock* first) const {
-  ::munmap(first, size);
+std::shared_ptr<UnreadVolumes::Superblock[]> UnreadVolumes::share(size_t count) {
+  const size_t size = std::max<size_t>(count, 1) * sizeof(Superblock);
+  void* all = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (all == MAP_FAILED) fail("no shared memory: " + errno_text(errno));
+  return {static_cast<Superblock*>(all), [size](Superblock* first) { ::munmap(first, size); }};
 }
 
-UnreadVolumes::UnreadVolumes(const std::vector<std::string>& volumes)
-    : UnreadVolumes(volumes,
-                    [](const std::string& device) { return Volume::read(*make_system_host(), device); }) {}
-
 UnreadVolumes::UnreadVolumes(const std::vector<std::string>& volumes, const Read& read)
-    : superblocks_([&] {
-        const size_t size = std::max<size_t>(volumes.size(), 1) * sizeof(Superblock);
-        void* all = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-        if (all == MAP_FAILED) throw Failure(Ocf::generic, "no shared memory: " + errno_text(errno));
-        return std::unique_ptr<Superblock[], Unmap>(static_cast<Superblock*>(all), Unmap{size});
-      }()),
+    : superblocks_(share(volumes.size())),
       // By number: a name may be longer than the helper takes.
       helper_(
           [volumes, read, all = superblocks_.get()](const char* at) {
@@ -58,7 +48,7 @@ UnreadVolumes::UnreadVolumes(const std::vector<std::string>& volumes, const Read
             if (volume) all[number].set(*volume);
             return volume ? 0 : 1;
           },
-          kLimit) {
+          kReadLimit) {
   for (const std::string& name : volumes) devices_.push_back({.name = name});
 }
 
@@ -75,7 +65,7 @@ std::vector<UnreadVolumes::Found> UnreadVolumes::look(Clock::time_point now) {
     if (result.node >= devices_.size() || devices_[result.node].state != State::asked) continue;
     Device& device = devices_[result.node];
     device.state = result.success ? State::read : State::unread;
-    device.again_at = now + kAgain;
+    device.again_at = now + kReadAgain;
     if (result.success)
       found.push_back({device.name, superblocks_[result.node].get()});
     else if (!std::exchange(device.said, true))
@@ -98,7 +88,7 @@ void UnreadVolumes::again(const std::string& name, Clock::time_point now) {
   for (Device& device : devices_)
     if (device.name == name && device.state == Device::State::read) {
       device.state = Device::State::unread;
-      device.again_at = now + kAgain;
+      device.again_at = now + kReadAgain;
     }
 }
 

@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "helper.h"
 #include "volume.h"
 
@@ -22,9 +16,7 @@ class UnreadVolumes {
   };
   using Read = std::function<std::optional<Volume>(const std::string& device)>;
 
-  /// Paths of devices, or UUIDs, which need no reading.
-  explicit UnreadVolumes(const std::vector<std::string>& volumes);
-  /// `read` is called in a process of its own.
+  /// Paths of devices, or UUIDs, which need no reading. `read` is called in a process of its own.
   UnreadVolumes(const std::vector<std::string>& volumes, const Read& read);
 
   bool any() const;
@@ -43,13 +35,10 @@ class UnreadVolumes {
   };
   /// What the helper passes on, one for each device.
   struct Superblock;
-  struct Unmap {
-    size_t size;
-    void operator()(Superblock* first) const;
-  };
+  static std::shared_ptr<Superblock[]> share(size_t count);
 
   std::vector<Device> devices_;
-  const std::unique_ptr<Superblock[], Unmap> superblocks_;
+  const std::shared_ptr<Superblock[]> superblocks_;
   Helper helper_;
 };
 

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 
-#include "failure.h"
 #include "mounts.h"
 
 namespace o2member {
@@ -65,7 +64,7 @@ std::string identity_of(Host& host, dev_t number) {
   const auto partition = host.read(own + "/partition");
   const std::string disk = partition ? own + "/.." : own;
   for (const std::string& path : {own, disk})
-    if (const auto holders = host.list(path + "/holders"); holders && !holders->empty()) return {};
+    if (!host.names_in(path + "/holders").empty()) return {};
   for (const char* attribute : {"/wwid", "/device/wwid"}) try {
       if (const auto id = host.read(disk + attribute)) return *id + partition.value_or("");
     } catch (const Failure&) {
@@ -117,9 +116,8 @@ std::optional<std::set<long>> slot_holders(Host& host, const std::string& device
 std::map<long, std::string> heartbeats(Host& host, const std::string& device) {
   enum Column { node = 1, sequence = 2, generation = 3 };
   std::map<long, std::string> beats;
-  for (const std::string& line : lines_of(host.run({"debugfs.ocfs2", "-R", "hb", device}).output))
-    if (const auto words = words_of(line);
-        words.size() > generation && words[generation].find_first_not_of('0') != std::string::npos)
+  for (const auto& words : rows_of(host.run({"debugfs.ocfs2", "-R", "hb", device}).output, generation + 1))
+    if (words[generation].find_first_not_of('0') != std::string::npos)
       beats[number_of(words[node], UINT8_MAX)] = words[generation] + words[sequence];
   beats.erase(-1);  // the heading
   return beats;
@@ -135,15 +133,14 @@ void refuse_copies(Host& host, const std::string& uuid) {
   Names devices;
   for (const std::string& device : ocfs2_devices(host)) {
     const auto number = host.block_device(device);
-    const auto volume = Volume::read(host, device);
-    if (!number || !volume || volume->uuid != uuid) continue;
+    if (!number || uuid_on(host, device) != uuid) continue;
     const std::string disk = identity_of(host, *number);
     if (!disk.empty() && disks.insert(disk).second) devices.insert(device);
   }
   if (devices.size() > 1)
-    throw Failure(Ocf::generic, joined(devices, " and ") +
-                                    " are different disks with one UUID: run `tunefs.ocfs2 --cloned-volume` "
-                                    "on the copy, and name the volume by /dev/disk/by-id");
+    fail(joined(devices, " and ") +
+         " are different disks with one UUID: run `tunefs.ocfs2 --cloned-volume` "
+         "on the copy, and name the volume by /dev/disk/by-id");
 }
 
 }  // namespace o2member

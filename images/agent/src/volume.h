@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <map>
-#include <optional>
-#include <set>
-#include <string>
-
 #include "host.h"
-#include "text.h"
 
 namespace o2member {
 
@@ -25,6 +19,11 @@ struct Volume {
   /// Throws unless several nodes of `cluster` can mount it by this agent. Empty `cluster`: any.
   void check(const std::string& device, const std::string& cluster_name) const;
 };
+
+/// Empty where the device holds no volume.
+inline std::string uuid_on(Host& host, const std::string& device, Host::From from = Host::From::disk) {
+  return Volume::read(host, device, from).value_or(Volume{}).uuid;
+}
 
 /// Numbers of the nodes in the volume's slot map: they have it mounted, or died and were not recovered.
 /// Nothing when it cannot be read.

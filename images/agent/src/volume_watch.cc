@@ -5,10 +5,40 @@
 #include <cstring>
 #include <utility>
 
-#include "failure.h"
-#include "region.h"
-
 namespace o2member {
+
+bool SharedFences::ask(uint32_t node, const char* name, Clock::time_point missed, Clock::time_point now) {
+  if (running_[node] != 0 && missed <= began_[node]) return true;
+  if (++last_ == 0) ++last_;
+  if (!helper_.ask(node, last_, name)) return false;
+  running_[node] = last_;
+  began_[node] = now;
+  return true;
+}
+
+bool SharedFences::next(Result& result) {
+  Helper::Result ended{};
+  while (helper_.next(ended)) {
+    if (running_[ended.node] != ended.ticket) continue;
+    running_[ended.node] = 0;
+    result = {.node = ended.node, .began = began_[ended.node], .success = ended.success};
+    return true;
+  }
+  return false;
+}
+
+void AwaitedFences::ask(uint32_t node, uint32_t ticket, Clock::time_point missed) {
+  asked_.set(node);
+  tickets_[node] = ticket;
+  missed_[node] = missed;
+}
+
+void AwaitedFences::answer(const SharedFences::Result& result, WatchCore& core, Clock::time_point now) {
+  if (!asked_.test(result.node)) return;
+  asked_.reset(result.node);
+  core.fence_ended(result.node, tickets_[result.node], result.success && missed_[result.node] <= result.began,
+                   now);
+}
 
 VolumeWatch::VolumeWatch(Host& host, SharedFences& fences, WatchGroup& watches, const ClusterTree& tree,
                          const std::string& uuid, const WatchCore::Patience& patience,
@@ -19,23 +49,19 @@ VolumeWatch::VolumeWatch(Host& host, SharedFences& fences, WatchGroup& watches, 
       watches_(watches),
       tree_(tree),
       region_(host, tree_, uuid),
-      core_(*this, own_number(tree), patience),
+      core_(*this, own_number(), patience),
       unconfirmed_(std::move(unconfirmed)) {}
-
-uint32_t VolumeWatch::own_number(const ClusterTree& tree) {
-  return static_cast<uint32_t>(tree.nodes().at(tree.own()));
-}
 
 NodeSet numbers_of(const ClusterNodes& nodes) {
   NodeSet numbers;
   for (const ClusterNode& node : nodes.nodes) {
     if (node.id > static_cast<uint32_t>(kLastNode))
-      throw Failure(Ocf::generic, "corosync has a node " + std::to_string(node.id) +
-                                      ": OCFS2's numbers end at " + std::to_string(kLastNode));
+      fail("corosync has a node " + std::to_string(node.id) + ": OCFS2's numbers end at " +
+           std::to_string(kLastNode));
     numbers.set(node.id);
   }
   if (nodes.own > static_cast<uint32_t>(kLastNode) || !numbers.test(nodes.own))
-    throw Failure(Ocf::generic, "this machine is none of the nodes that corosync has");
+    fail("this machine is none of the nodes that corosync has");
   return numbers;
 }
 
@@ -71,9 +97,9 @@ void VolumeWatch::connect(uint64_t session, const ClusterNodes& nodes) {
   prepare_names(nodes);
   const NodeSet linked = linked_now();
   const uint32_t called = open();
-  if (called != own_number(tree_))
+  if (called != own_number())
     throw Failure(Ocf::args, "corosync's nodeid of this machine is " + std::to_string(called) +
-                                 ", and its number in configfs " + std::to_string(own_number(tree_)));
+                                 ", and its number in configfs " + std::to_string(own_number()));
   core_.begin(linked, configured_, session);
   join("o2member:" + uuid());
 }
@@ -89,12 +115,7 @@ void VolumeWatch::changed(const NodeSet& members, const NodeSet& joined, const N
 }
 
 bool VolumeWatch::leave() {
-  try {
-    region_.leave();
-  } catch (const Failure& failure) {
-    host_.say(failure.what());
-    return false;
-  }
+  if (!host_.tries([this] { region_.leave(); })) return false;
   if (say_good_bye()) return true;
   host_.say("corosync does not take the good-bye of " + uuid() + ": the others may have this node fenced");
   return false;
@@ -106,7 +127,7 @@ bool VolumeWatch::link(uint32_t node) {
     return false;
   }
   // o2net takes a rebooted node only after its last old link is gone, of whichever volume.
-  if (node != own_number(tree_) && unconfirmed_ && unconfirmed_(node)) return false;
+  if (node != own_number() && unconfirmed_ && unconfirmed_(node)) return false;
   // A mount.ocfs2 that fails removes the region while it is empty.
   host_.make_directory(tree_.region_path(uuid()));
   // EEXIST is no success: a link that this watch has not made may be of an earlier life of the node.
@@ -159,10 +180,6 @@ bool VolumeWatch::fence(uint32_t node, uint32_t ticket, Clock::time_point missed
     tell("o2member: %s: fencing of node %u (%s) cannot be asked for\n", uuid().c_str(), node, name);
   }
   return asked;
-}
-
-void VolumeWatch::fence_ended(const SharedFences::Result& result) {
-  awaited_.answer(result, core_, host_.now());
 }
 
 }  // namespace o2member

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "volume_watch.h"
 
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-#include <poll.h>
-
-#include "failure.h"
 #include "test/fake_host.h"
 #include "watch.h"
 
@@ -57,8 +52,7 @@ TEST_F(VolumeWatchTest, ARenamedNodeIsFencedByItsNewName) {
   nodes.nodes = {{"node1", 1, ""}, {"far", 2, ""}};
   watch.prepare_names(nodes);
   ASSERT_TRUE(watch.fence(2, 1, {}));
-  pollfd ready{fences.descriptor(), POLLIN, 0};
-  ASSERT_EQ(::poll(&ready, 1, 60'000), 1);
+  ASSERT_TRUE(is_readable_in_a_minute(fences.descriptor()));
   SharedFences::Result result{};
   EXPECT_TRUE(fences.next(result) && result.success);
 }
@@ -80,6 +74,41 @@ TEST(WatchPatience, FollowsTheTokenUnlessItIsGiven) {
   EXPECT_EQ(options.patience_with(Milliseconds(1000)).lost.count(), 2000);
   options.patience_given = true;
   EXPECT_EQ(options.patience_with(Milliseconds(10'000)).lost.count(), 2000);
+}
+
+TEST(ProcessGroupTest, CorosyncIsAskedAgainWhileItIsBusyAndNotForEver) {
+  FakeHost host;
+  int asked = 0;
+  const auto third = [&] { return ++asked < 3 ? CS_ERR_TRY_AGAIN : CS_OK; };
+  EXPECT_EQ(insist(host, Milliseconds(1000), third), CS_OK);
+  EXPECT_EQ(asked, 3);
+  EXPECT_EQ(insist(host, Milliseconds(1000), [] { return CS_ERR_TRY_AGAIN; }), CS_ERR_TRY_AGAIN);
+  EXPECT_EQ(insist(host, Milliseconds(1000), [] { return CS_ERR_LIBRARY; }), CS_ERR_LIBRARY);
+}
+
+TEST(WatchInquiry, SurvivesTheWire) {
+  const Inquiry sent{.type = Inquiry::Type::answer,
+                     .number = 0x1122334455667788,
+                     .uuid = "0123456789ABCDEF0123456789ABCDEF"};
+  const Inquiry::Bytes bytes = sent.encode();
+  Inquiry got;
+  ASSERT_TRUE(Inquiry::decode(bytes.data(), bytes.size(), got));
+  EXPECT_EQ(got.type, sent.type);
+  EXPECT_EQ(got.number, sent.number);
+  EXPECT_EQ(got.uuid, sent.uuid);
+  EXPECT_FALSE(Inquiry::decode(bytes.data(), bytes.size() - 1, got));
+  for (const size_t wrong : {0U, 4U, 13U}) {
+    Inquiry::Bytes other = bytes;
+    other[wrong] = '/';
+    EXPECT_FALSE(Inquiry::decode(other.data(), other.size(), got)) << wrong;
+  }
+}
+
+TEST(NodeSourceTest, OnlyAKeyThatDoesNotExistEndsTheList) {
+  EXPECT_TRUE(is_there(CS_OK, "nodelist.node.1.nodeid"));
+  EXPECT_FALSE(is_there(CS_ERR_NOT_EXIST, "nodelist.node.1.nodeid"));
+  for (const cs_error_t error : {CS_ERR_TRY_AGAIN, CS_ERR_LIBRARY, CS_ERR_NO_MEMORY, CS_ERR_TIMEOUT})
+    EXPECT_THROW(is_there(error, "nodelist.node.1.nodeid"), Failure) << error;
 }
 
 }  // namespace

@@ -11,25 +11,13 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <cerrno>
-#include <cstdlib>
 #include <cstring>
-#include <map>
-#include <memory>
-#include <optional>
 #include <utility>
 
-#include "background_sync.h"
-#include "failure.h"
 #include "health.h"
-#include "node_source.h"
-#include "process_group.h"
 #include "sbd.h"
-#include "shared_fences.h"
-#include "text.h"
+#include "sync.h"
 #include "unread_volumes.h"
-#include "volume.h"
 #include "volume_watch.h"
 
 namespace o2member {
@@ -38,14 +26,15 @@ namespace {
 
 constexpr Milliseconds kConnectAgain{500};
 constexpr Milliseconds kNoHurry{5000};
+constexpr Milliseconds kSyncAgain{2000};
+constexpr Milliseconds kSyncLimit{120'000};
+constexpr Milliseconds kHealthLimit{30'000};
 
 /// Tells all volumes whether this part of the cluster may act.
-class Quorum {
+class Quorum : Pinned {
  public:
   explicit Quorum(const std::vector<std::unique_ptr<VolumeWatch>>& volumes) : volumes_(volumes) {}
-  Quorum(const Quorum&) = delete;
-  Quorum& operator=(const Quorum&) = delete;
-  ~Quorum() {
+  ~Quorum() override {
     if (connected_) quorum_finalize(handle_);
   }
   void connect() {
@@ -57,7 +46,7 @@ class Quorum {
         }};
     uint32_t type = 0;
     if (quorum_initialize(&handle_, &callbacks, &type) != CS_OK)
-      throw Failure(Ocf::generic, "corosync's quorum service does not answer");
+      fail("corosync's quorum service does not answer");
     connected_ = true;
     if (type == QUORUM_FREE)
       throw Failure(Ocf::configured,
@@ -65,7 +54,7 @@ class Quorum {
                     "corosync_votequorum }");
     quorum_context_set(handle_, this);
     if (quorum_trackstart(handle_, CS_TRACK_CURRENT | CS_TRACK_CHANGES) != CS_OK)
-      throw Failure(Ocf::generic, "corosync's quorum cannot be tracked");
+      fail("corosync's quorum cannot be tracked");
   }
   void disconnect() {
     if (connected_) quorum_finalize(handle_);
@@ -95,56 +84,37 @@ class Quorum {
   bool quorate_ = false;
 };
 
-/// Runs keep_healthy() again and again beside the watch, and has the watch killed when it stops asking.
-class HealthRounds {
- public:
-  explicit HealthRounds(const WatchOptions& options)
-      : helper_([&options](const char* /*name*/) { return round(options); }, kLimit, options.stall_timeout) {}
+// Beside the watch, as a resolver may hang. What is not in step is said; the others can be watched all the
+// same.
+int sync_round(Host& host, const WatchOptions& options) {
+  return host.tries([&] { Sync(host, options).run(corosync_nodes(options.link)); }) ? 0 : 1;
+}
 
-  int descriptor() const { return helper_.descriptor(); }
-  void look(Clock::time_point now) {
-    for (Helper::Result result{}; helper_.next(result);) running_ = false;
-    if (running_ || now < again_at_) return;
-    running_ = helper_.ask(0, 1, "");
-    again_at_ = now + kNoHurry;
+int health_round(Host& host, const WatchOptions& options) {
+  if (options.devices.empty()) return 0;  // what is mounted here is somebody else's
+  try {
+    keep_healthy(host, ClusterTree::find(host, options.configfs, options.cluster), options.stall_timeout,
+                 corosync_members);
+  } catch (const Failure& failure) {
+    if (failure.code() == Ocf::generic) host.say(failure.what());  // else there is no cluster yet
   }
-
- private:
-  static constexpr Milliseconds kLimit{30'000};
-
-  static int round(const WatchOptions& options) {
-    if (options.devices.empty()) return 0;  // what is mounted here is somebody else's
-    const std::unique_ptr<Host> host = make_system_host();
-    try {
-      keep_healthy(*host, ClusterTree::find(*host, options.configfs, options.cluster), options.stall_timeout,
-                   corosync_members);
-    } catch (const Failure& failure) {
-      if (failure.code() == Ocf::generic) host->say(failure.what());  // else there is no cluster yet
-    }
-    return 0;
-  }
-
-  Helper helper_;
-  bool running_ = false;
-  Clock::time_point again_at_{};
-};
+  return 0;
+}
 
 class Watch {
  public:
   explicit Watch(const WatchOptions& options)
       : options_(options),
-        host_(make_system_host()),
         fences_(options.fence, options.fence_limit),
-        syncs_({.configfs = options.configfs,
-                .cluster = options.cluster,
-                .link = options.link,
-                .port = options.port}),
-        unread_(options.devices),
-        watches_(*host_, [this](uint32_t from, const Inquiry& inquiry) { told(from, inquiry); }) {}
+        syncs_([this](const char*) { return sync_round(host_, options_); }, kSyncAgain, kSyncLimit),
+        unread_(options.devices, [this](const std::string& device) { return Volume::read(host_, device); }),
+        health_([this](const char*) { return health_round(host_, options_); }, kNoHurry, kHealthLimit,
+                options.stall_timeout),
+        watches_(host_, [this](uint32_t from, const Inquiry& inquiry) { told(from, inquiry); }) {}
 
   int run() {
-    lock_ = host_->lock("watch", Milliseconds(0));
-    if (!lock_) throw Failure(Ocf::generic, "another watch runs on this machine");
+    lock_ = host_.lock("watch", Milliseconds(0));
+    if (!lock_) fail("another watch runs on this machine");
     sigset_t signals;
     sigemptyset(&signals);
     for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&signals, signal);
@@ -156,9 +126,9 @@ class Watch {
     ::mallopt(M_TRIM_THRESHOLD, -1);
     ::mallopt(M_MMAP_MAX, 0);
     if (::mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
-      host_->say("memory cannot be locked (" + errno_text(errno) + "): this watch may hang with a disk");
+      host_.say("memory cannot be locked (" + errno_text(errno) + "): this watch may hang with a disk");
     if (!set_oom_score("-1000"))
-      host_->say("the kernel may end this watch when memory is short: " + errno_text(errno));
+      host_.say("the kernel may end this watch when memory is short: " + errno_text(errno));
     while (!stopped_) turn(told);
     ::close(told);
     return leave_all();
@@ -166,7 +136,7 @@ class Watch {
 
  private:
   void turn(int signals) {
-    if (!connected_ && host_->now() >= connect_at_) connect();
+    if (!connected_ && host_.now() >= connect_at_) connect();
     std::vector<pollfd>& ready = ready_;
     ready.assign({{signals, POLLIN, 0},
                   {fences_.descriptor(), POLLIN, 0},
@@ -186,20 +156,21 @@ class Watch {
     if (ready[0].revents != 0) signalled(signals);
     SharedFences::Result result{};
     while (fences_.next(result)) answer(result);
-    health_.look(host_->now());
-    if (syncs_.look(host_->now())) in_step();
-    for (UnreadVolumes::Found& found : unread_.look(host_->now())) found_.push_back(std::move(found));
+    health_.want();
+    health_.look(host_.now());
+    if (syncs_.look(host_.now())) in_step();
+    for (UnreadVolumes::Found& found : unread_.look(host_.now())) found_.push_back(std::move(found));
     if (!connected_) return;
     bool there = ready[4].revents == 0 || quorum_.dispatch();
     there = there && (ready[5].revents == 0 || watches_.dispatch());
     for (size_t i = 0; i < volumes_.size() && there; ++i)
       there = ready[others + i].revents == 0 || volumes_[i]->dispatch();
     if (!there) {
-      host_->say("corosync is gone; membership stays as it is until it is back");
+      host_.say("corosync is gone; membership stays as it is until it is back");
       disconnect();
       return;
     }
-    for (const auto& volume : volumes_) volume->core().look(host_->now());
+    for (const auto& volume : volumes_) volume->core().look(host_.now());
     if (std::ranges::any_of(volumes_, [](const auto& volume) { return volume->needs_names(); }))
       syncs_.want();
     if (learns_) learn_names();
@@ -208,7 +179,7 @@ class Watch {
       ready_told_ = true;
       const char* socket = std::getenv("NOTIFY_SOCKET");
       if (!tell_ready(socket != nullptr ? socket : ""))
-        host_->say("the service manager cannot be told that all is ready: " + errno_text(errno));
+        host_.say("the service manager cannot be told that all is ready: " + errno_text(errno));
     }
   }
 
@@ -223,23 +194,22 @@ class Watch {
     if (::read(signals, &signal, sizeof signal) != static_cast<ssize_t>(sizeof signal)) return;
     stopped_ = signal.ssi_signo != SIGHUP;
     if (stopped_) return;
-    host_->say("corosync's nodes are read again");
+    host_.say("corosync's nodes are read again");
     syncs_.want();
   }
 
   void in_step() {
     in_step_ = true;
     learns_ = connected_;
-    if (!connected_) connect_at_ = host_->now();
+    if (!connected_) connect_at_ = host_.now();
   }
 
   // Nothing while somebody fills configfs, or where that cannot be known.
-  std::unique_ptr<Guard> lock_sync() {
+  Lock lock_sync() {
     try {
-      return host_->lock("sync", Milliseconds(0));
+      return host_.lock("sync", Milliseconds(0));
     } catch (const Failure& failure) {
-      if (said_ != failure.what()) host_->say(failure.what());
-      said_ = failure.what();
+      say_once(said_, failure);
       return nullptr;
     }
   }
@@ -249,23 +219,21 @@ class Watch {
     const auto guard = lock_sync();
     if (!guard) return;  // somebody is at it: at the next turn
     learns_ = false;
-    try {
-      const ClusterNodes nodes = Corosync().read(options_.link);
+    host_.tries([this] {
+      const ClusterNodes nodes = corosync_nodes(options_.link);
       for (const auto& volume : volumes_) volume->prepare_names(nodes);
-    } catch (const Failure& failure) {
-      host_->say(failure.what());
-    }
+    });
   }
 
   void told(uint32_t from, const Inquiry& inquiry) {
     const auto kept = std::find_if(volumes_.begin(), volumes_.end(),
                                    [&](const auto& volume) { return volume->uuid() == inquiry.uuid; });
     if (inquiry.type == Inquiry::Type::answer) {
-      if (kept != volumes_.end()) (*kept)->core().not_kept_by(from, inquiry.number, host_->now());
+      if (kept != volumes_.end()) (*kept)->core().not_kept_by(from, inquiry.number, host_.now());
       return;
     }
     // By hand, or by a watch before this one, this node may be a member all the same.
-    if (kept == volumes_.end() && !Region(*host_, *tree_, inquiry.uuid).members().contains(tree_->own()))
+    if (kept == volumes_.end() && !Region(host_, *tree_, inquiry.uuid).has_own())
       watches_.send({.type = Inquiry::Type::answer, .number = inquiry.number, .uuid = inquiry.uuid});
   }
 
@@ -275,19 +243,19 @@ class Watch {
   }
 
   void connect() {
-    connect_at_ = host_->now() + kConnectAgain;
+    connect_at_ = host_.now() + kConnectAgain;
     try {
-      const ClusterNodes nodes = Corosync().read(options_.link);
+      const ClusterNodes nodes = corosync_nodes(options_.link);
       if (!in_step_) syncs_.want();
       // With a volume in use configfs has all that it needs, and every moment counts: the others miss this
       // node.
       if (!in_step_ && !any_regions()) return;
-      const auto guard = host_->lock("sync", Milliseconds(0));
+      const auto guard = host_.lock("sync", Milliseconds(0));
       if (!guard) return;  // somebody is filling it: at the next try
-      tree_ = ClusterTree::find(*host_, options_.configfs, options_.cluster);
+      tree_ = ClusterTree::find(host_, options_.configfs, options_.cluster);
       // Not with a volume in use: to end then would have this node fenced, by just that slot.
       if (options_.by_sbd && !options_.devices.empty() && !was_connected_ && !any_regions())
-        check_own_slot(*host_, tree_->own());
+        check_own_slot(host_, tree_->own());
       // Quorum first: what a group tells is judged by it.
       quorum_.connect();
       watches_.connect();
@@ -298,18 +266,20 @@ class Watch {
       said_.clear();
     } catch (const Failure& failure) {
       disconnect();
-      if (said_ != failure.what()) host_->say(failure.what());
-      said_ = failure.what();
+      say_once(said_, failure);
       // Whoever starts it reads that; later there are volumes to keep, and the mistake may be taken back.
-      if (!was_connected_ && (failure.code() == Ocf::configured || failure.code() == Ocf::args)) throw;
+      if (!was_connected_ && failure.is_mistake()) throw;
     }
   }
 
-  void say_watching() { host_->say("watching " + std::to_string(volumes_.size()) + " volumes"); }
+  void say_watching() { host_.say("watching " + std::to_string(volumes_.size()) + " volumes"); }
+  void say_once(std::string& last, const Failure& failure) {
+    if (std::exchange(last, failure.what()) != failure.what()) host_.say(last);
+  }
 
   bool any_regions() {
-    return std::ranges::any_of(clusters_below(*host_, options_.configfs), [this](const std::string& name) {
-      return has_regions(*host_, options_.configfs + "/" + name);
+    return std::ranges::any_of(clusters_below(host_, options_.configfs), [this](const std::string& name) {
+      return !regions_of(host_, options_.configfs + "/" + name).empty();
     });
   }
 
@@ -331,12 +301,10 @@ class Watch {
       try {
         add(found);
       } catch (const Failure& failure) {
-        if (refused_[found.name] != failure.what()) host_->say(failure.what());
-        refused_[found.name] = failure.what();
+        say_once(refused_[found.name], failure);
         // Whoever starts it reads that, unless there are others to keep. The mistake may be taken back.
-        const bool alone = volumes_.empty() && options_.devices.size() == 1;
-        if (alone && (failure.code() == Ocf::configured || failure.code() == Ocf::args)) throw;
-        unread_.again(found.name, host_->now());
+        if (volumes_.empty() && options_.devices.size() == 1 && failure.is_mistake()) throw;
+        unread_.again(found.name, host_.now());
       }
     }
     if (volumes_.size() > before) say_watching();
@@ -344,16 +312,16 @@ class Watch {
 
   void add(const UnreadVolumes::Found& found) {
     found.volume.check(found.name, tree_->name());
-    const ClusterNodes nodes = Corosync().read(options_.link);
+    const ClusterNodes nodes = corosync_nodes(options_.link);
     const auto unconfirmed = [this](uint32_t node) {
       return std::ranges::any_of(volumes_,
                                  [&](const auto& one) { return one->core().unconfirmed().test(node); });
     };
     auto volume =
-        std::make_unique<VolumeWatch>(*host_, fences_, watches_, *tree_, found.volume.uuid,
+        std::make_unique<VolumeWatch>(host_, fences_, watches_, *tree_, found.volume.uuid,
                                       options_.patience_with(Milliseconds(nodes.token)), unconfirmed);
     volume->connect(session(), nodes);
-    volume->core().quorum(quorum_.quorate(), host_->now());
+    volume->core().quorum(quorum_.quorate(), host_.now());
     volumes_.push_back(std::move(volume));
   }
 
@@ -368,20 +336,20 @@ class Watch {
     int left = 0;
     for (const auto& volume : volumes_) left += volume->leave() ? 0 : 1;
     if (left > 0)
-      host_->say(std::to_string(left) +
-                 " volumes could not be left; start the watch again, or the others will have this node "
-                 "fenced");
+      host_.say(std::to_string(left) +
+                " volumes could not be left; start the watch again, or the others will have this node "
+                "fenced");
     // One that was never read may be mounted all the same.
     return left == 0 && !((unread_.any() || !found_.empty()) && any_regions()) ? 0 : 1;
   }
 
   const WatchOptions& options_;
-  const std::unique_ptr<Host> host_;
-  std::unique_ptr<Guard> lock_;
+  Host& host_ = system_host();
+  Lock lock_;
   SharedFences fences_;
-  BackgroundSync syncs_;
+  Rounds syncs_;
   UnreadVolumes unread_;
-  HealthRounds health_{options_};
+  Rounds health_;                               ///< has the watch killed when it stops asking
   std::vector<UnreadVolumes::Found> found_;     ///< still to be added
   std::map<std::string, std::string> refused_;  ///< why, by name
   WatchGroup watches_;

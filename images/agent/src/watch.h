@@ -2,23 +2,16 @@
 #pragma once
 
 #include <algorithm>
-#include <string>
-#include <vector>
 
-#include "host.h"
 #include "parameters.h"
 #include "watch_core.h"
 
 namespace o2member {
 
-struct WatchOptions {
+struct WatchOptions : SyncOptions {
   std::vector<std::string> devices;  ///< or UUIDs of 32 hexadecimal digits, of the volumes to keep members of
   std::string fence;                 ///< command that proves a node dead
   Milliseconds fence_limit{120'000};  ///< of one run of it
-  std::string configfs = kConfigfs;
-  std::string cluster;
-  int link = 0;  ///< of corosync's network
-  int port = kO2netPort;
   WatchCore::Patience patience;
   bool patience_given = false;
   bool by_sbd = false;                               ///< `fence` uses `o2member sbd`
@@ -35,10 +28,5 @@ struct WatchOptions {
 /// Keeps the membership of volumes with corosync alone, until SIGTERM; then leaves those that are not mounted
 /// any more. Returns the exit code.
 int watch(const WatchOptions& options);
-
-/// Tells whoever started this process as a service that it is ready, as sd_notify(3) has it. `socket`: a
-/// path, or an abstract name after '@', as NOTIFY_SOCKET has it; nothing happens when it is empty. False: it
-/// could not be told, and errno says why.
-bool tell_ready(const std::string& socket);
 
 }  // namespace o2member

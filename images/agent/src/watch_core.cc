@@ -19,11 +19,7 @@ constexpr Milliseconds kQuiet{60'000};
 
 Message::Bytes Message::encode() const {
   Bytes bytes{};
-  uint8_t* at = wire::put(bytes.data(), kMagic);
-  at = wire::put(at, static_cast<uint8_t>(type));
-  at = wire::put(at, subject);
-  at = wire::put(at, sequence);
-  at = wire::put(at, session);
+  uint8_t* at = wire::put(bytes.data(), kMagic, type, subject, sequence, session);
   for (size_t node = 0; node < kMaxNodes; ++node)
     if (members.test(node)) at[node / 8] = static_cast<uint8_t>(at[node / 8] | 1 << node % 8);
   return bytes;
@@ -32,21 +28,15 @@ Message::Bytes Message::encode() const {
 bool Message::decode(const void* data, size_t size, Message& message) {
   if (size != kSize) return false;
   uint32_t magic = 0;
-  uint8_t type = 0;
-  const uint8_t* at = wire::get(static_cast<const uint8_t*>(data), magic);
-  at = wire::get(at, type);
-  at = wire::get(at, message.subject);
-  at = wire::get(at, message.sequence);
-  at = wire::get(at, message.session);
-  if (magic != kMagic || type < 1 || type > 5 || message.subject >= kMaxNodes) return false;
-  message.type = static_cast<Type>(type);
+  const uint8_t* at =
+      wire::get(data, magic, message.type, message.subject, message.sequence, message.session);
+  if (magic != kMagic || message.type < Type::hello || message.type > Type::failed ||
+      message.subject >= kMaxNodes)
+    return false;
   for (size_t node = 0; node < kMaxNodes; ++node)
     message.members.set(node, (at[node / 8] >> node % 8 & 1) != 0);
   return true;
 }
-
-WatchCore::WatchCore(WatchActions& actions, uint32_t own, const Patience& patience)
-    : actions_(actions), own_(own), patience_(patience) {}
 
 void WatchCore::begin(const NodeSet& linked, const NodeSet& configured, uint64_t session) {
   linked_ = linked;

@@ -2,9 +2,10 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <bitset>
-#include <cstddef>
 #include <cstdint>
+#include <cstring>
 
 #include "host.h"
 
@@ -40,9 +41,6 @@ struct Message {
 /// What the core can do; the calls come from its inputs and do not call back.
 class WatchActions {
  public:
-  WatchActions() = default;
-  WatchActions(const WatchActions&) = delete;
-  WatchActions& operator=(const WatchActions&) = delete;
   virtual ~WatchActions() = default;
   /// Membership in the kernel, of others and of this node; true when it is as asked for afterwards.
   virtual bool link(uint32_t node) = 0;
@@ -83,7 +81,8 @@ class WatchCore {
     Milliseconds startup{20'000};  ///< of one that was not there when the first came
     Milliseconds answer{120'000};  ///< with a watch that should fence and says nothing
   };
-  WatchCore(WatchActions& actions, uint32_t own, const Patience& patience);
+  WatchCore(WatchActions& actions, uint32_t own, const Patience& patience)
+      : actions_(actions), own_(own), patience_(patience) {}
 
   /// Begins anew with corosync: `linked` is what configfs has now, from an earlier run or none; `configured`
   /// is who there can be; `session` is a random number that is not 0.
@@ -163,18 +162,19 @@ class WatchCore {
 
 namespace wire {
 
-/// Little-endian, one byte after another; both return where the next value is.
-template <typename Value>
-uint8_t* put(uint8_t* at, Value value) {
-  for (size_t i = 0; i < sizeof value; ++i) *at++ = static_cast<uint8_t>(value >> (8 * i));
+static_assert(std::endian::native == std::endian::little, "the order of bytes in messages");
+
+/// One value after another, without gaps; both return where the next is.
+template <typename... Values>
+uint8_t* put(uint8_t* at, const Values&... values) {
+  ((std::memcpy(at, &values, sizeof values), at += sizeof values), ...);
   return at;
 }
 
-template <typename Value>
-const uint8_t* get(const uint8_t* at, Value& value) {
-  value = 0;
-  for (size_t i = 0; i < sizeof value; ++i)
-    value = static_cast<Value>(value | static_cast<Value>(static_cast<Value>(*at++) << (8 * i)));
+template <typename... Values>
+const uint8_t* get(const void* data, Values&... values) {
+  const auto* at = static_cast<const uint8_t*>(data);
+  ((std::memcpy(&values, at, sizeof values), at += sizeof values), ...);
   return at;
 }
 

@@ -1,18 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "watch_core.h"
 
-#include <gtest/gtest.h>
-
 #include "test/watch_bus.h"
 
 namespace o2member {
 namespace {
-
-NodeSet set_of(std::initializer_list<size_t> nodes) {
-  NodeSet set;
-  for (const size_t node : nodes) set.set(node);
-  return set;
-}
 
 size_t position(const WatchBus& bus, const std::string& entry) {
   const auto found = std::find(bus.log.begin(), bus.log.end(), entry);

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Memory may be short just when a node is lost, and what would give some back may wait for the volume: from
 // the loss to the removal of the link nothing is allocated.
-#include <gtest/gtest.h>
 
 #include <atomic>
-#include <cstdlib>
 #include <new>
 
-#include "watch_core.h"
+#include "test/testing.h"
 
 namespace {
 std::atomic<long> allocations{0};
@@ -32,18 +30,14 @@ void operator delete(void* memory, size_t /*size*/) noexcept {
 namespace o2member {
 namespace {
 
-struct Loop : WatchActions {
-  WatchCore* core = nullptr;
+struct Loop : IdleActions {
   Message last;
   int unlinked = 0;
   uint32_t ticket = 0;
-  bool link(uint32_t /*node*/) override { return true; }
   bool unlink(uint32_t /*node*/) override {
     ++unlinked;
     return true;
   }
-  bool in_recovery(uint32_t /*node*/) override { return false; }
-  void inquire(uint64_t /*number*/) override {}
   bool send(const Message& message) override {
     const Message::Bytes bytes = message.encode();
     Message::decode(bytes.data(), bytes.size(), last);

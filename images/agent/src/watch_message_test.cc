@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // One watch, what it is told in an order that is rare among several, and what it says to that.
-#include <gtest/gtest.h>
 
-#include <vector>
-
-#include "watch_core.h"
+#include "test/testing.h"
 
 namespace o2member {
 namespace {
 
 using Type = Message::Type;
 
-struct Recorder : WatchActions {
+struct Recorder : IdleActions {
   NodeSet links;
   std::vector<Message> sent;
   std::vector<uint32_t> fenced;
@@ -26,7 +23,6 @@ struct Recorder : WatchActions {
     links.reset(node);
     return true;
   }
-  bool in_recovery(uint32_t /*node*/) override { return false; }
   void inquire(uint64_t number) override { inquiries.push_back(number); }
   bool busy = false;
   bool send(const Message& message) override {
@@ -42,22 +38,18 @@ struct Recorder : WatchActions {
   }
 };
 
-NodeSet set_of(std::initializer_list<size_t> nodes) {
-  NodeSet set;
-  for (const size_t node : nodes) set.set(node);
-  return set;
-}
-
 class WatchMessage : public testing::Test {
  protected:
   Recorder recorder;
   WatchCore core{recorder, 1, {.lost = Milliseconds(0), .startup = Milliseconds(1000)}};
   static constexpr uint64_t kOwn = 100;
 
-  void begin(const NodeSet& linked) {
+  /// With `present` in the group from the start.
+  void begin(const NodeSet& linked, const NodeSet& present = {}) {
     recorder.links = linked;
     core.begin(linked, set_of({1, 2, 3}), kOwn);
     core.quorum(true, {});
+    if (present.any()) join(present, present);
   }
   void join(const NodeSet& members, const NodeSet& joined) { core.group(members, joined, {}, {}, {}); }
   void lose(const NodeSet& members, const NodeSet& lost) { core.group(members, {}, {}, lost, {}); }
@@ -70,9 +62,7 @@ class WatchMessage : public testing::Test {
 };
 
 TEST_F(WatchMessage, FencingIsAskedForWithWhenTheNodeWentHoweverOftenItFails) {
-  using std::chrono::seconds;
-  begin(set_of({1, 2, 3}));
-  join(set_of({1, 2, 3}), set_of({1, 2, 3}));
+  begin(set_of({1, 2, 3}), set_of({1, 2, 3}));
   const Clock::time_point went = Clock::time_point{} + seconds(5);
   core.group(set_of({1, 3}), {}, {}, set_of({2}), went);
   core.look(went + seconds(1));
@@ -83,8 +73,7 @@ TEST_F(WatchMessage, FencingIsAskedForWithWhenTheNodeWentHoweverOftenItFails) {
 }
 
 TEST_F(WatchMessage, AFencingCountsForTheLifeItEnded) {
-  begin(set_of({1}));
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin(set_of({1}), set_of({1, 2}));
   say(2, Type::hello, 2, 1, 5);
   ASSERT_TRUE(recorder.links.test(2));
   say(1, Type::fenced, 2, 0, 4);
@@ -94,8 +83,7 @@ TEST_F(WatchMessage, AFencingCountsForTheLifeItEnded) {
 }
 
 TEST_F(WatchMessage, AnAnswerToAnEarlierHelloIsNone) {
-  begin({});
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin({}, set_of({1, 2}));
   say(1, Type::hello, 1, 1, kOwn);
   say(2, Type::hello, 2, 1, 5);
   join(set_of({1, 2, 3}), set_of({3}));
@@ -109,8 +97,7 @@ TEST_F(WatchMessage, AnAnswerToAnEarlierHelloIsNone) {
 }
 
 TEST_F(WatchMessage, AnAnswerToAnEarlierRunIsNone) {
-  begin({});
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin({}, set_of({1, 2}));
   say(1, Type::hello, 1, 1, kOwn);
   say(2, Type::hello, 2, 1, 5);
   core.group(set_of({1, 2}), {}, {}, {}, {});
@@ -124,8 +111,7 @@ TEST_F(WatchMessage, AnAnswerToAnEarlierRunIsNone) {
 }
 
 TEST_F(WatchMessage, AnAnswerFromBeforeTheLastHelloIsForgotten) {
-  begin({});
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin({}, set_of({1, 2}));
   say(1, Type::hello, 1, 1, kOwn);
   say(2, Type::hello, 2, 1, 5);
   core.quorum(false, {});
@@ -139,15 +125,13 @@ TEST_F(WatchMessage, AnAnswerFromBeforeTheLastHelloIsForgotten) {
 }
 
 TEST_F(WatchMessage, WhoUsesTheVolumeUnlinkedIsFenced) {
-  begin(set_of({1}));
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin(set_of({1}), set_of({1, 2}));
   say(2, Type::here, 0, 0, 5, set_of({1, 2}));
   EXPECT_EQ(recorder.fenced, std::vector<uint32_t>{2});
 }
 
 TEST_F(WatchMessage, WhoIsLostIsNotVouchedFor) {
-  begin(set_of({1}));
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin(set_of({1}), set_of({1, 2}));
   lose(set_of({1}), set_of({2}));
   ASSERT_EQ(recorder.fenced, std::vector<uint32_t>{2}) << "it may have been let in by others";
   join(set_of({1, 3}), set_of({3}));
@@ -156,8 +140,7 @@ TEST_F(WatchMessage, WhoIsLostIsNotVouchedFor) {
 }
 
 TEST_F(WatchMessage, WhatWasKnownBeforeQuorumWasLostIsDoubted) {
-  begin({});
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin({}, set_of({1, 2}));
   say(1, Type::hello, 1, 1, kOwn);
   say(2, Type::hello, 2, 1, 5);
   core.group(set_of({1}), {}, set_of({2}), {}, {});  // has said good-bye
@@ -171,8 +154,7 @@ TEST_F(WatchMessage, WhatWasKnownBeforeQuorumWasLostIsDoubted) {
 }
 
 TEST_F(WatchMessage, AnAnswerCountsOnceItIsAskedForAndAsLongAsNothingElseIsKnown) {
-  begin({});
-  join(set_of({1}), set_of({1}));
+  begin({}, set_of({1}));
   say(1, Type::hello, 1, 1, kOwn);
   ASSERT_EQ(recorder.inquiries, std::vector<uint64_t>{kOwn});
   core.not_kept_by(2, kOwn - 1, {});
@@ -210,8 +192,7 @@ TEST_F(WatchMessage, WhatCorosyncDoesNotTakeIsSentLaterAndInOrder) {
 }
 
 TEST_F(WatchMessage, AProofThatCouldNotBeSentInTimeEndsNoLaterLife) {
-  begin(set_of({1}));
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin(set_of({1}), set_of({1, 2}));
   say(2, Type::hello, 2, 1, 5);
   lose(set_of({1}), set_of({2}));
   recorder.busy = true;
@@ -236,8 +217,7 @@ TEST_F(WatchMessage, WhoIsToldOfLateIsAmongTheMembersAllTheSame) {
 }
 
 TEST_F(WatchMessage, FencingThatCannotBeAskedForIsTriedAgain) {
-  begin(set_of({1, 2}));
-  join(set_of({1, 2}), set_of({1, 2}));
+  begin(set_of({1, 2}), set_of({1, 2}));
   recorder.can_fence = false;
   lose(set_of({1}), set_of({2}));
   core.look(Clock::time_point{} + Milliseconds(5000));

@@ -1,32 +1,40 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <map>
-#include <optional>
+#include <memory>
+#include <pugixml.hpp>
 #include <string>
-#include <string_view>
 #include <vector>
+
+#include "text.h"
 
 namespace o2member {
 
-/// What Pacemaker's tools print: elements and their attributes. Text between them is not kept.
-struct Element {
-  std::string name;
-  std::map<std::string, std::string, std::less<>> attributes;
-  std::vector<Element> children;
+/// An element of what Pacemaker's tools print, asked by XPath.
+class Xml {
+ public:
+  /// The first element in `text`, which may have messages around it; an empty one when that is not whole.
+  explicit Xml(const std::string& text) : document_(std::make_shared<pugi::xml_document>()) {
+    if (document_->load_buffer(text.data(), text.size())) element_ = document_->document_element();
+  }
+  explicit operator bool() const { return !element_.empty(); }
+  /// The text of the first match; empty when there is none.
+  std::string get(const char* path) const { return pugi::xpath_query(path).evaluate_string(element_); }
+  std::vector<Xml> all(const char* path) const {
+    std::vector<Xml> found;
+    for (const pugi::xpath_node& match : element_.select_nodes(path))
+      found.emplace_back(*this).element_ = match.node();
+    return found;
+  }
 
-  /// Value of an attribute; empty when there is none.
-  std::string get(std::string_view attribute) const;
-  /// The first child of this name, or an element with nothing in it.
-  const Element& child(std::string_view wanted) const;
-  /// All elements of this name below this one, at any depth, in the order of the text.
-  std::vector<const Element*> all(std::string_view wanted) const;
+ private:
+  std::shared_ptr<pugi::xml_document> document_;
+  pugi::xml_node element_;
 };
 
-/// The first element in `text`, which may have messages around it; nothing when it is not whole.
-std::optional<Element> parse_xml(std::string_view text);
-
 /// For an attribute's value in double quotes.
-std::string xml_escaped(std::string_view text);
+inline std::string xml_escaped(const std::string& text) {
+  return replaced(replaced(replaced(text, "&", "&amp;"), "<", "&lt;"), "\"", "&quot;");
+}
 
 }  // namespace o2member

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
 #include <deque>
-#include <map>
-#include <string>
 
 #include "agent.h"
 #include "fake_host.h"
@@ -85,21 +80,26 @@ class AgentTest : public testing::Test {
     meta("notify_stop_uname", stop);
   }
   Ocf run(const std::string& action) { return Agent(host, manager, environment).run(action); }
+  /// Whether the action ends with this code, and `text` has been said.
+  testing::AssertionResult ends(const std::string& action, Ocf code, const std::string& text) {
+    const Ocf ended = run(action);
+    return testing::AssertionResult(ended == code && host.said_text().find(text) != std::string::npos)
+           << "it ends with " << static_cast<int>(ended) << " and says: " << host.said_text();
+  }
   Ocf notify(const std::string& type, const std::string& operation) {
     meta("notify_type", type);
     meta("notify_operation", operation);
     return run("notify");
   }
   /// As after a start with these peers.
-  void started_with(const std::vector<std::string>& peers) {
-    Names names(peers.begin(), peers.end());
-    lists(joined(names), "node1", " ");
+  void started_with(const Names& peers) {
+    lists(joined(peers), "node1", " ");
     ASSERT_EQ(run("start"), Ocf::success) << host.said_text();
     host.calls.clear();
     host.said.clear();
   }
   void TearDown() override {
-    EXPECT_THAT(host.strays, testing::IsEmpty());
+    EXPECT_THAT(host.strays, IsEmpty());
     EXPECT_FALSE(host.fenced) << "the own link was removed under a mount";
   }
 };

@@ -90,7 +90,7 @@ for parameter in device directory fstype options cluster configfs link port forc
   expect 0 "<parameter name=\"$parameter\"" "$agent" meta-data
 done
 if command -v xmllint >/dev/null; then
-  expect 0 "" xmllint --noout "$here/../volume.xml" "$here/../sbd.xml"
+  expect 0 "" xmllint --noout "$here"/../{volume,sbd,service}.xml
   "$agent" meta-data | grep -v DOCTYPE >"$work/meta.xml"
   expect 0 '' xmllint --noout "$work/meta.xml"
   schema=/usr/share/resource-agents/metadata.rng

@@ -3,13 +3,10 @@
 
 #include <sys/sysmacros.h>
 
-#include "failure.h"
-#include "state_file.h"
-
 namespace o2member {
 
 FakeCrm::FakeCrm(FakeHost& host) : host_(host) {
-  host_.on_run = [this](const std::vector<std::string>& argv) { return run(argv); };
+  host_.on_run = [this](const Argv& argv) { return run(argv); };
 }
 
 void FakeCrm::fail(const std::string& action, const std::string& reason, int call) {
@@ -30,7 +27,7 @@ std::string FakeCrm::cib() const {
          pairs + "</instance_attributes></transient_attributes></node_state></status></cib>\n";
 }
 
-std::optional<CommandResult> FakeCrm::run(const std::vector<std::string>& argv) {
+std::optional<CommandResult> FakeCrm::run(const Argv& argv) {
   static const Names kTools = {"crm_node", "cibadmin",     "crm_attribute",
                                "crm_mon",  "crm_resource", "crm_simulate"};
   if (!kTools.contains(argv[0])) return std::nullopt;
@@ -56,18 +53,17 @@ std::optional<CommandResult> FakeCrm::run(const std::vector<std::string>& argv) 
   return CommandResult{0, ""};
 }
 
-CommandResult FakeCrm::change(const std::vector<std::string>& argv) {
+CommandResult FakeCrm::change(const Argv& argv) {
   const std::string& xml = argv.back();
-  if (!parse_xml(xml)) return {78, "Call failed: Update does not conform to the configured schema"};
+  if (!Xml(xml)) return {78, "Call failed: Update does not conform to the configured schema"};
   if (argv[1] == "--delete") {
     for (std::string* section : {&resources, &constraints})
       if (const size_t at = section->find(xml); at != std::string::npos) section->erase(at, xml.size());
     return {0, ""};
   }
   std::string& section = argv.at(3) == "resources" ? resources : constraints;
-  const Element all = parse_xml("<all>" + section + "</all>").value_or(Element{});
-  for (const Element& there : all.children)
-    if (there.get("id") == parse_xml(xml)->get("id")) return {108, "Call failed: File exists"};
+  for (const Xml& there : Xml("<all>" + section + "</all>").all("*"))
+    if (there.get("@id") == Xml(xml).get("@id")) return {108, "Call failed: File exists"};
   section += xml;
   return {0, ""};
 }
@@ -93,8 +89,7 @@ std::string clone_xml(const std::string& id, const std::string& device, const st
 }
 
 HandTest::HandTest() {
-  host.devices["/dev/sda"] = host.devices["/dev/shared0"];
-  host.superblocks["/dev/sda"] = host.superblocks["/dev/shared0"];
+  host.add_disk("/dev/sda", host.devices["/dev/shared0"]);
   host.add_directory("/dev");
   host.add_link("/dev/shared0", "sda");
   host.add_directory("/run/o2member");
@@ -121,24 +116,6 @@ void HandTest::mounts_when_asked() {
     if (value == "mounted") mount_as_agent();
     if (value == "unmounted") stop_as_agent();
   };
-}
-
-std::string HandTest::mount(MountRequest request) {
-  try {
-    Hand(host).mount(request);
-    return {};
-  } catch (const Failure& failure) {
-    return failure.what();
-  }
-}
-
-std::string HandTest::umount(UmountRequest request) {
-  try {
-    status = Hand(host).umount(request);
-    return {};
-  } catch (const Failure& failure) {
-    return failure.what();
-  }
 }
 
 }  // namespace o2member

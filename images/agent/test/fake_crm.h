@@ -1,14 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
-#include <map>
-#include <optional>
-#include <string>
-#include <vector>
-
 #include "fake_host.h"
 #include "hand.h"
 
@@ -36,8 +28,8 @@ class FakeCrm {
   std::string cib() const;
 
  private:
-  std::optional<CommandResult> run(const std::vector<std::string>& argv);
-  CommandResult change(const std::vector<std::string>& argv);
+  std::optional<CommandResult> run(const Argv& argv);
+  CommandResult change(const Argv& argv);
   CommandResult show() const;
 
   FakeHost& host_;
@@ -61,8 +53,12 @@ class HandTest : public testing::Test {
   void mount_as_agent();
   void stop_as_agent();
   /// What it fails with; empty: it does not.
-  std::string mount(MountRequest request = {.device = "/dev/sda", .directory = "/mnt", .options = {"rw"}});
-  std::string umount(UmountRequest request = {.target = "/mnt"});
+  std::string mount(MountRequest request = {.device = "/dev/sda", .directory = "/mnt", .options = {"rw"}}) {
+    return failure_of([&] { Hand(host).mount(request); });
+  }
+  std::string umount(UmountRequest request = {.target = "/mnt"}) {
+    return failure_of([&] { status = Hand(host).umount(request); });
+  }
   int status = 0;  ///< of the last umount
 };
 

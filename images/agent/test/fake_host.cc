@@ -3,11 +3,7 @@
 
 #include <sys/sysmacros.h>
 
-#include <algorithm>
-#include <cerrno>
 #include <sstream>
-
-#include "failure.h"
 
 namespace o2member {
 
@@ -17,12 +13,8 @@ std::string parent(const std::string& path) {
   return path.substr(0, path.find_last_of('/'));
 }
 
-std::string last(const std::string& path) {
-  return path.substr(path.find_last_of('/') + 1);
-}
-
 /// A lock, in the list of those that are held for as long as it is.
-class Held : public Guard {
+class Held : public Pinned {
  public:
   Held(std::multiset<std::string>& all, const std::string& name) : all_(all), at_(all.insert(name)) {}
   ~Held() override { all_.erase(at_); }
@@ -58,8 +50,7 @@ FakeHost::FakeHost(const Names& nodes, const std::string& own) : own_(own) {
   add_cluster("lab", nodes, own);
   files["/sys/fs/o2cb/heartbeat_mode"] = "user\n";
   files["/sys/dev/block/8:0/uevent"] = "MAJOR=8\nMINOR=0\nDEVNAME=shared0\n";
-  devices["/dev/shared0"] = makedev(8, 0);
-  superblocks["/dev/shared0"] = Superblock().bytes();
+  add_disk("/dev/shared0", makedev(8, 0));
   directories_.insert({"/mnt", "/run", "/proc"});
   add_process(2, "kthreadd");
 }
@@ -104,24 +95,12 @@ void FakeHost::forget_cluster(const std::string& name) {
 Names FakeHost::members(const std::string& uuid) const {
   Names names;
   for (const auto& [path, target] : links_)
-    if (parent(path) == regions() + "/" + uuid) names.insert(last(target));
+    if (parent(path) == regions() + "/" + uuid) names.insert(last_component(target));
   return names;
 }
 
 bool FakeHost::region_exists(const std::string& uuid) const {
   return directories_.contains(regions() + "/" + uuid);
-}
-
-std::string FakeHost::calls_text() const {
-  std::string text;
-  for (const std::string& call : calls) text += (text.empty() ? "" : ", ") + call;
-  return text;
-}
-
-std::string FakeHost::said_text() const {
-  std::string text;
-  for (const std::string& line : said) text += line + "\n";
-  return text;
 }
 
 bool FakeHost::mounted(const std::string& point) const {
@@ -162,7 +141,9 @@ bool FakeHost::in_use(const std::string& uuid) const {
 
 // UUID when `link` lies where a region's link lies, else empty.
 std::string FakeHost::region_of(const std::string& link) const {
-  return parent(parent(link)) == regions() && directories_.contains(parent(link)) ? last(parent(link)) : "";
+  return parent(parent(link)) == regions() && directories_.contains(parent(link))
+             ? last_component(parent(link))
+             : "";
 }
 
 int FakeHost::make_directory(const std::string& path) {
@@ -173,29 +154,31 @@ int FakeHost::make_directory(const std::string& path) {
   if (region && parent(parent(path)) != std::string(kRoot) + "/lab") strays.push_back("mkdir " + path);
   if (!directories_.contains(parent(path))) return ENOENT;
   if (path != "/run/o2member")
-    if (const int error = refused("mkdir " + (region ? last(path) : path)); error != 0) return error;
+    if (const int error = refused("mkdir " + (region ? last_component(path) : path)); error != 0)
+      return error;
   directories_.insert(path);
   return 0;
 }
 
 bool FakeHost::is_node(const std::string& path) const {
-  return last(parent(path)) == "node" && parent(parent(parent(path))) == kRoot && directories_.contains(path);
+  return last_component(parent(path)) == "node" && parent(parent(parent(path))) == kRoot &&
+         directories_.contains(path);
 }
 
 // A cluster or a node with what the kernel puts into it.
 int FakeHost::make_config(const std::string& path) {
   if (parent(path) == kRoot) {
     if (!list(kRoot)->empty()) return ENOSPC;
-    calls.push_back("mkdir " + last(path));
+    calls.push_back("mkdir " + last_component(path));
     directories_.insert({path, path + "/node", path + "/heartbeat"});
     files[path + "/fence_method"] = "reset\n";
     return 0;
   }
-  if (last(parent(path)) != "node" || !directories_.contains(parent(path))) {
+  if (last_component(parent(path)) != "node" || !directories_.contains(parent(path))) {
     strays.push_back("mkdir " + path);
     return EPERM;
   }
-  if (const int error = refused("mkdir " + last(path)); error != 0) return error;
+  if (const int error = refused("mkdir " + last_component(path)); error != 0) return error;
   directories_.insert(path);
   files[path + "/num"] = "0\n";
   files[path + "/local"] = "0\n";
@@ -206,13 +189,15 @@ int FakeHost::make_config(const std::string& path) {
 
 int FakeHost::set_attribute(const std::string& path, const std::string& text) {
   const std::string node = parent(path);
-  if (const int error = refused("set " + last(node) + "/" + last(path) + " " + text); error != 0)
+  if (const int error = refused("set " + last_component(node) + "/" + last_component(path) + " " + text);
+      error != 0)
     return error;
   if (path == "/sys/fs/o2cb/heartbeat_mode" && !list(kRoot)->empty()) return EBUSY;
-  if (last(path) == "num") {
+  if (last_component(path) == "num") {
     if (files[node + "/ipv4_address"] == "0.0.0.0\n" || files[node + "/ipv4_port"] == "0\n") return EINVAL;
     for (const auto& [file, value] : files)
-      if (last(file) == "num" && file != path && trimmed(value) == text && text != "0") return EEXIST;
+      if (last_component(file) == "num" && file != path && trimmed(value) == text && text != "0")
+        return EEXIST;
   }
   files[path] = text + "\n";
   return 0;
@@ -221,9 +206,9 @@ int FakeHost::set_attribute(const std::string& path, const std::string& text) {
 int FakeHost::remove_directory(const std::string& path) {
   if (!directories_.contains(path)) return ENOENT;
   if (is_node(path)) {
-    if (const int error = refused("rmdir " + last(path)); error != 0) return error;
+    if (const int error = refused("rmdir " + last_component(path)); error != 0) return error;
     for (const auto& [link, target] : links_)
-      if (last(target) == last(path)) return EBUSY;
+      if (last_component(target) == last_component(path)) return EBUSY;
     std::erase_if(files, [&](const auto& file) { return parent(file.first) == path; });
     directories_.erase(path);
     return 0;
@@ -232,9 +217,9 @@ int FakeHost::remove_directory(const std::string& path) {
     strays.push_back("rmdir " + path);
     return EPERM;
   }
-  if (in_use(last(path))) return EBUSY;
-  if (!members(last(path)).empty()) return ENOTEMPTY;
-  if (const int error = refused("rmdir " + last(path)); error != 0) return error;
+  if (in_use(last_component(path))) return EBUSY;
+  if (!members(last_component(path)).empty()) return ENOTEMPTY;
+  if (const int error = refused("rmdir " + last_component(path)); error != 0) return error;
   directories_.erase(path);
   return 0;
 }
@@ -247,7 +232,7 @@ int FakeHost::make_link(const std::string& target, const std::string& path) {
   }
   if (!directories_.contains(target)) return ENOENT;
   if (parent(target) != std::string(kRoot) + "/lab/node") return EINVAL;
-  const std::string node = last(target);
+  const std::string node = last_component(target);
   if (links_.contains(path) || members(uuid).contains(node)) return EEXIST;
   if (const int error = refused("link " + node); error != 0) return error;
   links_[path] = target;
@@ -263,7 +248,7 @@ int FakeHost::remove_file(const std::string& path) {
   }
   const auto found = links_.find(path);
   if (found == links_.end()) return ENOENT;
-  const std::string node = last(found->second);
+  const std::string node = last_component(found->second);
   if (const int error = refused("unlink " + node); error != 0) return error;
   fenced = fenced || (node == own_ && in_use(uuid));
   links_.erase(found);
@@ -318,17 +303,17 @@ std::optional<std::string> FakeHost::read_at(const std::string& path, long offse
                                                           : std::string(size, '\0');
 }
 
-std::optional<std::vector<std::string>> FakeHost::list(const std::string& path) {
+std::optional<Names> FakeHost::list(const std::string& path) {
   look_at(path);
   if (!directories_.contains(path)) return std::nullopt;
   Names names;
   for (const std::string& directory : directories_)
-    if (parent(directory) == path) names.insert(last(directory));
+    if (parent(directory) == path) names.insert(last_component(directory));
   for (const auto& [file, text] : files)
-    if (parent(file) == path) names.insert(last(file));
+    if (parent(file) == path) names.insert(last_component(file));
   for (const auto& [link, target] : links_)
-    if (parent(link) == path) names.insert(last(link));
-  return std::vector<std::string>(names.begin(), names.end());
+    if (parent(link) == path) names.insert(last_component(link));
+  return names;
 }
 
 std::optional<dev_t> FakeHost::block_device(const std::string& path) {
@@ -336,14 +321,12 @@ std::optional<dev_t> FakeHost::block_device(const std::string& path) {
   return found == devices.end() ? std::nullopt : std::optional(found->second);
 }
 
-CommandResult FakeHost::run(const std::vector<std::string>& argv, const std::function<void()>& meanwhile) {
-  std::string line;
-  for (const std::string& word : argv) line += (line.empty() ? "" : " ") + word;
-  if (on_run)
-    if (const auto answer = on_run(argv)) {
-      calls.push_back(line);
-      return *answer;
-    }
+CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& meanwhile) {
+  const std::string line = joined(argv);
+  if (const Answer answer = on_run ? on_run(argv) : std::nullopt) {
+    calls.push_back(line);
+    return *answer;
+  }
   for (const std::string& key : {line, argv[0]})
     if (const auto found = answers.find(key); found != answers.end()) {
       calls.push_back(line);
@@ -369,7 +352,7 @@ CommandResult FakeHost::run(const std::vector<std::string>& argv, const std::fun
   return {127, "no such program"};
 }
 
-CommandResult FakeHost::mount(const std::vector<std::string>& argv) {
+CommandResult FakeHost::mount(const Argv& argv) {
   calls.push_back("mount");
   const std::string& device = argv.at(argv.size() - 2);
   if (!members().contains(own_)) return {1, "mount.ocfs2: Invalid argument"};
@@ -394,16 +377,11 @@ CommandResult FakeHost::umount(const std::string& point, const std::function<voi
   return {0, ""};
 }
 
-std::unique_ptr<Guard> FakeHost::lock(const std::string& name, Milliseconds limit) {
+Lock FakeHost::lock(const std::string& name, Milliseconds limit) {
   look_at("/run/o2member/" + name + ".lock");
   if (!locked && !locks.contains(name)) return std::make_unique<Held>(held, name);
   now_ += limit;
   return nullptr;
-}
-
-void FakeHost::pause(Milliseconds time) {
-  now_ += time;
-  if (on_pause) on_pause();
 }
 
 }  // namespace o2member

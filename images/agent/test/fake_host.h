@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <functional>
-#include <map>
-#include <set>
-#include <string>
-#include <vector>
-
-#include "host.h"
 #include "mounts.h"
-#include "text.h"
+#include "testing.h"
 
 namespace o2member {
 
 inline constexpr const char* kRoot = "/sys/kernel/config/cluster";
 inline constexpr const char* kUuid = "0123456789ABCDEF0123456789ABCDEF";
+
+using Argv = std::vector<std::string>;
 
 /// First 512 bytes of block 2 of a volume of 4 KiB blocks.
 struct Superblock {
@@ -57,7 +52,15 @@ class FakeHost : public Host {
   std::map<int, bool> beats;      ///< node numbers in the heartbeat area, and whether they still write there
   std::function<void()> on_pause;
   /// Asked first; nothing: the rest decides.
-  std::function<std::optional<CommandResult>(const std::vector<std::string>&)> on_run;
+  using Answer = std::optional<CommandResult>;
+  std::function<Answer(const Argv&)> on_run;
+  /// Asked before what is there.
+  void intercept(const std::function<Answer(const Argv&)>& first) {
+    on_run = [first, rest = on_run](const Argv& argv) {
+      const Answer answer = first(argv);
+      return answer || !rest ? answer : rest(argv);
+    };
+  }
 
   // What the test looks at.
   std::vector<std::string> calls;   ///< what was changed, in order: "link node2", "mount", "umount /mnt", …
@@ -67,13 +70,18 @@ class FakeHost : public Host {
   bool fenced = false;              ///< the own link went while the region was in use
   Names members(const std::string& uuid = kUuid) const;
   bool region_exists(const std::string& uuid = kUuid) const;
-  std::string calls_text() const;
-  std::string said_text() const;
+  std::string calls_text() const { return joined(calls, ", "); }
+  std::string said_text() const { return joined(said, "\n"); }
   bool mounted(const std::string& point) const;
 
   /// Makes links as if an agent had, in this order.
   void link_now(const std::vector<std::string>& nodes, const std::string& uuid = kUuid);
   void mount_now(const std::string& point, const std::string& device = "/dev/shared0");
+  /// A device with a volume on it.
+  void add_disk(const std::string& path, dev_t number, const Superblock& block = {}) {
+    devices[path] = number;
+    superblocks[path] = block.bytes();
+  }
   void add_directory(const std::string& path) { directories_.insert(path); }
   void add_link(const std::string& path, const std::string& target) { links_[path] = target; }
   /// o2net's connections: by node number, how many segments are not acknowledged.
@@ -104,16 +112,19 @@ class FakeHost : public Host {
     look_at(path);
     return directories_.contains(path);
   }
-  std::optional<std::vector<std::string>> list(const std::string& path) override;
+  std::optional<Names> list(const std::string& path) override;
   std::optional<dev_t> block_device(const std::string& path) override;
   using Host::run;
-  CommandResult run(const std::vector<std::string>& argv, const std::function<void()>& meanwhile) override;
-  std::unique_ptr<Guard> lock(const std::string& name, Milliseconds limit) override;
+  CommandResult run(const Argv& argv, const std::function<void()>& meanwhile) override;
+  Lock lock(const std::string& name, Milliseconds limit) override;
   Clock::time_point now() override { return now_; }
   std::time_t date() override {
     return clock_set_to + std::chrono::duration_cast<std::chrono::seconds>(now_.time_since_epoch()).count();
   }
-  void pause(Milliseconds time) override;
+  void pause(Milliseconds time) override {
+    now_ += time;
+    if (on_pause) on_pause();
+  }
   void say(const std::string& text) override { said.push_back(text); }
   void reason(const std::string& text) override { said.push_back(text); }
 
@@ -125,7 +136,7 @@ class FakeHost : public Host {
   int refused(const std::string& call);
   bool in_use(const std::string& uuid) const;
   std::string region_of(const std::string& link) const;
-  CommandResult mount(const std::vector<std::string>& argv);
+  CommandResult mount(const Argv& argv);
   CommandResult umount(const std::string& point, const std::function<void()>& meanwhile);
 
   std::string own_;

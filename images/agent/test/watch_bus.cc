@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "watch_bus.h"
 
-#include <algorithm>
-
 namespace o2member {
 
 bool WatchBus::Node::link(uint32_t node) {
@@ -188,12 +186,6 @@ void WatchBus::let_time_pass(Milliseconds time) {
 
 void WatchBus::settle() {
   for (int quiet = 0, steps = 0; quiet < 60 && steps < 20000; ++steps) quiet = step() ? 0 : quiet + 1;
-}
-
-std::string WatchBus::log_text() const {
-  std::string text;
-  for (const std::string& entry : log) text += entry + " ";
-  return text;
 }
 
 }  // namespace o2member

@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <gtest/gtest.h>
-
 #include <deque>
-#include <memory>
 #include <random>
-#include <string>
-#include <vector>
 
-#include "watch_core.h"
+#include "testing.h"
 
 namespace o2member {
 
@@ -67,7 +62,7 @@ class WatchBus {
   uint32_t cannot_fence = 0;  ///< the node on which no fencing works
   bool quorate = true;
   std::vector<std::string> log;
-  std::string log_text() const;
+  std::string log_text() const { return joined(log) + " "; }
   std::mt19937 random;
 
  private:

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What all tests share.
+#pragma once
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "watch_core.h"
+
+namespace o2member {
+
+using std::chrono::seconds;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+using testing::StartsWith;
+
+/// What `work` fails with; empty: it does not.
+inline std::string failure_of(const std::function<void()>& work) {
+  try {
+    work();
+    return {};
+  } catch (const Failure& failure) {
+    return failure.what();
+  }
+}
+
+inline bool is_readable_in_a_minute(int descriptor) {
+  pollfd ready{descriptor, POLLIN, 0};
+  return ::poll(&ready, 1, 60'000) == 1;
+}
+
+/// With a directory of its own.
+class DirectoryTest : public testing::Test {
+ protected:
+  DirectoryTest() { EXPECT_NE(::mkdtemp(dir_.data()), nullptr); }
+  ~DirectoryTest() override { std::filesystem::remove_all(dir_); }
+  std::string make_fifo(const char* name = "/fifo") const {
+    EXPECT_EQ(::mkfifo((dir_ + name).c_str(), 0600), 0);
+    return dir_ + name;
+  }
+  std::string dir_ = "/tmp/o2member-XXXXXX";
+};
+
+inline NodeSet set_of(std::initializer_list<size_t> nodes) {
+  NodeSet set;
+  for (const size_t node : nodes) set.set(node);
+  return set;
+}
+
+/// Lets everything succeed, and does nothing.
+struct IdleActions : WatchActions {
+  bool link(uint32_t /*node*/) override { return true; }
+  bool unlink(uint32_t /*node*/) override { return true; }
+  bool in_recovery(uint32_t /*node*/) override { return false; }
+  void inquire(uint64_t /*number*/) override {}
+};
+
+}  // namespace o2member
