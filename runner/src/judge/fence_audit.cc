@@ -125,7 +125,43 @@ std::string describe(const Recovery& recovery, const std::vector<const DiskReque
 
 }  // namespace
 
+std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
+  const auto field = [](const Event& event, const char* name) { return event.fields.value(name, ""); };
+  std::map<int, const Event*> previous;  // by observer
+  // By observer and region that it has left: its down events since.
+  std::map<std::pair<int, std::string>, std::vector<Event>> left;
+  std::vector<Event> out;
+  for (const Event& event : timeline) {
+    if (!event.is("trace", "o2hb_node_event")) continue;
+    // A global event follows that of the region that causes it.
+    const Event* before = std::exchange(previous[event.node], &event);
+    const bool follows = before != nullptr && field(event, "class") == "global" &&
+                         field(*before, "node") == field(event, "node");
+    const std::pair<int, std::string> key(event.node, field(follows ? *before : event, "region"));
+    const bool own = field(event, "node") == std::to_string(event.node);
+    const bool down = field(event, "event") == "down";
+    const auto since = left.find(key);
+    if (since != left.end() && !own && down) {
+      since->second.push_back(event);
+      continue;
+    }
+    out.push_back(event);
+    if (own && down) left[key];
+    if (since == left.end() || down) continue;
+    std::erase_if(since->second,
+                  [&](const Event& held) { return field(held, "node") == field(event, "node"); });
+    if (!own) continue;
+    for (const Event& held : since->second) {
+      Event& moved = out.emplace_back(event);
+      for (const char* name : {"class", "event", "node", "region"}) moved.fields[name] = field(held, name);
+    }
+    left.erase(since);
+  }
+  return out;
+}
+
 std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
+  const std::vector<Event> declarations = declarations_in(timeline);
   std::map<int, PowerHistory> histories = power_histories(timeline);
   std::vector<Recovery> out;
   std::map<std::pair<int, int>, int>
@@ -148,7 +184,8 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
       ended_replays[key] = std::max(ended_replays[key], begun_replays[key]);
       continue;
     }
-    const TimePoint at = declared_down_at(timeline, event.node, replay->dead, event.at).value_or(event.at);
+    const TimePoint at =
+        declared_down_at(declarations, event.node, replay->dead, event.at).value_or(event.at);
     Recovery recovery{replay->dead, 0, replay->volume, event.node, at, event.at};
     const PowerHistory& history = histories[replay->dead];
     const int ended = history.ended_by(event.at);

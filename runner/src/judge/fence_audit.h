@@ -24,6 +24,11 @@ struct Recovery {
   TimePoint begun;  ///< when the survivor's console reported the start of the replay
 };
 
+/// The o2hb_node_event of a timeline, as what each node holds of the others. A node that leaves a region
+/// removes its own link and then those of living nodes, which declares nobody dead. It does so when it comes
+/// back without them: such a down event is moved to then.
+std::vector<Event> declarations_in(const std::vector<Event>& timeline);
+
 /// Finds the recoveries in a timeline: each "Begin replay journal (node N, slot S) on device (MAJOR,MINOR)"
 /// (fs/ocfs2/journal.c), dated by that survivor's preceding o2hb_node_event "global down". Console lines are
 /// stamped when they reach the host, so never too early; for trace events placed by on_host_clock(), the

@@ -85,6 +85,13 @@ TEST(FenceAudit, FindsWriteReleasedAfterTheRecovery) {
   EXPECT_THAT(result.wrong_since, ElementsAre(at(25)));
 }
 
+TEST(FenceAudit, RecoveryByANodeThatHadLeftInOrderBeginsAtItsReturn) {
+  auto timeline = booted().sees(1, 1, "down", 4).sees(1, 3, "down", 4.1);
+  timeline.gone(3, 10).sees(1, 1, "up", 18).replay(1, 3, 19, 20);
+  EXPECT_THAT(audit(timeline, {write(9, 9.01)}).findings, IsEmpty());
+  EXPECT_THAT(audit(timeline, {write(9, 18.5)}).findings, SizeIs(1));
+}
+
 TEST(FenceAudit, IgnoresWritesThatNeverReachedTheDisk) {
   const auto timeline = booted().gone(3, 10).sees(1, 3, "down", 18).replay(1, 3, 19, 20);
   DiskRequest failed = write(9.5, 25);

@@ -98,8 +98,8 @@ std::map<std::string, int> regions_in(const std::vector<Event>& timeline) {
 /// declared dead later in other regions.
 class DownEventsBefore {
  public:
-  explicit DownEventsBefore(const std::vector<Event>& timeline)
-      : timeline_(timeline), regions_(regions_in(timeline)) {}
+  DownEventsBefore(const std::vector<Event>& declarations, std::map<std::string, int> regions)
+      : timeline_(declarations), regions_(std::move(regions)) {}
 
   const Event* last(const Recovery& recovery, TimePoint from, bool any_observer = false) const {
     const Event* last = nullptr;
@@ -147,13 +147,14 @@ AuditResult audit_fence_order(const std::vector<Event>& timeline) {
   for (const Recovery& recovery : recoveries)
     deaths.try_emplace({recovery.dead, recovery.incarnation}, recovery.begun);
   const std::map<int, uint64_t> lost = lost_events(timeline);
-  const DownEventsBefore down_events_before(timeline);
+  const std::vector<Event> declarations = declarations_in(timeline);
+  const DownEventsBefore down_events_before(declarations, regions_in(timeline));
   size_t calls_seen = 0;
   // One check per death, however many replays follow.
   for (const auto& [death, replay] : deaths) {
     const auto& [dead, incarnation] = death;
     const Incarnation life = incarnation_of(timeline, dead, incarnation);
-    std::map<int, const Event*> downs = down_events_of(timeline, dead, life, replay);
+    std::map<int, const Event*> downs = down_events_of(declarations, dead, life, replay);
     for (const Recovery& recovery : recoveries) {
       if (recovery.dead != dead || recovery.incarnation != incarnation) continue;
       if (lost.contains(recovery.survivor)) continue;  // the missing event may be among the lost ones

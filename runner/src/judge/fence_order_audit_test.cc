@@ -86,6 +86,32 @@ TEST(FenceOrderAudit, FindsDownBeforeTheFence) {
               ElementsAre("node2 declared node3 dead 0.500 s before its fence was confirmed"));
 }
 
+TEST(FenceOrderAudit, NodeThatLeavesInOrderDeclaresNobodyDead) {
+  Timeline timeline;
+  timeline.down_in_region(2, 2, 5).down(2, 2, 5).down_in_region(2, 3, 6).down(2, 3, 6);
+  timeline.gone(3, 10).switched(3, "off", "ok", 12).down(1, 3, 13).replay(1, 3, 14);
+  EXPECT_THAT(timeline.findings(), IsEmpty());
+  Timeline other_region;
+  other_region.down_in_region(2, 2, 5, "B").down_in_region(2, 3, 6).down(2, 3, 6);
+  other_region.gone(3, 10).switched(3, "off", "ok", 12).down(1, 3, 13).replay(1, 3, 14);
+  EXPECT_THAT(other_region.findings(), ElementsAre(HasSubstr("node2 declared node3 dead 6.000 s before")));
+}
+
+TEST(FenceOrderAudit, NodeThatComesBackWithoutAnotherDeclaresItDead) {
+  for (const double back : {11, 13}) {
+    Timeline timeline;
+    timeline.down(1, 1, 5)
+        .down(1, 3, 6)
+        .gone(3, 10)
+        .up(1, 1, back)
+        .switched(3, "off", "ok", 12)
+        .replay(1, 3, 14);
+    const std::vector<std::string> early = {
+        "node1 declared node3 dead 1.000 s before its fence was confirmed"};
+    EXPECT_EQ(timeline.findings(), back < 12 ? early : std::vector<std::string>{});
+  }
+}
+
 TEST(FenceOrderAudit, FailedFenceConfirmsNothing) {
   Timeline timeline;
   timeline.switched(3, "off", "failed: the switch refuses", 10).switched(3, "on", "ok", 10.5);
