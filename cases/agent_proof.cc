@@ -22,6 +22,17 @@ LAB_CASE(AgentStack, StartNeverMountsOverANodeThatIsOnNoList, Agents(2, Ready::o
   second.expect(kDone, "start", lists(" ", "node2", " "));
 }
 
+LAB_CASE(
+    AgentStack, SecondResourceNeverMountsOverTheFirst, Agents(2, Ready::o2cb),
+    Guards("a start fails while a node has the volume mounted, also when Pacemaker says that this resource "
+           "is stopped there")) {
+  Agent first(lab, 1), second(lab, 2);
+  first.expect(kDone, "start", lists(" ", "node1", " "));
+  second.report_all_stopped({1, 2});
+  second.expect(kFailed, "start", lists(" ", "node2", " "), "by a second resource");
+  second.expect_nothing_left();
+}
+
 LAB_CASE(AgentStack, SnapshotDoesNotTakeTheVolumesPlace, Agents(1, Ready::o2cb), Volumes(2),
          Guards("a start by UUID fails while a second disk has the volume's UUID")) {
   Agent agent(lab, 1);

@@ -46,6 +46,13 @@ LAB_CASE(FailoverWatch, NodeThatOnlyCorosyncReachesResetsItself, OnTopology("sta
   });
 }
 
+LAB_CASE(FailoverWatch, NodeWhoseConnectionsStayClosedResetsItself, OnTopology("stack-three-node"),
+         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+         Guards("a node whose OCFS2 connections are closed and refused while corosync's work resets itself, "
+                "and is recovered")) {
+  expect_node_gives_up(lab, "is broken", [&] { return lab.degrade_both_ways({3}, {1, 2}, {.reset = true}); });
+}
+
 LAB_CASE(
     FailoverWatch, WatchThatHangsHasItsNodeFenced, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),

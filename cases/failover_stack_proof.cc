@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Under Pacemaker: starts that would mount over a living node, and faults that corosync does not see.
+#include <fmt/ranges.h>
+#include <gtest/gtest.h>
+
+#include "pacemaker_case.h"
+
+namespace o2lab {
+namespace failover_stack_proof_cases {
+
+/// The agent's default for stall_timeout, and the interval of the clone's monitor.
+constexpr Duration kStall = 120s;
+constexpr Duration kMonitor = 30s;
+
+/// Node 3 alone has the volume and writes; nodes 1 and 2 are in standby.
+class LastUser {
+ public:
+  explicit LastUser(Lab& lab) : stack(lab), lab_(lab), writer_(lab.append(lab.node(3), "/mnt/log3")) {
+    lab.step("put nodes 1 and 2 into standby");
+    for (Node* node : lab.nodes({1, 2})) stack.pacemaker().standby(*node, true);
+    stack.wait_members({3});
+    writer_->wait_for(5, 120s);
+  }
+
+  void wait_offline() {
+    stack.pacemaker().wait_view(
+        "node 3 to be offline and clean", Stack::kMoved, [](const PacemakerView& view) {
+          const auto node = view.nodes.find(3);
+          return Seen{node != view.nodes.end() && !node->second.online && !node->second.unclean, "it is not"};
+        });
+  }
+
+  /// Takes node 1 out of standby: its start must fail with `reason`, while node 3 writes on.
+  void expect_start_refused(const std::string& reason) {
+    lab_.step("take node 1 out of standby");
+    stack.pacemaker().standby(lab_.node(1), false);
+    std::string failures;
+    stack.pacemaker().wait_view("the start on node 1 to end", Stack::kMoved, [&](const PacemakerView& view) {
+      failures = fmt::format("{}", fmt::join(view.failures, "; "));
+      return Seen{!failures.empty() || Stack::mounted_on(lab_.node(1)), "it has not"};
+    });
+    ASSERT_FALSE(Stack::mounted_on(lab_.node(1))) << "node 1 has mounted over node 3";
+    EXPECT_NE(failures.find("node3 may have the volume: " + reason), std::string::npos) << failures;
+    writer_->wait_for(5, 120s);
+  }
+
+  /// Once `command` has had node 3 fenced, node 1 mounts and has all that node 3 wrote.
+  void expect_start_after(const std::string& command) {
+    lab_.step(command);
+    auto fence = lab_.expect_fence(lab_.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
+    lab_.node(1).sh(command, Pacemaker::kNotify);
+    fence.wait();
+    stack.pacemaker().forgive(lab_.node(1), Stack::kVolume);
+    stack.wait_members({1});
+    lab_.check_appended(lab_.node(1), *writer_);
+    stack.let_go();
+  }
+
+  Stack stack;
+
+ private:
+  Lab& lab_;
+  const std::unique_ptr<Appender> writer_;
+};
+
+LAB_CASE(FailoverStack, RefreshInMaintenanceProvesNoEnd, OnTopology("stack-three-node"),
+         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+         Guards("neither Pacemaker nor crm_resource --force-start mounts over a node in maintenance whose "
+                "history crm_resource --refresh has deleted, until it is fenced")) {
+  LastUser user(lab);
+  lab.step("put node 3 into maintenance, stop its Pacemaker, and delete its history");
+  lab.node(1).sh("crm_attribute --node node3 --name maintenance --update true", Pacemaker::kNotify);
+  user.stack.pacemaker().stop(lab.node(3));
+  user.wait_offline();
+  lab.node(1).sh("crm_resource --refresh --resource volume --node node3", Pacemaker::kNotify);
+  ASSERT_NO_FATAL_FAILURE(user.expect_start_refused("its Pacemaker was stopped"));
+  const CommandResult forced =
+      lab.node(2).run("crm_resource --resource volume --force-start 2>&1", Pacemaker::kNotify);
+  EXPECT_NE(forced.out.find("called by hand"), std::string::npos) << forced.out;
+  user.expect_start_after("stonith_admin --fence node3");
+}
+
+LAB_CASE(FailoverStack, WithoutFencingNoStartMountsOverALostNode, OnTopology("stack-three-node"),
+         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+         Guards("a node that is cut off keeps the volume with the no-quorum-policy that o2member check asks "
+                "for, and while stonith-enabled is false no other node mounts over it")) {
+  LastUser user(lab);
+  const std::string said = lab.node(3).run("o2member check --nodes own", Pacemaker::kNotify).out;
+  EXPECT_NE(said.find("no-quorum-policy --update freeze"), std::string::npos) << said;
+  user.stack.pacemaker().set_property("no-quorum-policy", "freeze");
+  user.stack.pacemaker().set_property("stonith-enabled", "false");
+  lab.wait_until("node 3 to know of it", Stack::kMoved, [&] {
+    const std::string value =
+        lab.node(3).sh("crm_attribute --name stonith-enabled --query --quiet", Pacemaker::kNotify);
+    return Seen{value.starts_with("false"), value};
+  });
+  const Undo cut = lab.cut({3}, {1, 2});
+  user.wait_offline();
+  ASSERT_NO_FATAL_FAILURE(user.expect_start_refused("it is not fenced"));
+  user.expect_start_after("crm_attribute --name stonith-enabled --update true");
+}
+
+/// Pacemaker fences node 3 within `window` for the fault, and says `reason`.
+void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
+                       const std::function<Undo(const Writers&)>& fault) {
+  Stack stack(lab);
+  const Writers writers(lab, 3, 1);
+  const size_t before = lab.events().position();
+  auto fence = lab.expect_fence(lab.node(3), Cause::host_power, window);
+  const Undo held = fault(writers);
+  stack.expect_recovered(3, before, fence.wait().at, writers);
+  EXPECT_TRUE(lab.node(1).run(fmt::format("grep -q '{}' /var/log/pacemaker/pacemaker.log", reason)).ok())
+      << reason;
+  stack.let_go();
+}
+
+LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-node"), Until(Ready::managed),
+         UserMode(), Part("10"), Nightly(),
+         Guards("a node whose kernel has removed the volume's disk is fenced after the next monitor, and "
+                "recovered")) {
+  expect_fenced_for(
+      lab, "is gone: this node has to be fenced", within(kMonitor + 2 * Pacemaker::kFencing),
+      [&](const Writers& writers) {
+        // The removal of a disk hangs unless its journal is checkpointed, which a reader elsewhere causes.
+        writers.dying->stop();
+        lab.check_appended(lab.node(2), *writers.dying);
+        lab.node(3).sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
+        return Undo(nullptr);
+      });
+}
+
+LAB_CASE(FailoverStack, NodeWhoseConnectionsStayClosedIsFenced, OnTopology("stack-three-node"),
+         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+         Guards("a node whose OCFS2 connections are closed and refused while corosync's work is fenced after "
+                "the stall timeout, and recovered")) {
+  expect_fenced_for(lab, "node1, node2 is broken",
+                    between(kStall, kStall + 2 * kMonitor + Pacemaker::kFencing), [&](const Writers&) {
+                      return lab.degrade_both_ways({3}, {1, 2}, {.reset = true});
+                    });
+}
+
+}  // namespace failover_stack_proof_cases
+}  // namespace o2lab
