@@ -20,5 +20,12 @@ LAB_CASE(Servers, Trixie, Nodes(0), Until(Ready::booted), FreshNodes(), RealTime
   test_servers(lab);
 }
 
+LAB_CASE(Servers, TwoOfBookworm, Nodes(0), Until(Ready::booted), FreshNodes(), RealTime(), TakesLong(),
+         OnKernel("stock"), Nightly(),
+         Guards("two servers with Debian 12 survive a power cut and a split, and do the daily work of the "
+                "manual page")) {
+  test_servers(lab);
+}
+
 }  // namespace servers_cases
 }  // namespace o2lab

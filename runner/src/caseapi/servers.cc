@@ -23,9 +23,10 @@ namespace {
 
 /// The lab ends a case that takes an hour.
 constexpr Duration kLongest = 58min;
+constexpr std::string_view kTwoOf = "TwoOf";
 
 std::string release_of(const CaseSpec& spec) {
-  std::string out = spec.name;
+  std::string out = spec.name.substr(spec.name.starts_with(kTwoOf) ? kTwoOf.size() : 0);
   std::transform(out.begin(), out.end(), out.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   return out;
@@ -33,6 +34,12 @@ std::string release_of(const CaseSpec& spec) {
 
 std::string script(const char* name) {
   return (repository_root() / "images/cloud" / name).native();
+}
+
+std::vector<std::string> test_command(const CaseSpec& spec) {
+  std::vector<std::string> argv = {script("servers_test.sh"), "--keep", "--release", release_of(spec)};
+  if (spec.name.starts_with(kTwoOf)) argv.emplace_back("--two");
+  return argv;
 }
 
 /// A file that another process writes.
@@ -83,7 +90,7 @@ class Servers {
         dir_(lab.cluster().plan().log_dir),
         output_(log(), [this](const StampedLine& line) { on_output(line.text); }),
         steps_(state() / "steps", [this](const StampedLine& line) { on_step_time(line.text); }),
-        test_(start({script("servers_test.sh"), "--keep", "--release", release_of(lab.spec())})) {
+        test_(start(test_command(lab.spec()))) {
     for (int node = 1; node <= kServers; ++node)
       consoles_.push_back(std::make_unique<Console>(lab.record(), node, of_node(node, "console")));
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Cases with Nodes(0): their machines are the plain Debian servers of images/cloud/servers.sh, with the
-// Debian release that the case is named after.
+// Debian release that the case is named after. There are three of them, or with TwoOf before the name two.
 #pragma once
 
 #include <string>
