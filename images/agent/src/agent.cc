@@ -95,20 +95,6 @@ void Agent::note(const std::string& uuid) const {
   host_.write(StateFile::path(parameters_.directory, ".resource"), resource());
 }
 
-void Agent::check_kernel() const {
-  const auto mode = host_.read(kHeartbeatMode);
-  if (!mode)
-    throw Failure(Ocf::installed,
-                  std::string(kHeartbeatMode) +
-                      " is missing: the module ocfs2_nodemanager is not loaded, or this kernel "
-                      "takes no membership from userspace; `o2member check` says what to install");
-  if (trimmed(*mode) != "user")
-    throw Failure(Ocf::installed,
-                  std::string(kHeartbeatMode) + " is " + trimmed(*mode) +
-                      ", not user: the kernel keeps membership itself; `o2member sync` sets it "
-                      "before it makes the cluster");
-}
-
 Volume Agent::require_volume() const {
   // udev names a disk by what was on it when it looked: one that another node has made a volume of may have
   // no such name here yet.

@@ -44,8 +44,6 @@ class Agent {
   std::string known_uuid() const;
   /// Keeps what stop has to know when the device is gone. Throws Failure.
   void note(const std::string& uuid) const;
-  /// Fails unless the kernel takes membership from userspace.
-  void check_kernel() const;
   /// Fails where Pacemaker would start the resource while a lost node may still write.
   void check_requirement() const;
   Volume require_volume() const;

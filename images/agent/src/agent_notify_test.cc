@@ -10,8 +10,7 @@ using Notify = AgentTest;
 TEST_F(Notify, WhoIsAboutToStartBecomesAMember) {
   started_with({"node2"});
   lists("node1 node2", "node3 node10", " ");
-  EXPECT_EQ(notify("pre", "start"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(), "link node10, link node3");
+  EXPECT_EQ(calls_of(notify("pre", "start")), "link node10, link node3");
 }
 
 TEST_F(Notify, NodesAreTheirWholeNames) {
@@ -25,18 +24,15 @@ TEST_F(Notify, NodesAreTheirWholeNames) {
   EXPECT_EQ(host.members(), (Names{"node1", "node10", "node2"}));
   host.calls.clear();
   lists("node1 node2 node10", " ", "node1");  // another agent's point of view: node10 is not node1
-  EXPECT_EQ(notify("post", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "") << "and nobody takes itself away";
+  EXPECT_EQ(calls_of(notify("post", "stop")), "") << "and nobody takes itself away";
 }
 
 TEST_F(Notify, NobodyGoesBeforeItHasStopped) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::online}}};
   lists("node1 node2 node3", " ", "node2");
-  EXPECT_EQ(notify("pre", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "");
-  EXPECT_EQ(notify("post", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2");
+  EXPECT_EQ(calls_of(notify("pre", "stop")), "");
+  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2");
 }
 
 TEST_F(Notify, WhoWasLostAndComesBackMountedStays) {
@@ -44,8 +40,7 @@ TEST_F(Notify, WhoWasLostAndComesBackMountedStays) {
   manager.states = {{"node2", {NodeState::unclean, NodeState::online}}, {"node3", {NodeState::online}}};
   manager.running = {"node2"};
   lists("node1 node2 node3", " ", "node2 node3");
-  EXPECT_EQ(notify("post", "stop"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "unlink node3");
+  EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "unlink node3");
   EXPECT_THAT(host.said_text(), HasSubstr("node2: Pacemaker does not say that the volume has stopped there"));
 }
 
@@ -54,11 +49,9 @@ TEST_F(Notify, WhoStoppedAndStartsAgainLeavesAndComesBack) {
   manager.states = {{"node2", {NodeState::online}}};
   lists("node1 node2", "node2", "node2");
   EXPECT_EQ(notify("pre", "stop"), Ocf::success);
-  EXPECT_EQ(notify("post", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2");
+  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2");
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
-  EXPECT_EQ(notify("post", "start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2, link node2");
+  EXPECT_EQ(calls_of(notify("post", "start")), "unlink node2, link node2");
 }
 
 TEST_F(Notify, NobodyIsLinkedBeforeItsTurn) {
@@ -66,8 +59,7 @@ TEST_F(Notify, NobodyIsLinkedBeforeItsTurn) {
   manager.states = {{"node2", {NodeState::online}}};
   lists("node1 node2", "node3", "node2");
   EXPECT_EQ(notify("pre", "stop"), Ocf::success);
-  EXPECT_EQ(notify("post", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2") << "starts come after stops";
+  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2") << "starts come after stops";
 }
 
 TEST_F(Notify, AFencedNodeGoesAtOnceThoughNoActiveListComes) {
@@ -76,8 +68,8 @@ TEST_F(Notify, AFencedNodeGoesAtOnceThoughNoActiveListComes) {
   environment.erase("OCF_RESKEY_CRM_meta_notify_start_uname");
   meta("notify_stop_uname", "node3");
   manager.states = {{"node3", {NodeState::down}}};
-  EXPECT_EQ(notify("post", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node3") << "that node2 is on no list says nothing of it";
+  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node3")
+      << "that node2 is on no list says nothing of it";
 }
 
 TEST_F(Notify, WhoIsMissingFromTheListsStays) {
@@ -102,8 +94,7 @@ TEST_F(Notify, WhoIsNotFencedStaysThoughItIsOnTheList) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::unclean}}, {"node3", {NodeState::online}}};
   lists("node1 node2 node3", " ", "node2 node3");
-  EXPECT_EQ(notify("post", "stop"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "unlink node3");
+  EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "unlink node3");
   EXPECT_THAT(host.said_text(), HasSubstr("node2: it is not fenced"));
 }
 
@@ -111,24 +102,21 @@ TEST_F(Notify, WhoseManagerWasStoppedWithTheVolumeMountedStays) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::detached}}};
   lists("node1 node2", " ", "node2");
-  EXPECT_EQ(notify("post", "stop"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "");
   EXPECT_THAT(host.said_text(), HasSubstr("Pacemaker was stopped and the volume there was not"));
 }
 
 TEST_F(Notify, WhoNobodyKnowsStays) {
   started_with({"node2"});
   lists("node1 node2", " ", "node2");
-  EXPECT_EQ(notify("post", "stop"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "");
 }
 
 TEST_F(Notify, TheProofMayComeAMomentLater) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::unclean, NodeState::unknown, NodeState::down}}};
   lists("node1 node2", " ", "node2");
-  EXPECT_EQ(notify("post", "stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2");
+  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2");
 }
 
 TEST_F(Notify, WhoIsNotProvenKeepsNobodyBack) {
@@ -150,10 +138,9 @@ TEST_F(Notify, WhoIsBackBeforeAnybodyHasSaidThatItWasFencedComesInAnew) {
   started_with({"node2", "node3", "node10"});
   manager.back = {"node2", "node3", "node10"};
   lists("node1 node3", "node2 node3", " ");
-  EXPECT_EQ(notify("post", "start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "") << "it may be mounted by now";
-  EXPECT_EQ(notify("pre", "start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2, link node2") << "node3 is active, node10 does not start";
+  EXPECT_EQ(calls_of(notify("post", "start")), "") << "it may be mounted by now";
+  EXPECT_EQ(calls_of(notify("pre", "start")), "unlink node2, link node2")
+      << "node3 is active, node10 does not start";
 }
 
 TEST_F(Notify, AllWaitingTogetherEndsAtHalfOfTheTimeout) {
@@ -173,12 +160,10 @@ TEST_F(Notify, ANodeInRecoveryIsNoMemberYet) {
   const std::string state = "/sys/kernel/debug/ocfs2/" + std::string(kUuid) + "/fs_state";
   host.files[state] = "    Device => Id: 8,0\n  Recovery => Pid: 77  Nodes: 1 3\n";  // node2 is number 3
   lists("node1 node3", "node2", " ");
-  EXPECT_EQ(notify("pre", "start"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "");
   EXPECT_THAT(host.said_text(), HasSubstr("still being recovered"));
   host.on_pause = [&] { host.files[state] = "  Recovery => Pid: -1  Nodes: None\n"; };
-  EXPECT_EQ(notify("pre", "start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "link node2");
+  EXPECT_EQ(calls_of(notify("pre", "start")), "link node2");
 }
 
 TEST_F(Notify, WithoutDebugfsAnyRecoveryOfTheVolumeCounts) {
@@ -189,13 +174,11 @@ TEST_F(Notify, WithoutDebugfsAnyRecoveryOfTheVolumeCounts) {
     if (closed) host.unreadable = {{state, EPERM}};
     host.add_process(77, "ocfs2rec-" + std::string(kUuid));
     host.on_pause = {};
-    EXPECT_EQ(notify("pre", "start"), Ocf::generic);
-    EXPECT_EQ(host.calls_text(), "");
+    EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "");
     host.add_process(77, "ocfs2rec-012345");  // cut for want of memory
     EXPECT_EQ(notify("pre", "start"), Ocf::generic);
     host.on_pause = [&] { host.add_process(77, "ocfs2rec-" + std::string(32, 'F')); };
-    EXPECT_EQ(notify("pre", "start"), Ocf::success) << host.said_text();
-    EXPECT_EQ(host.calls_text(), "link node2");
+    EXPECT_EQ(calls_of(notify("pre", "start")), "link node2");
     host.calls.clear();
     manager.states = {{"node2", {NodeState::down}}};
     lists("node1 node3", " ", "node2");
@@ -209,8 +192,7 @@ TEST_F(Notify, WhoCannotSeeARecoveryLetsNobodyIn) {
   started_with({"node3"});
   host.files.erase("/proc/2/comm");  // as in a container
   lists("node1 node3", "node2", " ");
-  EXPECT_EQ(notify("pre", "start"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "");
   EXPECT_THAT(host.said_text(), HasSubstr("mount debugfs"));
 }
 
@@ -218,16 +200,14 @@ TEST_F(Notify, OneFailureKeepsNothingElseBack) {
   started_with({});
   host.refuse = {{"link node10", EINVAL}};
   lists("node1", "node10 node2 node4", " ");
-  EXPECT_EQ(notify("pre", "start"), Ocf::generic);
-  EXPECT_EQ(host.calls_text(), "link node2");
+  EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "link node2");
   EXPECT_THAT(host.said_text(), HasSubstr("refuses to link node10"));
   EXPECT_THAT(host.said_text(), HasSubstr("node4 is not configured"));
 }
 
 TEST_F(Notify, IsNothingToANodeThatIsNotAMember) {
   lists("node2", "node3", " ");
-  EXPECT_EQ(notify("pre", "start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(notify("pre", "start")), "");
   host.devices.clear();
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
 }
@@ -259,8 +239,7 @@ TEST_F(Notify, LinksOfAnyNameCount) {
             0);
   host.calls.clear();
   lists("node1 node2", " ", " ");
-  EXPECT_EQ(notify("post", "start"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(notify("post", "start")), "");
   manager.states = {{"node2", {NodeState::down}}};
   lists("node1 node2", " ", "node2");
   EXPECT_EQ(notify("post", "stop"), Ocf::success);

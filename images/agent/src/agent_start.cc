@@ -33,7 +33,10 @@ void Agent::check_requirement() const {
 Ocf Agent::validate_all() {
   parameters_.check(environment_);
   check_requirement();
-  check_kernel();
+  if (const std::string mode = heartbeat_mode(host_); mode != "user")
+    throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + mode +
+                                      ", not user: the kernel keeps membership itself; `o2member sync` sets "
+                                      "it before it makes the cluster");
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
   require_volume().check(parameters_.device, tree.name());
   const std::string called = meta_of(environment_, "on_node", tree.own());

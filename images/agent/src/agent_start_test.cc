@@ -9,8 +9,8 @@ using Start = AgentTest;
 
 TEST_F(Start, LinksPeersThenItselfThenMounts) {
   lists("node3 node2", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(), std::string("mkdir ") + kUuid + ", link node2, link node3, link node1, mount");
+  EXPECT_EQ(calls_of(run("start")),
+            std::string("mkdir ") + kUuid + ", link node2, link node3, link node1, mount");
 }
 
 TEST_F(Start, LinksThoseThatStartWithItAndNotThoseThatStop) {
@@ -41,8 +41,7 @@ TEST_F(Start, FindsAVolumeThatAnotherNodeHasMadeSinceUdevLooked) {
 
 TEST_F(Start, IsDoneWhenItIsMounted) {
   started_with({"node2"});
-  EXPECT_EQ(run("start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(run("start")), "");
 }
 
 TEST_F(Start, DoesNotMountAfterALinkThatFailed) {
@@ -85,8 +84,7 @@ TEST_F(Start, BelievesTheMountTableAndNotTheExitStatus) {
 TEST_F(Start, GoesOnFromWhatAKilledAgentHasLeft) {
   host.link_now({"node1", "node3"});
   lists("node2", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node1, unlink node3, link node2, link node1, mount")
+  EXPECT_EQ(calls_of(run("start")), "unlink node1, unlink node3, link node2, link node1, mount")
       << "this node is last again, and who has left meanwhile is no member";
 }
 
@@ -94,8 +92,7 @@ TEST_F(Start, TakesNobodyAwayFromAVolumeThatIsMountedElsewhereHere) {
   host.link_now({"node1", "node3"});
   host.mount_now("/other");
   lists("node2", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(), "link node2, mount");
+  EXPECT_EQ(calls_of(run("start")), "link node2, mount");
   EXPECT_EQ(host.members(), (Names{"node1", "node2", "node3"}));
 }
 
@@ -356,8 +353,7 @@ TEST_F(Start, OfARebootedNodeEndsAllItsOldLinksFirst) {
   host.files["/run/o2member/" + other + ".node2.linked"] = "0\n";
   manager.back = {"node2"};
   lists("node1", "node2", " ");
-  EXPECT_EQ(notify("pre", "start"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2, unlink node2, link node2");
+  EXPECT_EQ(calls_of(notify("pre", "start")), "unlink node2, unlink node2, link node2");
 }
 
 TEST_F(Start, ASlotOfANodeThatIsNotConfiguredKeepsItBack) {

@@ -10,8 +10,7 @@ using Monitor = AgentTest;
 
 TEST_F(Stop, UnmountsThenLeavesItselfFirstThenTheRegion) {
   started_with({"node2", "node10"});
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(),
+  EXPECT_EQ(calls_of(run("stop")),
             std::string("umount /mnt, unlink node1, unlink node10, unlink node2, rmdir ") + kUuid);
 }
 
@@ -20,8 +19,7 @@ TEST_F(Stop, IsDoneWhenThereIsNothingLeft) {
   started_with({"node2"});
   EXPECT_EQ(run("stop"), Ocf::success);
   host.calls.clear();
-  EXPECT_EQ(run("stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(run("stop")), "");
 }
 
 TEST_F(Stop, TouchesNoMembershipAfterAFailedUmount) {
@@ -54,10 +52,10 @@ TEST_F(Stop, UnmountsWhatLiesOnTopFirst) {
   host.mounts.push_back({"0:51", "/mnt/a", "tmpfs", "tmpfs", "rw"});
   host.mounts.push_back({"0:52", "/mnt2", "tmpfs", "tmpfs", "rw"});  // only begins alike
   host.mount_now("/srv/bound");                                      // a bind mount of the volume
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(), std::string("umount /mnt/a/b, umount /srv/bound, umount /mnt/a, umount /mnt, "
-                                           "unlink node1, rmdir ") +
-                                   kUuid);
+  EXPECT_EQ(calls_of(run("stop")),
+            std::string("umount /mnt/a/b, umount /srv/bound, umount /mnt/a, umount /mnt, "
+                        "unlink node1, rmdir ") +
+                kUuid);
   EXPECT_TRUE(host.mounted("/mnt2"));
 }
 
@@ -69,8 +67,7 @@ TEST_F(Stop, UnmountsWhatIsMadeOfAFileInItFirst) {
   host.files["/sys/dev/block/7:0/loop/backing_file"] = "/mnt/images/disk\n";
   host.files["/sys/dev/block/259:1/../loop/backing_file"] = "/srv/inner\n";
   host.files["/sys/dev/block/7:2/loop/backing_file"] = "/mntx/other\n";
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_THAT(host.calls_text(), StartsWith("umount /opt, umount /srv, umount /mnt, "));
+  EXPECT_THAT(calls_of(run("stop")), StartsWith("umount /opt, umount /srv, umount /mnt, "));
   EXPECT_TRUE(host.mounted("/tmp/deep/down"));
 }
 
@@ -79,8 +76,7 @@ TEST_F(Stop, UnmountsWhatCoversIt) {
   host.mounts.push_back({"0:50", "/mnt", "tmpfs", "tmpfs", "rw"});
   EXPECT_EQ(run("monitor"), Ocf::generic);
   EXPECT_EQ(run("stop"), Ocf::success);
-  EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_FALSE(host.region_exists());
+  EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
 TEST_F(Stop, WhatIsExportedIsTakenBackFirst) {
@@ -88,8 +84,7 @@ TEST_F(Stop, WhatIsExportedIsTakenBackFirst) {
   host.files["/var/lib/nfs/etab"] =
       "/mnt/a\\040b\t10.0.0.0/8(rw,sync)\n/mntx\t*(ro)\n/mnt\tclient.example(rw)\n";
   host.answers["exportfs"] = {0, ""};
-  EXPECT_EQ(run("stop"), Ocf::success);
-  EXPECT_THAT(host.calls_text(),
+  EXPECT_THAT(calls_of(run("stop")),
               StartsWith("exportfs -u 10.0.0.0/8:/mnt/a b, exportfs -u client.example:/mnt, "
                          "umount /mnt, "));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("mntx")));
@@ -115,8 +110,7 @@ TEST_F(Stop, UnmountsWhatAKilledStartMountsLate) {
   };
   EXPECT_EQ(run("stop"), Ocf::success);
   EXPECT_TRUE(late);
-  EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_FALSE(host.region_exists());
+  EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
   EXPECT_FALSE(host.fenced);
 }
 
@@ -133,8 +127,7 @@ TEST_F(Stop, WhoDiesMeanwhileHoldsBackNoUmount) {
   started_with({"node2", "node3"});
   host.holders = {"node2"};
   manager.states = {{"node2", {NodeState::unclean, NodeState::down}}, {"node3", {NodeState::unclean}}};
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_EQ(host.calls_text(),
+  EXPECT_EQ(calls_of(run("stop")),
             std::string("umount /mnt, unlink node2, unlink node1, unlink node3, rmdir ") + kUuid);
 }
 
@@ -163,8 +156,7 @@ TEST_F(Stop, WorksWithoutTheDevice) {
   host.devices.clear();
   EXPECT_EQ(run("monitor"), Ocf::success) << "it is mounted all the same";
   EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_FALSE(host.region_exists());
+  EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
 // A by-id name, as administrators use it: the kernel calls the mount by another.
@@ -178,8 +170,7 @@ TEST_F(Stop, AMountThatWasAdoptedIsStoppedWithoutTheDevice) {
     ASSERT_EQ(run(adopts), Ocf::success) << host.said_text();
     const auto device = host.devices.extract("/dev/disk/by-id/x");
     EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-    EXPECT_FALSE(host.mounted("/mnt")) << adopts;
-    EXPECT_FALSE(host.region_exists()) << adopts;
+    EXPECT_FALSE(host.mounted("/mnt") || host.region_exists()) << adopts;
     host.devices["/dev/disk/by-id/x"] = device.mapped();
   }
 }
@@ -199,8 +190,7 @@ TEST_F(Stop, ADeviceThatIsBackUnderAnotherNumberIsStoppedUnderItsOld) {
   host.add_disk("/dev/old", host.devices["/dev/shared0"] - 1);
   EXPECT_EQ(run("monitor"), Ocf::success);
   EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
-  EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_FALSE(host.region_exists());
+  EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
 TEST_F(Stop, FailsWhileSomethingIsMountedThatMayBeTheVolume) {
@@ -252,8 +242,7 @@ TEST_F(Stop, WhatCouldNotBeStartedHereIsStopped) {
 
 TEST_F(Stop, AMembershipWithoutAMountIsLeft) {
   host.link_now({"node1", "node2"});
-  EXPECT_EQ(run("stop"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), std::string("unlink node1, unlink node2, rmdir ") + kUuid);
+  EXPECT_EQ(calls_of(run("stop")), std::string("unlink node1, unlink node2, rmdir ") + kUuid);
 }
 
 TEST_F(Stop, ALinkThatDoesNotGoFailsIt) {
@@ -318,19 +307,16 @@ TEST_F(Monitor, ChangesNoMembership) {
     environment.erase("OCF_RESKEY_CRM_meta_notify_" + std::string(list) + "_uname");
   manager.states = {{"node2", {NodeState::unclean}}, {"node3", {NodeState::unknown}}};
   meta("interval", "20000");
-  EXPECT_EQ(run("monitor"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(run("monitor")), "");
   EXPECT_EQ(host.members(), (Names{"node1", "node2", "node3"}));
 }
 
 TEST_F(Monitor, WhoIsProvenDeadIsNotWaitedForForEver) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::down}}, {"node3", {NodeState::online}}};
-  EXPECT_EQ(run("monitor"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "") << "a probe only looks";
+  EXPECT_EQ(calls_of(run("monitor")), "") << "a probe only looks";
   meta("interval", "20000");
-  EXPECT_EQ(run("monitor"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "unlink node2");
+  EXPECT_EQ(calls_of(run("monitor")), "unlink node2");
 }
 
 TEST_F(Monitor, StandsAsideForWhoeverHasTheLock) {
@@ -338,8 +324,7 @@ TEST_F(Monitor, StandsAsideForWhoeverHasTheLock) {
   manager.states = {{"node2", {NodeState::down}}};
   host.locked = true;
   meta("interval", "20000");
-  EXPECT_EQ(run("monitor"), Ocf::success);
-  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_EQ(calls_of(run("monitor")), "");
 }
 
 TEST_F(Monitor, ARunningVolumeIsInTheClusterThatHasItsRegion) {

@@ -172,13 +172,11 @@ TEST_F(HandMount, GivesUpInTheEnd) {
 
 TEST_F(HandMount, ALookThatFailsIsNoAnswer) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
-  int looks = 0;
-  const auto pacemaker = host.on_run;
-  host.on_run = [&](const Argv& argv) {
+  host.intercept([&, looks = 0](const Argv& argv) mutable {
     const bool fails = argv[0] == "crm_mon" && ++looks == 2;
     if (looks > 2) mount_as_agent();
-    return fails ? std::optional(CommandResult{102, "Connection refused"}) : pacemaker(argv);
-  };
+    return fails ? FakeHost::Answer({102, "Connection refused"}) : std::nullopt;
+  });
   EXPECT_EQ(mount(), "");
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "mounted");
 }

@@ -10,7 +10,7 @@
 
 #include "test/testing.h"
 #include "unread_volumes.h"
-#include "volume_watch.h"
+#include "watch.h"
 
 namespace o2member {
 namespace {

@@ -44,10 +44,7 @@ Membership of OCFS2 volumes from a cluster manager, for kernels with the heartbe
 o2member(8) has each option with its default, and leads from mkfs.ocfs2 to a volume that fails over.
 )";
 
-class Usage : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
+using Usage = std::invalid_argument;
 
 int ocf(const std::string& action) {
   if (action == "meta-data") {
@@ -143,16 +140,10 @@ int sbd(const std::string& node) {
 
 int watch_command(const std::vector<std::string>& arguments) {
   WatchOptions options;
-  std::vector<std::string> others = {"watch"};
-  for (size_t i = 1; i < arguments.size(); ++i) {
-    if (arguments[i] == "--volume" && i + 1 < arguments.size()) {
-      options.devices.push_back(arguments[++i]);
-    } else {
-      others.push_back(arguments[i]);
-    }
-  }
-  const Environment given =
-      options_of(others, "--fence --configfs --patience --startup-patience --fence-timeout --stall-timeout");
+  const Environment given = options_of(
+      arguments, "--volume --fence --configfs --patience --startup-patience --fence-timeout --stall-timeout");
+  for (size_t i = 1; i < arguments.size(); i += 2)
+    if (arguments[i] == "--volume") options.devices.push_back(arguments[i + 1]);
   take_sync_options(given, options);
   const bool by_sbd =
       !given.contains("--fence") && !sbd_disks(system_host(), environment_of_process()).empty();

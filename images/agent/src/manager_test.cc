@@ -23,7 +23,13 @@ std::string node(const std::string& name, const std::string& online, const std::
          unclean + "\" shutdown=\"false\" expected_up=\"true\" type=\"member\"/>\n";
 }
 
-TEST(PacemakerState, TellsOnlineDownAndUnclean) {
+class PacemakerState : public testing::Test {
+ protected:
+  FakeHost host;
+  Pacemaker manager{host};
+};
+
+TEST_F(PacemakerState, TellsOnlineDownAndUnclean) {
   const auto states = Pacemaker::states_in(
       Xml(crm_mon("true", node("node10", "false", "false") + node("node1", "true", "false") +
                               node("node2", "false", "true") + node("node3", "true", "true"))));
@@ -35,26 +41,28 @@ TEST(PacemakerState, TellsOnlineDownAndUnclean) {
   EXPECT_TRUE(Pacemaker::states_in(Xml("")).empty());
 }
 
-TEST(PacemakerState, WithoutFencingNobodyIsProvenDown) {
+TEST_F(PacemakerState, WithoutFencingNobodyIsProvenDown) {
   const auto states = Pacemaker::states_in(
       Xml(crm_mon("false", node("node1", "true", "false") + node("node2", "false", "false"))));
   EXPECT_EQ(states.at("node2"), NodeState::unclean);
   EXPECT_EQ(states.at("node1"), NodeState::online);
 }
 
-TEST(PacemakerState, ASilentManagerKnowsNothing) {
-  FakeHost host;
-  Pacemaker manager(host);
+TEST_F(PacemakerState, ASilentManagerKnowsNothing) {
   host.answers["crm_mon"] = {102, crm_mon("true", node("node1", "true", "false"))};
   EXPECT_EQ(manager.state_of("node1"), NodeState::unknown);
   host.answers["crm_mon"] = {0, crm_mon("true", node("node1", "true", "false"))};
   EXPECT_EQ(manager.state_of("node1"), NodeState::online);
 }
 
+std::string fence_at(const std::string& target, const std::string& completed,
+                     const std::string& action = "reboot", const std::string& status = "success") {
+  return "<fence_event action=\"" + action + "\" target=\"" + target + "\" status=\"" + status +
+         "\" completed=\"" + completed + "\"/>";
+}
+
 std::string event(const std::string& target, const std::string& action, const std::string& status) {
-  return "<fence_event action=\"" + action + "\" target=\"" + target +
-         "\" client=\"stonith_admin.700\" origin=\"node1\" status=\"" + status +
-         "\" delegate=\"node1\" completed=\"2026-12-18 15:31:04Z\"/>";
+  return fence_at(target, "2026-12-18 15:31:04Z", action, status);
 }
 
 std::string operation(const std::string& what, int call, int result) {
@@ -73,9 +81,7 @@ std::string history(const std::string& name, const std::string& operations,
          operations + "</lrm_resource></lrm_resources></lrm></node_state>";
 }
 
-TEST(PacemakerState, ANodeThatWasDetachedIsNotDown) {
-  FakeHost host;
-  Pacemaker manager(host);
+TEST_F(PacemakerState, ANodeThatWasDetachedIsNotDown) {
   std::string shown;
   const Names all = {"fenced", "stopped", "probed", "left", "found",
                      "failed", "midway",  "back",   "new",  "forgotten"};
@@ -103,9 +109,7 @@ TEST(PacemakerState, ANodeThatWasDetachedIsNotDown) {
 }
 
 // As of one who was fenced, came back, and was detached: it may still write.
-TEST(PacemakerState, AFencingOfAnEarlierLifeProvesNothing) {
-  FakeHost host;
-  Pacemaker manager(host);
+TEST_F(PacemakerState, AFencingOfAnEarlierLifeProvesNothing) {
   host.clock_set_to = 1'797'607'800;  // 15:30:00 on the day of event()
   host.pause(std::chrono::minutes(30));
   host.answers["crm_mon"] = {0,
@@ -125,7 +129,7 @@ TEST(PacemakerState, AFencingOfAnEarlierLifeProvesNothing) {
   EXPECT_EQ(manager.back_since({{"node3", before}}), Names{}) << "it has the volume mounted";
 }
 
-TEST(PacemakerState, AMonitorThatWasUnderWayDoesNotHideTheStop) {
+TEST_F(PacemakerState, AMonitorThatWasUnderWayDoesNotHideTheStop) {
   const auto gone = [](const std::string& operations) {
     return Pacemaker::gone_in(Xml("<status>" + history("node2", operations) + "</status>"), {});
   };
@@ -133,9 +137,7 @@ TEST(PacemakerState, AMonitorThatWasUnderWayDoesNotHideTheStop) {
   EXPECT_EQ(gone(operation("monitor", -1, 193)), Names{});
 }
 
-TEST(PacemakerState, WhoIsOnlineHasStoppedOnlyByItsHistory) {
-  FakeHost host;
-  Pacemaker manager(host);
+TEST_F(PacemakerState, WhoIsOnlineHasStoppedOnlyByItsHistory) {
   host.answers["cibadmin"] = {
       0, "<status>" + history("stopped", operation("stop", 20, 0) + operation("monitor", 13, 0), "online") +
              history("probed", operation("monitor", 10, 7), "online") +
@@ -150,9 +152,7 @@ TEST(PacemakerState, WhoIsOnlineHasStoppedOnlyByItsHistory) {
 }
 
 // As Pacemaker 2.1.5 and 3.0 answer.
-TEST(PacemakerState, TellsWhatAResourceRequires) {
-  FakeHost host;
-  Pacemaker manager(host);
+TEST_F(PacemakerState, TellsWhatAResourceRequires) {
   const auto told = [&](int status, const std::string& output) {
     host.answers["crm_resource --resource volume --meta --get-parameter requires"] = {status, output};
     return manager.requirement_of("volume");
@@ -168,20 +168,12 @@ TEST(PacemakerState, TellsWhatAResourceRequires) {
   EXPECT_EQ(manager.requirement_of(""), "") << "called by hand";
 }
 
-TEST(PacemakerState, ManyNodesAreOneLook) {
-  FakeHost host;
-  Pacemaker manager(host);
+TEST_F(PacemakerState, ManyNodesAreOneLook) {
   host.answers["crm_mon"] = {102, ""};
   EXPECT_EQ(manager.states_of({"node1", "node2"}).size(), 2U);
   EXPECT_EQ(host.said.size(), 1U) << "each look that fails says so";
   EXPECT_TRUE(manager.states_of({}).empty());
   EXPECT_EQ(host.said.size(), 1U) << "nobody is asked about nobody";
-}
-
-std::string fence_at(const std::string& target, const std::string& completed,
-                     const std::string& action = "reboot", const std::string& status = "success") {
-  return "<fence_event action=\"" + action + "\" target=\"" + target + "\" status=\"" + status +
-         "\" completed=\"" + completed + "\"/>";
 }
 
 TEST(FenceHistory, HasTheLastSuccessOfEachNodeWhateverTheTimeIsWrittenLike) {
@@ -199,8 +191,7 @@ TEST(FenceHistory, HasTheLastSuccessOfEachNodeWhateverTheTimeIsWrittenLike) {
 }
 
 // What `crm_resource --refresh` leaves of a node in maintenance.
-TEST(PacemakerState, NeitherAnotherVolumeNorAnOldFenceProvesAnEnd) {
-  FakeHost host;
+TEST_F(PacemakerState, NeitherAnotherVolumeNorAnOldFenceProvesAnEnd) {
   host.answers["cibadmin"] = {0, "<status>" + history("node2", operation("stop", 20, 0)) + "</status>"};
   for (const std::string& events : {std::string(), event("node2", "reboot", "success")}) {
     host.answers["crm_mon"] = {0, crm_mon("true", node("node2", "false", "false"), events)};

@@ -28,6 +28,14 @@ Names directories_in(Host& host, const std::string& path) {
 
 }  // namespace
 
+std::string heartbeat_mode(Host& host) {
+  if (const auto mode = host.read(kHeartbeatMode)) return trimmed(*mode);
+  throw Failure(Ocf::installed,
+                std::string(kHeartbeatMode) +
+                    " is missing: the module ocfs2_nodemanager is not loaded, or this kernel "
+                    "takes no membership from userspace; `o2member check` says what to install");
+}
+
 Names clusters_below(Host& host, const std::string& root) {
   return directories_in(host, root);
 }

@@ -58,24 +58,23 @@ TEST_F(RegionTest, ANodeWhoseNumberCannotBeReadIsNotNone) {
   EXPECT_THROW(ClusterTree::find(host, kRoot, "lab"), Failure);
 }
 
-TEST(VolumeRead, UuidIsCapitalHexadecimal) {
-  FakeHost host;
+using VolumeRead = RegionTest;
+
+TEST_F(VolumeRead, UuidIsCapitalHexadecimal) {
   const auto volume = Volume::read(host, "/dev/shared0");
   ASSERT_TRUE(volume);
   EXPECT_EQ(volume->uuid, kUuid);
   EXPECT_EQ(volume->cluster, "lab");
 }
 
-TEST(VolumeRead, AnOldSuperblockOfAnotherBlockSizeIsNotTaken) {
-  FakeHost host;
+TEST_F(VolumeRead, AnOldSuperblockOfAnotherBlockSizeIsNotTaken) {
   host.superblocks["/dev/shared0"] = Superblock{.block_bits = 9}.bytes();
   EXPECT_FALSE(Volume::read(host, "/dev/shared0"));
   host.superblocks["/dev/shared0"] = std::string(512, '\0');
   EXPECT_FALSE(Volume::read(host, "/dev/shared0"));
 }
 
-TEST(VolumeRead, AClusterNameMayFillItsField) {
-  FakeHost host;
+TEST_F(VolumeRead, AClusterNameMayFillItsField) {
   host.superblocks["/dev/shared0"] = Superblock{.cluster = "sixteencharsname"}.bytes();
   EXPECT_EQ(Volume::read(host, "/dev/shared0")->cluster, "sixteencharsname");
 }

@@ -36,7 +36,7 @@ class Sbd : public testing::Test {
     return failure_of(
         [&] { end_by_sbd(host, disks, "node2", "reset", limit, "node2", [this] { return members; }); });
   }
-  seconds taken() const { return std::chrono::duration_cast<seconds>(now() - begun_); }
+  seconds taken() { return std::chrono::duration_cast<seconds>(host.now() - begun_); }
   void start_sbd() {
     for (auto& [disk, message] : slots) message = "clear";
     running = true;
@@ -45,8 +45,6 @@ class Sbd : public testing::Test {
   std::function<void()> on_second;
 
  private:
-  Clock::time_point now() const { return const_cast<FakeHost&>(host).now(); }
-
   std::optional<CommandResult> run(const Argv& argv) {
     if (argv[0] == "sh") {
       ++sent;
@@ -70,9 +68,9 @@ class Sbd : public testing::Test {
         std::ranges::any_of(slots, [](const auto& slot) { return slot.second.starts_with("reset"); });
     if (alive && running && told) {
       alive = false;
-      died_ = now();
+      died_ = host.now();
     }
-    if (!alive && boots_in && now() - died_ >= *boots_in) {
+    if (!alive && boots_in && host.now() - died_ >= *boots_in) {
       alive = true;
       ++lives;
       start_sbd();

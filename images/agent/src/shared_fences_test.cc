@@ -3,7 +3,7 @@
 #include <fcntl.h>
 
 #include "test/testing.h"
-#include "volume_watch.h"
+#include "watch.h"
 
 namespace o2member {
 namespace {

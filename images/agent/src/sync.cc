@@ -76,15 +76,8 @@ void Sync::prepare_kernel() {
   const std::string stack = trimmed(host_.read(kClusterStack).value_or("o2cb"));
   if (stack != "o2cb" && !set(kClusterStack, "o2cb"))
     fail(std::string(kClusterStack) + " is " + stack + " and cannot be made o2cb");
-  const auto mode = host_.read(kHeartbeatMode);
-  if (!mode)
-    throw Failure(
-        Ocf::installed,
-        std::string(kHeartbeatMode) +
-            " is missing: this kernel's modules take no membership from userspace; `o2member check` "
-            "says what to install");
-  if (trimmed(*mode) != "user" && !set(kHeartbeatMode, "user"))
-    throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + trimmed(*mode) +
+  if (const std::string mode = heartbeat_mode(host_); mode != "user" && !set(kHeartbeatMode, "user"))
+    throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + mode +
                                       " and cannot be changed while there is a cluster: " +
                                       joined(clusters_below(host_, options_.configfs)));
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "volume.h"
 
-#include <cstdint>
+#include <endian.h>
+
+#include <cstring>
 
 #include "mounts.h"
 
@@ -25,34 +27,21 @@ constexpr uint32_t kUserspaceStack = 0x0080;
 constexpr uint32_t kClusterInfo = 0x4000;
 constexpr uint8_t kGlobalHeartbeat = 0x01;
 
-uint8_t byte_at(const std::string& data, size_t offset) {
-  return static_cast<uint8_t>(data[offset]);
-}
-
 uint32_t le32_at(const std::string& data, size_t offset) {
   uint32_t value = 0;
-  for (size_t i = 4; i-- > 0;) value = value << 8 | byte_at(data, offset + i);
-  return value;
-}
-
-std::string hex(const std::string& data, size_t offset, size_t size) {
-  constexpr const char* kDigits = "0123456789ABCDEF";
-  std::string text;
-  for (size_t i = offset; i < offset + size; ++i) {
-    text += kDigits[byte_at(data, i) >> 4];
-    text += kDigits[byte_at(data, i) & 15];
-  }
-  return text;
+  std::memcpy(&value, &data[offset], sizeof value);
+  return le32toh(value);
 }
 
 Volume parse(const std::string& data) {
   Volume volume;
-  volume.uuid = hex(data, kUuid, kUuidSize);
+  for (const char byte : data.substr(kUuid, kUuidSize))
+    for (const int shift : {4, 0}) volume.uuid += "0123456789ABCDEF"[byte >> shift & 15];
   const uint32_t incompat = le32_at(data, kIncompat);
   volume.local = (incompat & kLocalMount) != 0;
   if ((incompat & (kClusterInfo | kUserspaceStack)) != 0) {
     volume.other_stack = data.compare(kStack, 4, "o2cb") != 0;
-    volume.global_heartbeat = !volume.other_stack && (byte_at(data, kStackFlags) & kGlobalHeartbeat) != 0;
+    volume.global_heartbeat = !volume.other_stack && (data[kStackFlags] & kGlobalHeartbeat) != 0;
     volume.cluster = data.substr(kClusterName, kClusterNameSize).c_str();
   }
   return volume;

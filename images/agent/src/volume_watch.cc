@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "volume_watch.h"
-
 #include <cerrno>
 #include <cstring>
 #include <utility>
+
+#include "watch.h"
 
 namespace o2member {
 

@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "volume_watch.h"
-
 #include "test/fake_host.h"
 #include "watch.h"
 

@@ -18,7 +18,6 @@
 #include "sbd.h"
 #include "sync.h"
 #include "unread_volumes.h"
-#include "volume_watch.h"
 
 namespace o2member {
 
@@ -137,7 +136,7 @@ class Watch {
  private:
   void turn(int signals) {
     if (!connected_ && host_.now() >= connect_at_) connect();
-    std::vector<pollfd>& ready = ready_;
+    std::vector<pollfd>& ready = ready_;  // kept, so that a turn allocates nothing
     ready.assign({{signals, POLLIN, 0},
                   {fences_.descriptor(), POLLIN, 0},
                   {syncs_.descriptor(), POLLIN, 0},
@@ -154,8 +153,10 @@ class Watch {
     }
     ::poll(ready.data(), ready.size(), static_cast<int>(limit.count()));
     if (ready[0].revents != 0) signalled(signals);
-    SharedFences::Result result{};
-    while (fences_.next(result)) answer(result);
+    for (SharedFences::Result result{}; fences_.next(result);) {
+      for (const auto& volume : volumes_) volume->fence_ended(result);
+      tell("o2member: fencing of node number %u %s\n", result.node, result.success ? "succeeded" : "failed");
+    }
     health_.want();
     health_.look(host_.now());
     if (syncs_.look(host_.now())) in_step();
@@ -235,11 +236,6 @@ class Watch {
     // By hand, or by a watch before this one, this node may be a member all the same.
     if (kept == volumes_.end() && !Region(host_, *tree_, inquiry.uuid).has_own())
       watches_.send({.type = Inquiry::Type::answer, .number = inquiry.number, .uuid = inquiry.uuid});
-  }
-
-  void answer(const SharedFences::Result& result) {
-    for (const auto& volume : volumes_) volume->fence_ended(result);
-    tell("o2member: fencing of node number %u %s\n", result.node, result.success ? "succeeded" : "failed");
   }
 
   void connect() {

@@ -102,7 +102,6 @@ class WatchCore {
   void look(Clock::time_point now);
   Milliseconds next_look() const;
 
-  const NodeSet& linked() const { return linked_; }
   const NodeSet& lost() const { return lost_; }
   /// Linked, and not heard of since it vanished or this watch began.
   NodeSet unconfirmed() const { return linked_ & (lost_ | ~known_); }

@@ -51,6 +51,11 @@ class WatchMessage : public testing::Test {
     core.quorum(true, {});
     if (present.any()) join(present, present);
   }
+  void begin_with_node2() {
+    begin({}, set_of({1, 2}));
+    say(1, Type::hello, 1, 1, kOwn);
+    say(2, Type::hello, 2, 1, 5);
+  }
   void join(const NodeSet& members, const NodeSet& joined) { core.group(members, joined, {}, {}, {}); }
   void lose(const NodeSet& members, const NodeSet& lost) { core.group(members, {}, {}, lost, {}); }
   void say(uint32_t from, Type type, uint32_t subject, uint32_t sequence, uint64_t session,
@@ -83,9 +88,7 @@ TEST_F(WatchMessage, AFencingCountsForTheLifeItEnded) {
 }
 
 TEST_F(WatchMessage, AnAnswerToAnEarlierHelloIsNone) {
-  begin({}, set_of({1, 2}));
-  say(1, Type::hello, 1, 1, kOwn);
-  say(2, Type::hello, 2, 1, 5);
+  begin_with_node2();
   join(set_of({1, 2, 3}), set_of({3}));
   say(1, Type::hello, 1, 2, kOwn);
   say(3, Type::hello, 3, 1, 6);
@@ -97,9 +100,7 @@ TEST_F(WatchMessage, AnAnswerToAnEarlierHelloIsNone) {
 }
 
 TEST_F(WatchMessage, AnAnswerToAnEarlierRunIsNone) {
-  begin({}, set_of({1, 2}));
-  say(1, Type::hello, 1, 1, kOwn);
-  say(2, Type::hello, 2, 1, 5);
+  begin_with_node2();
   core.group(set_of({1, 2}), {}, {}, {}, {});
   say(3, Type::hello, 3, 1, 6);
   core.fence_ended(3, 0, true, {});
@@ -111,9 +112,7 @@ TEST_F(WatchMessage, AnAnswerToAnEarlierRunIsNone) {
 }
 
 TEST_F(WatchMessage, AnAnswerFromBeforeTheLastHelloIsForgotten) {
-  begin({}, set_of({1, 2}));
-  say(1, Type::hello, 1, 1, kOwn);
-  say(2, Type::hello, 2, 1, 5);
+  begin_with_node2();
   core.quorum(false, {});
   say(2, Type::linked, 1, 1, kOwn);
   join(set_of({1, 2, 3}), set_of({3}));
@@ -140,9 +139,7 @@ TEST_F(WatchMessage, WhoIsLostIsNotVouchedFor) {
 }
 
 TEST_F(WatchMessage, WhatWasKnownBeforeQuorumWasLostIsDoubted) {
-  begin({}, set_of({1, 2}));
-  say(1, Type::hello, 1, 1, kOwn);
-  say(2, Type::hello, 2, 1, 5);
+  begin_with_node2();
   core.group(set_of({1}), {}, set_of({2}), {}, {});  // has said good-bye
   core.quorum(false, {});
   core.quorum(true, {});

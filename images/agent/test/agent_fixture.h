@@ -86,6 +86,11 @@ class AgentTest : public testing::Test {
     return testing::AssertionResult(ended == code && host.said_text().find(text) != std::string::npos)
            << "it ends with " << static_cast<int>(ended) << " and says: " << host.said_text();
   }
+  /// What was changed, after an action that must have ended with `expected`.
+  std::string calls_of(Ocf ended, Ocf expected = Ocf::success) {
+    EXPECT_EQ(ended, expected) << host.said_text();
+    return host.calls_text();
+  }
   Ocf notify(const std::string& type, const std::string& operation) {
     meta("notify_type", type);
     meta("notify_operation", operation);

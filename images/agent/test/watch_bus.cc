@@ -57,10 +57,8 @@ void WatchBus::start(uint32_t number) {
   it.elsewhere = false;
   it.reached = true;
   log.push_back("start " + std::to_string(number));
-  NodeSet one;
-  one.set(number);
-  group_ |= one;
-  change_group(one, {}, {});
+  group_.set(number);
+  change_group(set_of({number}), {}, {});
 }
 
 void WatchBus::start_elsewhere(uint32_t number) {
@@ -77,10 +75,8 @@ void WatchBus::leave(uint32_t number) {
   log.push_back("leave " + std::to_string(number));
   it.links.reset();
   it.core.reset();
-  NodeSet one;
-  one.set(number);
-  group_ &= ~one;
-  change_group({}, one, {});
+  group_.reset(number);
+  change_group({}, set_of({number}), {});
 }
 
 void WatchBus::kill_watch(uint32_t number) {
@@ -91,11 +87,9 @@ void WatchBus::kill_watch(uint32_t number) {
   std::erase_if(queue_,
                 [&](const Item& item) { return !item.change && item.from == number && random() % 2 == 0; });
   std::erase_if(fences_, [&](const Fence& fence) { return fence.by == number && random() % 2 == 0; });
-  NodeSet one;
-  one.set(number);
   if (!group_.test(number)) return;
-  group_ &= ~one;
-  change_group({}, {}, one);
+  group_.reset(number);
+  change_group({}, {}, set_of({number}));
 }
 
 void WatchBus::crash(uint32_t number) {
