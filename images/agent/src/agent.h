@@ -58,8 +58,6 @@ class Agent {
   std::map<std::string, NodeState> unproven_of(const Names& nodes, const Moments& since) const;
   /// Fails unless no configured node but `peers` can have the volume.
   void account_for_others(const ClusterTree& tree, const Names& peers) const;
-  /// Of `nodes`, those that write their heartbeat to the volume.
-  Names writers_among(const ClusterTree& tree, const Names& nodes) const;
   void make_mount_point() const;
   void mount_volume() const;
   void unmount_volume(Clock::time_point end, const std::function<void()>& meanwhile) const;

@@ -16,7 +16,8 @@ std::string remedy_of(const std::string& output) {
   if (output.find("not connected") != std::string::npos)
     return "; dmesg names the nodes that do not connect: check their firewall with `o2member check`";
   if (output.find("busy") != std::string::npos)
-    return "; if dmesg names a node with disk heartbeat, unmount there first: FROM O2CB in o2member(8)";
+    return "; if dmesg names a node that has it by a second resource, by hand, or by disk heartbeat (FROM "
+           "O2CB in o2member(8)), unmount there";
   return {};
 }
 
@@ -110,26 +111,9 @@ void Agent::account_for_others(const ClusterTree& tree, const Names& peers) cons
     for (const auto& [node, state] : unproven)
       if (state == NodeState::unclean || !slots || slots->contains(tree.nodes().at(node)))
         doubts += (doubts.empty() ? "" : "; ") + node + " may have the volume: " + why_unproven(node, state);
-    if (const Names writers = doubts.empty() ? writers_among(tree, others) : Names{}; !writers.empty())
-      doubts = "the volume is in use on " + joined(writers, ", ") +
-               ", though not by this resource: unmount it there, and keep one resource for a volume";
     if (doubts.empty()) return;
     if (host_.now() >= end) fail(doubts);
   }
-}
-
-// Pacemaker's proof is about one resource, and says nothing of a mount by another or by hand.
-Names Agent::writers_among(const ClusterTree& tree, const Names& nodes) const {
-  const auto before = heartbeats(host_, parameters_.device);
-  Names writers = nodes;
-  std::erase_if(writers, [&](const std::string& node) { return !before.contains(tree.nodes().at(node)); });
-  if (writers.empty()) return {};
-  host_.pause(kSilence);
-  auto after = heartbeats(host_, parameters_.device);
-  std::erase_if(writers, [&](const std::string& node) {
-    return after[tree.nodes().at(node)] == before.at(tree.nodes().at(node));
-  });
-  return writers;
 }
 
 void Agent::make_mount_point() const {

@@ -285,14 +285,6 @@ TEST_F(Start, ANodeWithASlotThatIsOnNoListNeedsProof) {
   }
 }
 
-TEST_F(Start, NoProofCountsOfANodeThatWritesItsHeartbeat) {
-  host.beats = {{3, true}};  // node2
-  manager.states["node2"] = {NodeState::online};
-  EXPECT_TRUE(ends("start", Ocf::generic, "the volume is in use on node2,"));
-  host.beats = {{3, false}};
-  EXPECT_EQ(run("start"), Ocf::success) << "it has crashed";
-}
-
 TEST_F(Start, ANodeWithoutASlotKeepsItBackOnlyWhileItIsLost) {
   manager.states["node2"] = {NodeState::unclean};
   EXPECT_TRUE(ends("start", Ocf::generic, "stonith-enabled=true"));

@@ -13,6 +13,7 @@ namespace o2member {
 namespace {
 
 constexpr Milliseconds kOneRead{10'000};
+constexpr Milliseconds kSilence{5000};       // a heartbeat that stays the same for so long has stopped
 constexpr Milliseconds kUnwatched{300'000};  // between two looks: trouble may have ended meanwhile
 constexpr unsigned long kUnanswered = 3;     // segments in a row; o2net's keepalives see to traffic
 

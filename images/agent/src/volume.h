@@ -32,8 +32,6 @@ std::optional<std::set<long>> slot_holders(Host& host, const std::string& device
 /// By node number, a word for what the node last wrote into the heartbeat area; it changes every second
 /// while the node has the volume mounted. Without those that have left in order.
 std::map<long, std::string> heartbeats(Host& host, const std::string& device);
-/// A heartbeat that stays the same for so long has stopped.
-inline constexpr Milliseconds kSilence{5000};
 
 /// All devices here that hold an OCFS2 volume.
 std::vector<std::string> ocfs2_devices(Host& host);
