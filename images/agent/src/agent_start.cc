@@ -11,11 +11,12 @@ namespace {
 
 constexpr Milliseconds kLateNews{10'000};  // by which this node's copy of the cluster's state may lag
 
-// mount.ocfs2 tells only the errno.
+// mount.ocfs2 tells only the errno: as a text, or as a number after "Internal logic failure".
 std::string remedy_of(const std::string& output) {
-  if (output.find("not connected") != std::string::npos)
+  const auto has = [&](const char* text) { return output.find(text) != std::string::npos; };
+  if (has("not connected") || has("error 107."))
     return "; dmesg names the nodes that do not connect: check their firewall with `o2member check`";
-  if (output.find("busy") != std::string::npos)
+  if (has("busy") || has("error 16."))
     return "; if dmesg names a node that has it by a second resource, by hand, or by disk heartbeat (FROM "
            "O2CB in o2member(8)), unmount there";
   return {};

@@ -329,8 +329,12 @@ TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {
 }
 
 TEST_F(Start, AVolumeThatOthersHaveByDiskHeartbeatIsExplained) {
-  host.answers["mount"] = {1, "mount.ocfs2: Device or resource busy while mounting"};
-  EXPECT_TRUE(ends("start", Ocf::generic, "FROM O2CB"));
+  for (const char* text :
+       {"Device or resource busy", "Internal logic failure while mounting. This error 16."}) {
+    host.answers["mount"] = {1, text};
+    host.said.clear();
+    EXPECT_TRUE(ends("start", Ocf::generic, "FROM O2CB"));
+  }
 }
 
 TEST_F(Start, TwoResourcesOfOneVolumeExcludeEachOther) {
