@@ -177,7 +177,7 @@ class SystemHost : public Host {
   }
 
   Lock lock(const std::string& name, Milliseconds limit) override {
-    const int made = make_directory(kRun);
+    const int made = result_of(::mkdir(kRun.c_str(), 0755));
     auto fd =
         std::make_unique<Fd>(::open((kRun + name + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (!*fd) throw no_lock(name, errno == ENOENT ? made : errno);

@@ -49,7 +49,8 @@ TEST_F(SystemHostTest, WhatCannotBeLookedAtIsNotNothing) {
 }
 
 TEST_F(SystemHostTest, ALockThatCannotBeOpenedIsNotHeldBySomebodyElse) {
-  without_descriptors([&] { EXPECT_THROW(host_->lock("test", Milliseconds(0)), Failure); });
+  // Not by the fixture: UBSan needs a descriptor for its first look at a class.
+  without_descriptors([] { EXPECT_THROW(system_host().lock("test", Milliseconds(0)), Failure); });
 }
 
 TEST_F(SystemHostTest, SomethingElseCanBeDoneWhileAProgramRuns) {
