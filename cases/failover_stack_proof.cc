@@ -119,7 +119,7 @@ LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-nod
          Guards("a node whose kernel has removed the volume's disk is fenced after the next monitor, and "
                 "recovered")) {
   expect_fenced_for(
-      lab, "is gone: this node has to be fenced", within(kMonitor + 2 * Pacemaker::kFencing),
+      lab, "is gone: this node has to be fenced", within(kMonitor + Pacemaker::fenced_latest(3)),
       [&](const Writers& writers) {
         // The removal of a disk hangs unless its journal is checkpointed, which a reader elsewhere causes.
         writers.dying->stop();
@@ -134,7 +134,8 @@ LAB_CASE(FailoverStack, NodeWhoseConnectionsStayClosedIsFenced, OnTopology("stac
          Guards("a node whose OCFS2 connections are closed and refused while corosync's work is fenced after "
                 "the stall timeout, and recovered")) {
   expect_fenced_for(lab, "node1, node2 is broken",
-                    between(kStall, kStall + 2 * kMonitor + Pacemaker::kFencing), [&](const Writers&) {
+                    between(kStall, kStall + 2 * kMonitor + Pacemaker::fenced_latest(3)),
+                    [&](const Writers&) {
                       return lab.degrade_both_ways({3}, {1, 2}, {.reset = true});
                     });
 }
