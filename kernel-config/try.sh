@@ -115,7 +115,7 @@ other_file() {
       printf '%s (%s)' "${path##*/}" "$blob"
       return
     fi
-  done < <(awk '/^diff --git / { path = substr($3, 3) } /^index [0-9a-f]+\.\./ { sub(/\..*/, "", $2); print path, $2 }' "$1")
+  done < <(awk '/^diff --git / { path = substr($3, 3) } /^index [0-9a-f]+\.\./ { sub(/\..*/, "", $2); print path, substr($2, 1, 12) }' "$1")
 }
 
 finish() { # OUTCOME [PATCH_NUMBER REASON]
@@ -188,7 +188,7 @@ build() { # COUNT
   link=try-$({ printf '%s\n' "$base" "$mode" "${KERNEL_SRC:-}" "${SERIES:-}"; cat /dev/null "${exact[@]}"; } | hash_of)
   if (($1 == 0)) && [[ -n $own_name ]]; then link=$own_name; fi
   if [[ $link == "$KERNEL" ]]; then "$here/build.sh"; else KERNEL_LINK=$link "$here/build.sh" "$mode"; fi
-  printf 'built: %s\n' "$link"
+  printf 'kernel: what was asked is ready: %s\n' "$link"
 }
 
 if [[ ${1:-} == -h || ${1:-} == --help ]]; then

@@ -40,7 +40,9 @@ map(with_tags) as $mails
 | ($diffs | map(select(.reply | not))) as $posted
 | (if $posted == [] then $diffs | sort_by(.date) | .[-1:] | map(.part = null | .parts = null) else $posted end) as $taken
 | ($taken | map(select(. as $mail | any($taken[]; . as $later | $mail | is_copy_of($later)) | not))
-   | group_by(if .parts then [.version, .parts] else .number end) | sort_by(map(.number) | min)) as $postings
+   # Two series of one length follow each other.
+   | . as $all | map(. as $mail | .turn = ($all | map(select(.number < $mail.number and [.version, .part, .parts] == [$mail | .version, .part, .parts])) | length))
+   | group_by(if .parts then [.version, .parts, .turn] else .number end) | sort_by(map(.number) | min)) as $postings
 | ($postings | map(select(. as $own | any($postings[]; .[0].version > $own[0].version and is_like($own)) | not) | sort_by(.part))) as $newest
 | ($newest | add // []) as $patches
 | ($patches | map(.version) | max) as $version
@@ -52,7 +54,5 @@ map(with_tags) as $mails
    missing: ([$newest[] | missing] | join("; ")),
    # The same for all mails of one posting; empty for a patch that stands alone.
    posting: ($patches[0] // {} | if .parts and .parts > 1 then "\(.sender) v\(.version) of \(.parts) \(.ids[1] // .ids[0])" else "" end),
-   error: ([($patches[] | select(.damage != "") | "\(.name): \(.damage)"),
-            ($newest[] | group_by(.part)[] | select(length > 1)
-             | "two patches are part \(.[0].part) of \(.[0].parts), \"\(.[0].title)\" and \"\(.[1].title)\": give one series at a time")][0] // ""),
+   error: ([$patches[] | select(.damage != "") | "\(.name): \(.damage)"][0] // ""),
    patches: ($patches | map({number, title, name}))}

@@ -94,9 +94,9 @@ test_thread() {
   expect_says 'missing in the series: part 2-3, 5-6 of 6'
   read_mails - < <(in_thread '[PATCH RESEND] a' b 5; in_thread '[PATCH] a' a 5 old)
   expect_same 'sent again' "$(got_diffs)" "$(diff_of 5)"
-  read_mails - < <(in_thread '[PATCH 1/2] a' a 5; in_thread '[PATCH 1/2] other' b 15)
-  expect_code 2
-  expect_says 'two patches are part 1 of 2'
+  read_mails - < <(in_thread '[PATCH 1/2] a' a 5; in_thread '[PATCH 1/2] other' b 25; in_thread '[PATCH 2/2] c' c 15)
+  expect_same 'two series of one length' "$(got_diffs)" "$(diff_of 5; diff_of 15; diff_of 25)"
+  expect_says 'missing in the series: part 2 of 2'
 }
 
 test_folder_and_several_files() {

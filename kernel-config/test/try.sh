@@ -35,7 +35,7 @@ test_try_fits() {
   expect_fit '.outcome, .left_out' 'applies ["Documentation/x.rst"]' "$text"$'\n'"$(diff_of 5 | sed 's/line 4/other/')" "$text" "$(diff_of 15)"
   try_sh build 2
   expect_code 0
-  expect_same 'the first two' "$(jq -c '[.patches[].name]' "$repo/build/kernel/${out##*built: }/build.json")" '["0001-0.diff"]'
+  expect_same 'the first two' "$(jq -c '[.patches[].name]' "$repo/build/kernel/${out##*: }/build.json")" '["0001-0.diff"]'
 }
 
 test_try_series_as_one() {

@@ -127,6 +127,10 @@ refused 'run: a plan with other shards' 2 'has 2 shards, GTEST_TOTAL_SHARDS says
 refused 'run: a leg that the plan has not' 2 'not of that plan: lab-all' run --plan "$tmp/plan.json" --leg debug-all
 refused 'run: a plan and a kernel' 2 'excludes' run --plan "$tmp/plan.json" --leg lab-all --kernel lab
 refused 'merge: no run' 2 'no such file; give a run directory' merge "$tmp"
+refused 'try: no patch named' 2 'name the patches' try
+refused 'try: no such file' 2 'nope.eml: no such file or folder' try nope.eml
+refused 'try: nothing on standard input' 2 'standard input: no patch in it' try - </dev/null
+refused 'try: no such base' 2 '--base nope: no kernel of the lab' try --base nope "$repository/kernel-config/planted/fence-late.patch"
 refused 'bisect: no case' 2 'name one case' bisect
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
 refused 'bisect: ends the wrong way round' 2 'a defect comes after --good and up to --bad' bisect --good 01 --bad none "$any"

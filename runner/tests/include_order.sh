@@ -15,6 +15,7 @@ suite
 trials
 report
 run
+posted
 bench
 cli'
 

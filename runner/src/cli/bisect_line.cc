@@ -11,9 +11,11 @@
 #include <sstream>
 
 #include "base/error.h"
+#include "base/paths.h"
 #include "base/pattern.h"
 #include "base/trimmed.h"
 #include "base/user_text.h"
+#include "posted/patch_builds.h"
 #include "run/series_build.h"
 
 namespace o2lab {
@@ -27,11 +29,14 @@ fs::path chosen_series(const std::string& series) {
   return {};
 }
 
-/// Checks the content, too, as the cover letter of `git format-patch` is also named *.patch.
-bool is_patch(const fs::path& file) {
-  if (file.extension() != ".patch" && file.extension() != ".diff") return false;
-  const std::string text = "\n" + read_text(file);
-  return text.find("\n+++ ") != std::string::npos || text.find("\ndiff --git ") != std::string::npos;
+/// As is_mail of kernel-config/lib/input.sh: whether it holds patches, and no list of them.
+bool holds_patches(const fs::path& series) {
+  std::error_code error;
+  if (fs::is_directory(series, error)) return !fs::exists(series / "series", error);
+  if (series.extension() == ".gz") return true;
+  const std::string text = "\n" + read_text(series);
+  return std::ranges::any_of(std::array{"\nSubject:", "\n@@ -", "\ndiff --git "},
+                             [&](const char* mark) { return text.find(mark) != std::string::npos; });
 }
 
 bool is_number(const std::string& text) {
@@ -65,11 +70,9 @@ BisectLine::BisectLine(fs::path repository, const std::string& series, std::stri
   std::error_code error;
   if (chosen.empty()) {
     ask_series();
-  } else if (fs::is_directory(chosen, error) && !fs::exists(chosen / "series", error)) {
-    for (const fs::directory_entry& entry : fs::directory_iterator(chosen))
-      if (is_patch(entry.path())) patches_.push_back({entry.path(), ""});
-    std::sort(patches_.begin(), patches_.end(),
-              [](const Patch& a, const Patch& b) { return a.file < b.file; });
+  } else if (holds_patches(chosen)) {
+    read_series(read_posting(repository_, {chosen}, cache_dir() / "kernel/input", stop_, stderr).dir /
+                "series");
   } else {
     read_series(fs::is_directory(chosen, error) ? chosen / "series" : chosen);
   }

@@ -27,8 +27,8 @@ void remove_dead_links(const fs::path& builds);
 /// The patches of a series as steps of a bisection. Step k is the source with the first k patches.
 class BisectLine {
  public:
-  /// `series`: a file, a folder with a file named series, or a folder of *.patch files, which are sorted by
-  /// name. Empty: from the environment variable SERIES, otherwise that of the repository. `dir`: folder for
+  /// `series`: a file, a folder with a file named series, or patches as read_posting() takes
+  /// them. Empty: from the environment variable SERIES, otherwise that of the repository. `dir`: folder for
   /// generated series files.
   BisectLine(fs::path repository, const std::string& series, std::string flavour, fs::path dir,
              const StopFd& stop);

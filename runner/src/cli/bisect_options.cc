@@ -18,9 +18,10 @@ std::string wrong_in_pattern(const std::string& text) {
 
 static void add_bisect_options(Args& args, BisectOptions& options) {
   args.add("CASE", options.patterns, "The case that fails").takes(1, 1);
-  args.add("--series", options.series,
-           "Series file, folder that holds one, or folder of *.patch files, each a step; default: SERIES, "
-           "else kernel-config/patches/series");
+  args.add(
+      "--series", options.series,
+      "Series file, folder that holds one, mbox, or folder of *.patch files, each a step; default: SERIES, "
+      "else kernel-config/patches/series");
   args.add("--find", options.find, "What is sought: the defect, or the fix of one")
       .one_of({"defect", "fix"})
       .shows_default();

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "base/paths.h"
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
 
@@ -21,9 +22,9 @@ class BisectLineTest : public testing::Test {
     fs::remove_all(dir_);
     fs::create_directories(dir_);
     for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
-      write_file(dir_ / name, fmt::format("why\n---\n--- a/{0}\n+++ b/{0}\n", name));
+      write_file(dir_ / name, fmt::format("why\n---\n--- a/{0}\n+++ b/{0}\n@@ -1 +1 @@\n-a\n+b\n", name));
   }
-  BisectLine line() { return {"/nowhere", dir_.native(), "lab", dir_ / "work", stop_}; }
+  BisectLine line() { return {repository_root(), dir_.native(), "lab", dir_ / "work", stop_}; }
   fs::path dir_;
   StopFd stop_;
 };
@@ -51,6 +52,17 @@ TEST_F(BisectLineTest, LinksOfBisectionsThatAreGoneAreRemoved) {
 TEST_F(BisectLineTest, ACoverLetterIsNoPatch) {
   write_file(dir_ / "0000-cover-letter.patch", "Subject: [PATCH 0/4]\n---\n a.c | 2 +-\n-- \n2.39.5\n");
   EXPECT_EQ(line().patch(1), "0001-a.patch");
+}
+
+TEST_F(BisectLineTest, AnMboxIsALineByItsParts) {
+  std::string mbox;
+  for (const char* subject : {"2/2] second", "1/2] first"})
+    mbox += fmt::format("From x Mon Sep 17 00:00:00 2001\nSubject: [PATCH {}\n\n{}\n", subject,
+                        read_file(dir_ / "0001-a.patch"));
+  write_file(dir_ / "thread", mbox);
+  const BisectLine patches(repository_root(), dir_ / "thread", "lab", dir_ / "work", stop_);
+  EXPECT_EQ(patches.size(), 2u);
+  EXPECT_EQ(patches.name(2), "0002-second.patch");
 }
 
 TEST_F(BisectLineTest, PatchesAfterTheEndAreNotBuilt) {
@@ -83,7 +95,7 @@ TEST_F(BisectLineTest, ASeriesHasItsOrderAndParts) {
 TEST_F(BisectLineTest, KeyChangesWithWhatIsInThePatches) {
   const std::string before = line().key();
   EXPECT_EQ(line().key(), before);
-  write_file(dir_ / "0003-c.patch", "other");
+  write_file(dir_ / "0003-c.patch", "--- a/c\n+++ b/c\n@@ -1 +1 @@\n-a\n+other\n");
   EXPECT_NE(line().key(), before);
 }
 

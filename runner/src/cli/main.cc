@@ -13,7 +13,7 @@ namespace o2lab {
 using Command = int(Args&);
 Command doctor_command, build_command, list_command, run_command, up_command, shell_command, exec_command,
     status_command, down_command, fault_command, heal_command, faults_command, cp_command, ssh_config_command,
-    series_command, bisect_command, bench_command, plan_command, merge_command, repro_command,
+    series_command, bisect_command, try_command, bench_command, plan_command, merge_command, repro_command,
     new_case_command, new_bug_command, report_command, history_command, compare_command, morning_command;
 
 namespace {
@@ -43,6 +43,7 @@ constexpr CommandRow kCommands[] = {
     {"ssh-config", ssh_config_command, "Configuration by which ssh and scp reach the nodes"},
     {"series", series_command, "Cases at every prefix of the patch series: which part turns what green"},
     {"bisect", bisect_command, "Which patch brought a failure, or cured it; failures may be rare"},
+    {"try", try_command, "What does a posted patch break or mend? An answer that can be mailed"},
     {"bench", bench_command, "The performance table, each figure a ratio taken in one run"},
     {"plan", plan_command,
      "Deal the cases of a night to shards by how long they have taken, for `o2lab run --plan`"},

@@ -151,6 +151,7 @@ int run_command(Args& args) {
            "and shard; cases that have a verdict keep it");
   add_repeat_options(args, options);
   add_suite_options(args, options);
+  args.option("--suite").excludes(plan);
   args.add("--seed", options.run.seed,
            "Seed of everything random; default: from the clock, see run.json. As with GoogleTest's own "
            "--gtest_repeat each repetition takes the next one: a case's verdict.json has its seed");

@@ -29,7 +29,7 @@ void add_suite_options(Args& args, RunArguments& options) {
       args.add("--suite", options.suite,
                "Run a suite of your own: every node has this folder at the same path, writable, and the "
                "command behind -- runs there: o2lab run --suite DIR -- ./run-tests -v");
-  for (const char* other : {"--plan", "--selection"}) suite.excludes(args.option(other));
+  suite.excludes(args.option("--selection"));
   args.add("--on", options.node, "Where that command runs: node1 or all")
       .one_of({"node1", "all"})
       .shows_default("node1")

@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 #include <signal.h>
 
+#include <fstream>
 #include <future>
 
 #include "base/error.h"
 #include "base/lab_clock.h"
+#include "cluster/line_probe_files.h"
 #include "cluster/o2cb_script.h"
 #include "console/trace_line.h"
 #include "vm/tsc.h"
@@ -15,6 +17,10 @@
 namespace o2lab {
 
 namespace {
+
+void note_line_probes(const NodePlan& plan, const std::string& text) {
+  std::ofstream(fs::path(plan.console_log).replace_extension(kLineProbeLog), std::ios::app) << text;
+}
 
 /// Options that shorten boot and every exec without changing what is tested: no scan of 255 empty SCSI
 /// targets (init scans the one in use), no patching of SMP locks, no check of a timer that works in QEMU, no
@@ -186,6 +192,8 @@ void Node::wait_ready(Deadline deadline) {
   ssh_ = SshConnection::connect(target, deadline, gone(), services_.events);
   if (plan_.record) services_.readers->tick(this, [clock = clock_] { clock->tick(Clock::now()); });
   services_.events->add(number(), "lab", "ssh_ready", {{"seconds", to_seconds(Clock::now() - asked_at_)}});
+  if (const std::string probes = read_file_or_empty(kernel().dir / kLineProbeScript); !probes.empty())
+    note_line_probes(plan_, sh(probes, 10min));
 }
 
 void Node::disconnect() {
@@ -379,6 +387,8 @@ void Node::end(TimePoint at, pid_t qemu) {
 void Node::trace_line(const StampedLine& line) {
   if (const auto parsed = parse_trace_line(line.text)) {
     if ((clock_ && clock_->take(*parsed, line.at)) || take_answer(*parsed)) return;
+    if (constexpr std::string_view probe = "o2line_"; parsed->event.starts_with(probe))
+      return note_line_probes(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
     nlohmann::json fields = parsed->fields;
     fields["guest_s"] = parsed->guest_seconds;
     services_.events->add(Event{line.at, number(), "trace", parsed->event, std::move(fields)});

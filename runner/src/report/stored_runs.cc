@@ -21,7 +21,7 @@ constexpr const char* kHistoryName = "history.db";
 
 std::string no_ordinary_run(const fs::path& run_dir) {
   std::error_code error;
-  for (const char* name : {"matrix.json", "against.json", "bisect.json"})
+  for (const char* name : {"matrix.json", "against.json", "bisect.json", "try.json"})
     if (fs::exists(run_dir / name, error)) return "its cases ran on several kernels";
   return fs::exists(run_dir / kReproductionName, error) ? "it was to fail: it reproduced a failure" : "";
 }

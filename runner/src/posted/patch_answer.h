@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
+
+#include "posted/line_probes.h"
+#include "posted/patch_builds.h"
+#include "posted/patch_trials.h"
+
+namespace o2lab {
+
+/// All that `o2lab try` has found out about a posting.
+struct PatchAnswer {
+  Posting posting;
+  std::string base;     ///< as the user named it
+  std::string version;  ///< of Linux; empty if no kernel was built
+  PatchFit fit;
+  std::string held_back;  ///< a file of the build that it changes, which --watch does not run unattended
+  std::string compile_error;
+  std::vector<std::string> warnings;
+  PatchFindings findings;
+  std::vector<LineRun> lines;
+  std::vector<std::string> way;  ///< commands that show the first difference
+  std::string stopped;           ///< why the host could not go on; empty if it could
+  std::string repeat;            ///< command
+  int labs = 1;                  ///< cases at a time
+  unsigned cpus = 1;
+};
+
+enum class PatchVerdict {
+  no_difference,
+  not_run,  ///< no difference, but no case ran a changed line
+  mends,
+  no_change,
+  breaks,
+  does_not_apply,
+  in_already,
+  does_not_compile,
+  host_failed,
+  cannot_tell,
+  needs_whole_kernel,
+  held_back,
+};
+
+PatchVerdict verdict_on(const PatchAnswer& answer);
+const char* name_of(PatchVerdict verdict);
+/// 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4
+/// cannot tell yet.
+int exit_code(PatchVerdict verdict);
+/// How long the repetitions for an unsure difference would take on this host.
+double hours_to_tell(const Difference& difference, int labs);
+
+/// Plain text for a mail, the verdict first.
+std::string answer_text(const PatchAnswer& answer);
+inline constexpr size_t kAnswerLines = 25;
+inline constexpr size_t kAnswerColumns = 72;
+/// The same and what the text has no room for.
+nlohmann::json answer_json(const PatchAnswer& answer);
+
+}  // namespace o2lab

@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "posted/patch_question.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "base/installed.h"
+#include "base/paths.h"
+#include "base/shell_words.h"
+#include "base/trimmed.h"
+#include "base/valid_text.h"
+#include "cluster/builds.h"
+#include "run/labs.h"
+#include "suite/test_result.h"
+
+namespace o2lab {
+
+namespace {
+
+std::vector<PatchMemory::Candidate> candidates_of(const PatchQuestion::Options& options) {
+  std::vector<PatchMemory::Candidate> out;
+  for (const RegisteredCase* one : options.cases) {
+    const auto known = options.durations.find(one->full_name());
+    // What has never run here takes the longer the more nodes it has.
+    out.push_back({one->full_name(), one->spec.guards,
+                   known == options.durations.end() ? Duration(one->spec.nodes * 10s) : known->second});
+  }
+  return out;
+}
+
+}  // namespace
+
+PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds,
+                             PatchAnswer& answer)
+    : options_(options),
+      run_(run),
+      builds_(builds),
+      answer_(answer),
+      memory_(cache_dir() / "try"),
+      lines_(builds.lines()),
+      probes_(lines_,
+              places_of(load_kernel(run.repository, builds.kernel(options.trials.patches)).dir / "modules",
+                        LineProbes::wanted(lines_))),
+      trials_(options.trials, memory_.right_cases_first(candidates_of(options), lines_)) {
+  if (probes_.empty()) return;
+  const std::string& patched = builds.kernel(options.trials.patches);
+  const fs::path dir = probes_.add_to_kernel(load_kernel(run.repository, patched).dir);
+  probed_ = patched + "-probes";
+  const fs::path link = run.repository / "build/kernel" / probed_;
+  fs::remove(link);
+  fs::create_directory_symlink(dir, link);
+}
+
+const CaseSpec& PatchQuestion::spec_of_case(const std::string& test) const {
+  return (*std::ranges::find(options_.cases, test, &RegisteredCase::full_name))->spec;
+}
+
+std::string PatchQuestion::key_of(const std::string& test) const {
+  return fmt::format("{}\n{}\n{}", run_key_, test,
+                     read_file_or_empty(run_.repository / spec_of_case(test).file));
+}
+
+void PatchQuestion::begin(Labs& labs) {
+  const RunResult& run = labs.result();
+  run_dir_ = labs.run_dir();
+  run_key_ =
+      fmt::format("{} {} {} {}", run.kernel.hash, run.image_hash, run.accel, json_text(run.topology_values));
+  size_t kept = 0;
+  for (const RegisteredCase* one : options_.cases) {
+    const auto results = options_.is_suite ? std::nullopt : memory_.without_patch(key_of(one->full_name()));
+    if (!results) continue;
+    trials_.know_without(one->full_name(), *results);
+    ++kept;
+  }
+  fmt::print(stderr, "o2lab: {}, {}; cases: {}, known without the patch: {}\n", run_dir_.native(), run.accel,
+             options_.cases.size(), kept);
+}
+
+std::optional<Trial> PatchQuestion::next(const Trial*) {
+  while (const std::optional<PatchTrial> trial = trials_.next()) {
+    const bool looks = trial->step == PatchTrial::Step::look;
+    std::string kernel;
+    try {
+      kernel = looks && trial->patches > 0 && !probed_.empty() ? probed_ : builds_.kernel(trial->patches);
+    } catch (const Error& error) {
+      if (error.kind() != ErrorKind::kernel) throw;
+      trials_.cannot_build(*trial);
+      continue;
+    }
+    begun_.push_back(*trial);
+    // What decides has no probes, and boots: trials from one checkpoint would not be independent. One of them
+    // keeps the state of a failure.
+    return Trial{.test = trial->test,
+                 .repetition = trial->repetition,
+                 .kernel = kernel,
+                 .boots = !looks,
+                 .known_red = trial->patches == 0 || trial->repetition != 1,
+                 .side = static_cast<int>(begun_.size() - 1)};
+  }
+  return std::nullopt;
+}
+
+void PatchQuestion::take(const Trial& trial, CaseResult& result) {
+  const PatchTrial& ours = begun_.at(static_cast<size_t>(trial.side));
+  result.flavour = trial.kernel;  // also if the lab died
+  RunResult alone;
+  alone.cases = {result};
+  const TrialResults results = with_tests(alone, run_dir_).cases;
+  trials_.take(ours, results);
+  if (trial.kernel == probed_) probes_.add_case_dir(trial.test, run_dir_ / result.folder());
+  if (ours.patches == 0 && !options_.is_suite) memory_.keep_without_patch(key_of(trial.test), results);
+  const std::string side = ours.patches == 0                         ? "without"
+                           : ours.patches == options_.trials.patches ? "with"
+                                                                     : fmt::format("up to {}", ours.patches);
+  fmt::print(stderr, "{:<8} {:<5} {:>8}  {}{}\n", side, name_of(result.verdict), human(result.waited()),
+             trial.test, result.verdict == Verdict::pass ? "" : ": " + one_line(result.reason(), 120));
+}
+
+/// The steps of a short script; otherwise how to run the case.
+std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
+  const CaseSpec& spec = spec_of_case(difference.test);
+  if (options_.is_suite) return {};
+  const bool is_script = spec.file.ends_with(".sh");
+  std::vector<std::string> steps;
+  std::istringstream in(is_script ? read_file_or_empty(run_.repository / spec.file) : "");
+  for (std::string line; std::getline(in, line);)
+    if (const std::string step = trimmed(line); !step.empty() && step[0] != '#') steps.push_back(step);
+  const bool fit =
+      std::ranges::all_of(steps, [](const std::string& step) { return step.size() <= kAnswerColumns - 2; });
+  if (!steps.empty() && steps.size() <= 3 && fit) return steps;
+  return {
+      typed_program() + " " +
+      shell_line({"run", is_script ? fs::proximate(run_.repository / spec.file).native() : difference.test,
+                  "--kernel", builds_.kernel(difference.worse ? options_.trials.patches : 0)})};
+}
+
+Question::Answer PatchQuestion::answer(Labs& labs) {
+  answer_.findings = trials_.findings();
+  answer_.lines = probes_.runs();
+  answer_.stopped = labs.broken();
+  memory_.keep_callers(answer_.lines);
+  for (const bool worse : {false, true})
+    for (const Difference& one : answer_.findings.differences)
+      if (one.worse == worse && one.state == Difference::State::sure) {
+        answer_.way = way_to(one);
+        break;
+      }
+  const std::string text = answer_text(answer_);
+  RunResult& result = labs.result();
+  result.kernel.flavour =
+      fmt::format("{} against {}", builds_.kernel(options_.trials.patches), builds_.kernel(0));
+  result.answers.push_back(one_line(text.substr(0, text.find("\n\n"))));
+  result.statistics["sampling"] = "outcome";
+  return {.code = exit_code(verdict_on(answer_)),
+          .stands = true,
+          .files = {{"answer.txt", text}, {"try.json", json_text(answer_json(answer_), 2) + "\n"}},
+          .summary = false};
+}
+
+}  // namespace o2lab

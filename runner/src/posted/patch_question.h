@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "caseapi/case_spec.h"
+#include "posted/patch_answer.h"
+#include "posted/patch_memory.h"
+#include "run/question.h"
+#include "run/run_options.h"
+
+namespace o2lab {
+
+/// What does a posting break or mend? Turns the trials of PatchTrials into those of labs, and fills in the
+/// answer.
+class PatchQuestion : public Question {
+ public:
+  struct Options {
+    PatchTrials::Options trials;
+    std::vector<const RegisteredCase*> cases;
+    std::map<std::string, Duration> durations;  ///< as last seen
+    bool is_suite = false;                      ///< its results are not kept, as its files may change
+  };
+  /// The kernels without and with all patches must compile.
+  PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer);
+
+  void begin(Labs& labs) override;
+  std::optional<Trial> next(const Trial*) override;
+  void take(const Trial& trial, CaseResult& result) override;
+  Answer answer(Labs& labs) override;
+
+ private:
+  const CaseSpec& spec_of_case(const std::string& test) const;
+  std::string key_of(const std::string& test) const;
+  std::vector<std::string> way_to(const Difference& difference);
+
+  const Options options_;
+  const RunOptions& run_;
+  PatchBuilds& builds_;
+  PatchAnswer& answer_;
+  const PatchMemory memory_;
+  const std::vector<ChangedLine> lines_;
+  LineProbes probes_;
+  PatchTrials trials_;
+  std::string probed_;  ///< name of the kernel with probes; empty if no line takes one
+  std::string run_key_;
+  fs::path run_dir_;
+  std::vector<PatchTrial> begun_;  ///< by Trial::side
+};
+
+}  // namespace o2lab

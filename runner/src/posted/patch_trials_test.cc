@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "posted/patch_trials.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "posted/patch_answer.h"
+
+namespace o2lab::patch_trials_test {
+
+/// `failure`: empty for a pass.
+CaseResult ended(const std::string& test, const std::string& failure) {
+  CaseResult out;
+  out.suite = test.substr(0, test.find('.'));
+  out.name = test.substr(test.find('.') + 1);
+  if (failure.empty()) return out;
+  out.verdict = failure == "error" ? Verdict::error : Verdict::fail;
+  out.failure = FailureClass::expectation;
+  out.messages = {{failure}};
+  return out;
+}
+
+/// Works a plan off with `labs` trials at a time, the newest ending first.
+struct Played {
+  using World = std::function<TrialResults(const PatchTrial&)>;
+  Played(PatchTrials plan_to_play, const World& world, size_t labs = 2, size_t not_compiling = 99) {
+    std::vector<PatchTrial> running;
+    for (size_t turn = 0; !plan_to_play.answered(); ++turn) {
+      while (running.size() < labs) {
+        const std::optional<PatchTrial> trial = plan_to_play.next();
+        if (!trial) break;
+        if (trial->patches == not_compiling)
+          plan_to_play.cannot_build(*trial);
+        else
+          running.push_back(*trial);
+      }
+      if (running.empty()) break;
+      const auto at = turn % 3 == 0 ? running.begin() : running.end() - 1;
+      ++runs[at->test];
+      plan_to_play.take(*at, world(*at));
+      running.erase(at);
+    }
+    EXPECT_TRUE(plan_to_play.answered());
+    answer.findings = found = plan_to_play.findings();
+  }
+  PatchVerdict verdict() const { return verdict_on(answer); }
+
+  std::map<std::string, int> runs;
+  PatchFindings found;
+  PatchAnswer answer;
+};
+
+Played::World failing(const std::function<std::string(const PatchTrial&)>& how) {
+  return [how](const PatchTrial& trial) { return TrialResults{ended(trial.test, how(trial))}; };
+}
+
+const std::vector<std::string> kCases{"A.a", "B.b", "C.c"};
+
+TEST(PatchTrials, WhatEndsAlikeRunsOnceOnEachSideAndWhatIsKnownNotAtAll) {
+  PatchTrials plan({}, kCases);
+  plan.know_without("A.a", {ended("A.a", "")});
+  const Played played(plan,
+                      failing([](const PatchTrial& trial) { return trial.test == "B.b" ? "old" : ""; }));
+  EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 2}, {"C.c", 2}}));
+  EXPECT_EQ(played.found.fail_alike, std::vector<std::string>{"B.b"});
+  EXPECT_EQ(played.verdict(), PatchVerdict::no_difference);
+}
+
+TEST(PatchTrials, ASureFailureEndsTheRun) {
+  const Played played({{}, kCases},
+                      failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
+  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+  EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 12}}));
+  EXPECT_EQ(played.found.differences.at(0).with.failed, 5);
+  EXPECT_EQ(played.found.not_run, 2U);
+}
+
+TEST(PatchTrials, OfCasesThatFailAlikeOneIsRepeated) {
+  const Played played({{.keep_going = true}, kCases},
+                      failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
+  ASSERT_EQ(played.found.differences.size(), 1U);
+  EXPECT_EQ(played.found.differences[0].alike, (std::vector<std::string>{"B.b", "C.c"}));
+  EXPECT_EQ(played.runs.at("C.c"), 2);
+}
+
+TEST(PatchTrials, AFailureByChanceHidesNoRealOneThatLooksTheSame) {
+  for (const size_t labs : {1U, 2U, 8U}) {
+    const Played played(
+        {{}, kCases}, failing([](const PatchTrial& trial) {
+          return trial.patches > 0 && (trial.test == "C.c" || trial.step == PatchTrial::Step::look) ? "new"
+                                                                                                    : "";
+        }),
+        labs);
+    EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+    EXPECT_EQ(played.found.differences.at(0).test, "C.c");
+  }
+}
+
+TEST(PatchTrials, AFailureOfTheBaseHidesNoOtherOne) {
+  const Played played({{}, {"A.a"}},
+                      failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : "old"; }));
+  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+  EXPECT_TRUE(played.found.differences.at(0).fails_otherwise);
+}
+
+TEST(PatchTrials, AFailureThatDoesNotComeAgainIsNoVerdict) {
+  const Played played({{}, {"A.a"}}, failing([](const PatchTrial& trial) {
+                        return trial.patches > 0 && trial.step == PatchTrial::Step::look ? "once" : "";
+                      }));
+  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(played.runs.at("A.a"), 12);
+  EXPECT_GE(played.found.differences.at(0).pairs_needed, 40);
+}
+
+TEST(PatchTrials, AKeptPassThatNoLongerHoldsBlamesNoPatch) {
+  PatchTrials plan({}, {"A.a"});
+  plan.know_without("A.a", {ended("A.a", "")});
+  EXPECT_EQ(Played(plan, failing([](const PatchTrial&) { return "now"; }), 1).verdict(),
+            PatchVerdict::no_difference);
+}
+
+TEST(PatchTrials, MendedAndUnjudgedCases) {
+  EXPECT_EQ(
+      Played({{}, kCases}, failing([](const PatchTrial& trial) { return trial.patches == 0 ? "old" : ""; }))
+          .verdict(),
+      PatchVerdict::mends);
+  EXPECT_EQ(Played({{}, kCases}, failing([](const PatchTrial& trial) {
+                     return trial.patches > 0 && trial.test == "B.b" ? "error" : "";
+                   }))
+                .verdict(),
+            PatchVerdict::host_failed);
+}
+
+TEST(PatchTrials, TestsOfASuiteAreComparedOneByOne) {
+  const Played played({{}, {"Suite.s"}}, [](const PatchTrial& trial) {
+    return TrialResults{ended("Suite.s", "exit 1"), ended("Suite.s/old", "wrong"),
+                        ended("Suite.s/new", trial.patches > 0 ? "wrong" : "")};
+  });
+  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+  ASSERT_EQ(played.found.differences.size(), 1U);
+  EXPECT_EQ(played.found.differences[0].failure.name, "s/new");
+}
+
+TEST(PatchTrials, FindsThePatchOfASeries) {
+  for (size_t culprit = 1; culprit <= 5; ++culprit) {
+    const auto world =
+        failing([&](const PatchTrial& trial) { return trial.patches >= culprit ? "new" : ""; });
+    const Played played({{.patches = 5}, kCases}, world);
+    EXPECT_EQ(std::pair(played.found.first_blamed, played.found.last_blamed), std::pair(culprit, culprit));
+    if (culprit != 3) continue;
+    const Played with_gap({{.patches = 5}, kCases}, world, 2, 3);
+    EXPECT_EQ(std::pair(with_gap.found.first_blamed, with_gap.found.last_blamed),
+              std::pair(size_t{3}, size_t{4}));
+  }
+}
+
+TEST(PatchTrials, AFlakyCaseSeldomBlamesAPatch) {
+  std::mt19937 random(1);
+  int blamed = 0;
+  for (uint64_t seed = 0; seed < 200; ++seed) {
+    const Played played({{.seed = seed}, {"A.a"}},
+                        failing([&](const PatchTrial&) { return random() % 3 == 0 ? "flake" : ""; }));
+    if (played.verdict() == PatchVerdict::breaks) ++blamed;
+  }
+  EXPECT_LE(blamed, 4);
+}
+
+}  // namespace o2lab::patch_trials_test

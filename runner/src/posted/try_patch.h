@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "posted/patch_question.h"
+#include "run/labs.h"
+
+namespace o2lab {
+
+/// How postings are tried.
+struct TrySetup {
+  RunOptions run;
+  Labs::Limits limits;
+  PatchQuestion::Options question;
+  std::string base;
+  bool whole = false;       ///< compile whole kernels
+  bool unattended = false;  ///< do not build what changes the build itself
+  /// Returns the cases for a patch that changes these paths, on the kernel `run.flavour`.
+  std::function<std::vector<const RegisteredCase*>(const RunOptions& run,
+                                                   const std::vector<std::string>& paths)>
+      cases;
+  std::vector<std::string> typed_options;  ///< those that matter to who repeats it
+};
+
+/// Reads, applies, builds and runs a posting. `inputs`: files and folders, or - for standard input. Returns
+/// nothing if the user interrupted it. Throws an input error for what is no patch.
+std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<std::string>& inputs,
+                                     const StopFd& stop);
+
+}  // namespace o2lab

@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `o2lab try` on nodes: a planted defect in a harmless series of five, and the answers that a watched folder gets. Some minutes.
+# Usage: O2LAB=build/o2lab runner/tests/try_test.sh
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib.sh
+source "$(dirname "$0")/lib.sh"
+export O2LAB_ROOT=$repository
+unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX SERIES
+trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+limit=3000
+
+tree=$tmp/tree
+in_tree() { git -C "$tree" -c user.name=Tester -c user.email=tester@example.org "$@"; }
+SERIES_END=none KERNEL=stock "$repository/kernel-config/build.sh" --files "$tree" fs/ocfs2/{Makefile,dlmglue.c,namei.c,resize.c}
+in_tree init -q
+in_tree add .
+in_tree commit -qm base
+
+change() { # FILE SED_SCRIPT TITLE
+  sed -i -E "$2" "$tree/fs/ocfs2/$1"
+  in_tree commit -qam "ocfs2: $3"
+}
+says() { [[ $(tr -s '\n ' ' ' <"$1") == *"$2"* ]]; } # FILE TEXT
+
+change resize.c 's/if \(new_clusters == 0\)/if (!new_clusters)/' 'shorten a test in ocfs2_group_extend()'
+change namei.c 's/mode \| S_IFDIR/S_IFDIR | mode/' 'name the type of a new directory first'
+change dlmglue.c 's/^\t\toi->ip_dir_lock_gen\+\+;/\t\tif (lockres->l_level == DLM_LOCK_EX)\n\t&/' 'keep negative dentries where nothing has changed'
+change dlmglue.c 's/"generation: %u/"directory generation: %u/' 'say which generation is logged'
+change namei.c '0,/^#include <linux\/slab.h>/s//&\n#include <linux\/string.h>/' 'include what namei.c uses'
+
+cat >"$tmp/new-name.sh" <<'TEXT'
+# Nodes: 2
+node1 'mkdir /mnt/d'; refuse node2 'stat /mnt/d/f'
+node1 'touch /mnt/d/f'; node2 'stat /mnt/d/f'
+TEXT
+common=(--cases "$tmp/new-name.sh" --topology short --results "$tmp/results" --jobs "${JOBS:-2}")
+
+code=0
+in_tree format-patch --stdout --cover-letter HEAD~5 | lab try - "${common[@]}" >"$tmp/answer" || code=$?
+sed 's/^/# /' "$tmp/answer"
+check 'the series fails' test "$code" = 1
+check 'the case is named' says "$tmp/answer" 'It breaks Script.NewName:'
+check 'the patch is named' says "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negative dentries where nothing has changed", brings it.'
+
+mails=$tmp/mails
+mkdir "$mails"
+lab try --watch "$mails" "${common[@]}" &
+in_tree format-patch -q --thread -o "$mails" HEAD~5..HEAD~3
+change resize.c 's/!new_clusters/!no_such_name/' 'break the build'
+in_tree diff HEAD~6 -- fs/ocfs2/resize.c >"$mails/broken.diff"
+change Makefile '1a # more' 'change the build'
+in_tree format-patch --stdout -1 >"$mails/build.eml"
+printf 'Subject: Re: thanks\n\nLooks good.\n' >"$mails/reply.eml"
+all_answered() { [[ $(find "$mails" -name '*.answer' | wc -l) == 5 ]]; }
+check 'each mail is answered' until_true "$limit" all_answered
+sed 's/^/# /' "$mails"/*.answer
+check 'the parts have one answer' cmp "$mails"/0001*.answer "$mails"/0002*.answer
+check 'the harmless part passes' says "$mails"/0001*.answer 'No difference in 1 case. Cases ran 1 of 2 changed lines'
+check 'what no case ran is named' says "$mails"/0001*.answer 'ocfs2_group_extend(), never called'
+check 'the compiler is quoted' says "$mails/broken.diff.answer" 'It does not compile: fs/ocfs2/resize.c:'
+check 'a changed Makefile is not run' says "$mails/build.eml.answer" 'Not tried: it changes fs/ocfs2/Makefile'
+check 'a reply is no patch' says "$mails/reply.eml.answer" 'no patch in it'
+for pid in $(ours); do kill -TERM "$pid" 2>/dev/null || true; done
+wait || true
+clean 'the watch'
+summary
