@@ -105,7 +105,7 @@ void Bisection::read_request() {
   if (record_) ::setenv("KERNEL_SRC", asked().source.c_str(), 1);  // read by the builds
   line_.emplace(options_.run.repository, series, kernel, run_dir_ / "bisect", stop_);
   if (record_) {
-    if (asked().key != line_->key())
+    if (!line_->has_key(asked().key))
       fail(ErrorKind::input, "{}: {} has other patches now: begin anew", wanted.resume, series);
     record_->move_to(run_dir_);
   } else {

@@ -39,6 +39,10 @@ bool holds_patches(const fs::path& series) {
                              [&](const char* mark) { return text.find(mark) != std::string::npos; });
 }
 
+std::string key_of_patches(size_t count, const std::string& all) {
+  return fmt::format("{}-{:016x}", count, std::hash<std::string>{}(all));
+}
+
 bool is_number(const std::string& text) {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
 }
@@ -153,7 +157,22 @@ size_t BisectLine::find(const std::string& name) const {
 std::string BisectLine::key() const {
   std::string all;
   for (const Patch& patch : patches_) all += read_file(patch.file);
-  return fmt::format("{}-{:016x}", patches_.size(), std::hash<std::string>{}(all));
+  return key_of_patches(patches_.size(), all);
+}
+
+bool BisectLine::has_key(const std::string& stored) const {
+  if (stored == key()) return true;
+  // Earlier releases took the key of a folder from its files as they are, not from the diffs in them.
+  std::set<fs::path> files;
+  std::error_code no_folder;
+  for (const fs::directory_entry& entry : fs::directory_iterator(series_, no_folder))
+    if (entry.path().extension() == ".patch" || entry.path().extension() == ".diff")
+      files.insert(entry.path());
+  std::string all;
+  for (const fs::path& file : files)
+    if (const std::string text = read_file(file); ("\n" + text).find("\n+++ ") != std::string::npos)
+      all += text;
+  return stored == key_of_patches(patches_.size(), all);
 }
 
 const StepKernel& BisectLine::build(size_t step, std::FILE* say) {
@@ -177,7 +196,7 @@ const StepKernel& BisectLine::build(size_t step, std::FILE* say) {
   StepKernel kernel;
   kernel.name = fmt::format("{}@{}", flavour_, fs::path(patch(step)).stem().native());
   kernel.build = prefixes_build(link);
-  const auto prefixes = load_prefixes(repository_ / "build/kernel" / kernel.build, "run o2lab bisect again");
+  const auto prefixes = load_prefixes(repository_ / "build/kernel" / kernel.build, "run the command again");
   kernel.prefix = prefixes.at(step == 0 ? 0 : 1);
   return kernels_.emplace(step, std::move(kernel)).first->second;
 }

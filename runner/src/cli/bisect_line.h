@@ -57,6 +57,8 @@ class BisectLine {
   size_t first_for(const std::string& part) const;
   /// A key that changes with the patches and their order.
   std::string key() const;
+  /// Whether a bisection that has stored this key was about these patches.
+  bool has_key(const std::string& stored) const;
 
   /// Drops all patches after this step, which may not even build.
   void end_at(size_t step) { patches_.resize(step); }

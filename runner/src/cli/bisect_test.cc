@@ -99,6 +99,16 @@ TEST_F(BisectLineTest, KeyChangesWithWhatIsInThePatches) {
   EXPECT_NE(line().key(), before);
 }
 
+TEST_F(BisectLineTest, KnowsTheKeyThatEarlierReleasesGaveAFolder) {
+  write_file(dir_ / "0000-cover-letter.patch", "Subject: [PATCH 0/4] all\n\nwhy\n");
+  std::string all;
+  for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
+    all += read_file(dir_ / name);
+  EXPECT_TRUE(line().has_key(fmt::format("4-{:016x}", std::hash<std::string>{}(all))));
+  EXPECT_TRUE(line().has_key(line().key()));
+  EXPECT_FALSE(line().has_key("4-0"));
+}
+
 TEST_F(BisectLineTest, NothingToBisectIsRefused) {
   write_file(dir_ / "series", "# nothing\n");
   EXPECT_THROW(line(), Error);
