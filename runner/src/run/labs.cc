@@ -87,6 +87,7 @@ Labs::Lab& Labs::start_lab() {
   lab->pid = fork_child([&] {
     for (const auto& other : labs_) other->fd.reset();  // else they would not see this process end
     lab->fd.reset();
+    ::signal(SIGQUIT, SIG_DFL);  // for end_stuck(): a shell has it ignored in background jobs
     if (errors[1]) ::dup2(errors[1].get(), STDERR_FILENO);
     return main_(lab->number, messages[1].get());
   });

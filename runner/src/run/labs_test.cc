@@ -183,7 +183,9 @@ TEST_F(LabsTest, AStopEndsWhatRunsAndStartsNothing) {
 
 TEST_F(LabsTest, OneThatDoesNotComeBackIsEnded) {
   Listed question{"Waits", "Passes"};
+  const auto before = ::signal(SIGQUIT, SIG_IGN);  // as in a background job of a script
   const auto& results = run(question, {.longest = 900ms});
+  ::signal(SIGQUIT, before);
   ASSERT_EQ(results.size(), 2U);
   EXPECT_EQ(results[0].failure, FailureClass::infra);
   EXPECT_THAT(results[0].messages.at(0).text, HasSubstr("lab 1 did not come back from it"));
