@@ -197,7 +197,8 @@ TEST(TopologyErrors, UnknownNameListsTheKnownOnes) {
     EXPECT_EQ(error.kind(), ErrorKind::input);
     EXPECT_THAT(
         error.what(),
-        HasSubstr("there are five-node, kernel-defaults, one-node, patient-three-node, rolling-three-node, "
+        HasSubstr("there are dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, "
+                  "rolling-three-node, "
                   "sixteen-node, stack-five-node, stack-kernel-defaults, stack-three-node, three-node, "
                   "three-node-idle-first, two-node"));
   }
