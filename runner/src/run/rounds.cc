@@ -12,16 +12,18 @@ Duration Rounds::length(const RegisteredCase* one) const {
 }
 
 void Rounds::refill() {
-  if (options_.answered)
-    for (Cases* list : {&cases_, &waiting_})
-      std::erase_if(*list, [&](const RegisteredCase* one) { return options_.answered(*one); });
+  // A trial that was still running may open an answered question again.
+  const auto answered = [this](const RegisteredCase* one) {
+    return options_.answered && options_.answered(*one);
+  };
+  std::erase_if(waiting_, answered);
   const auto place = [this](const RegisteredCase* one) {
     const Duration known = options_.expected ? options_.expected(*one) : Duration::zero();
     return std::tuple(known != Duration::zero(), -known, !one->spec.takes_long, -one->spec.nodes);
   };
-  for (; waiting_.empty() && !cases_.empty() && begun_ < options_.rounds; ++begun_) {
+  for (; waiting_.empty() && begun_ < options_.rounds && !std::ranges::all_of(cases_, answered); ++begun_) {
     std::copy_if(cases_.begin(), cases_.end(), std::back_inserter(waiting_),
-                 [&](const RegisteredCase* one) { return !is_kept(one, begun_); });
+                 [&](const RegisteredCase* one) { return !is_kept(one, begun_) && !answered(one); });
     std::stable_sort(waiting_.begin(), waiting_.end(),
                      [&](const RegisteredCase* a, const RegisteredCase* b) { return place(a) < place(b); });
   }

@@ -64,7 +64,7 @@ class Rounds {
   double labs_at_work() const;
 
   Options options_;
-  Cases cases_;    ///< those that are not answered
+  const Cases cases_;
   Cases waiting_;  ///< of the last round that has begun, longest first
   unsigned begun_ = 0;
   std::vector<Running> running_;

@@ -89,6 +89,8 @@ TEST(Rounds, GoOnWithThoseCasesWhoseQuestionIsOpen) {
   EXPECT_EQ(next(rounds), "long 1");
   answered.insert(&kLong);
   EXPECT_EQ(next(rounds), "none");
+  answered.erase(&kShort);
+  EXPECT_EQ(next(rounds), "short 2") << "a late result has opened it again";
 }
 
 TEST(Rounds, AStopLetsTheRoundEnd) {
