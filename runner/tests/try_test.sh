@@ -47,6 +47,7 @@ check 'the patch is named' says "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negati
 mails=$tmp/mails
 mkdir "$mails"
 lab try --watch "$mails" "${common[@]}" &
+watcher=$!
 in_tree format-patch -q --thread -o "$mails" HEAD~5..HEAD~3
 change resize.c 's/!new_clusters/!no_such_name/' 'break the build'
 in_tree diff HEAD~6 -- fs/ocfs2/resize.c >"$mails/broken.diff"
@@ -54,7 +55,9 @@ change Makefile '1a # more' 'change the build'
 in_tree format-patch --stdout -1 >"$mails/build.eml"
 printf 'Subject: Re: thanks\n\nLooks good.\n' >"$mails/reply.eml"
 all_answered() { [[ $(find "$mails" -name '*.answer' | wc -l) == 5 ]]; }
-check 'each mail is answered' until_true "$limit" all_answered
+watch_is_over() { all_answered || ! kill -0 "$watcher"; }
+until_true "$limit" watch_is_over || true
+check 'each mail is answered' all_answered
 sed 's/^/# /' "$mails"/*.answer
 check 'the parts have one answer' cmp "$mails"/0001*.answer "$mails"/0002*.answer
 check 'the harmless part passes' says "$mails"/0001*.answer 'No difference in 1 case. Cases ran 1 of 2 changed lines'

@@ -60,7 +60,7 @@ std::vector<std::string> names_for_paths(const RunArguments& options, const std:
 }
 
 std::vector<const RegisteredCase*> cases_that_fit(const std::vector<std::string>& names,
-                                                  const RunOptions& run) {
+                                                  const RunOptions& run, ErrorKind if_none) {
   std::vector<const RegisteredCase*> out;
   std::map<std::string, int> left_out;
   for (const std::string& name : names) {
@@ -71,7 +71,7 @@ std::vector<const RegisteredCase*> cases_that_fit(const std::vector<std::string>
       ++left_out[why];
   }
   if (out.empty())
-    fail(ErrorKind::environment, "no case can run on {}{}", run.flavour,
+    fail(if_none, "no case can run on {}{}", run.flavour,
          left_out.empty() ? "" : ": one " + left_out.begin()->first);
   for (const auto& [why, count] : left_out) fmt::print(stderr, "o2lab: left out ({}): {}\n", count, why);
   return out;
@@ -113,21 +113,18 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
     }
     std::string text, verdict;
     try {
-      read(mails);
-    } catch (const Error& error) {
-      if (error.kind() != ErrorKind::input) throw;
-      verdict = fmt::format("Not tried: {}\n", valid_utf8(error.what()));
-      text =
-          json ? json_text(nlohmann::json{{"verdict", "no_patch"}, {"exit", 2}, {"text", verdict}}, 2) + "\n"
-               : verdict;
-    }
-    if (text.empty()) {
       const std::optional<PatchAnswer> answer = try_patch(setup, mails, stop);
       if (!answer) break;
       // The mail stays without an answer, for the next start.
       if (verdict_on(*answer) == PatchVerdict::host_failed && !answer->stopped.empty()) return 3;
       text = answer_as_asked(*answer, json);
       verdict = answer_text(*answer);
+    } catch (const Error& error) {
+      if (error.kind() != ErrorKind::input) throw;
+      verdict = fmt::format("Not tried: {}\n", valid_utf8(error.what()));
+      text =
+          json ? json_text(nlohmann::json{{"verdict", "no_patch"}, {"exit", 2}, {"text", verdict}}, 2) + "\n"
+               : verdict;
     }
     for (const std::string& mail : mails) write_file(WatchedFolder::answer_of(mail), text);
     fmt::print("{}: {}\n", WatchedFolder::answer_of(mails.front()).native(),
@@ -156,7 +153,9 @@ int run_try(const TryArguments& own, const StopFd& stop) {
                      [&](const RunOptions& run, const std::vector<std::string>& paths) {
                        make_ready(options.run, stop);
                        return cases_that_fit(
-                           options.patterns.empty() ? names_for_paths(options, usual, paths) : usual, run);
+                           options.patterns.empty() ? names_for_paths(options, usual, paths) : usual, run,
+                           // One mail must not end a watch.
+                           own.watch.empty() ? ErrorKind::environment : ErrorKind::input);
                      },
                  .typed_options = options_to_repeat(own)};
   if (!own.watch.empty()) return answer_mails_in(own.watch, setup, own.json, stop);

@@ -79,6 +79,12 @@ bool PatchTrials::shows(const Suspect& suspect, const TrialResults& results) {
          (!suspect.found.fails_otherwise || is_same_failure(signature_of(*result), suspect.signature));
 }
 
+bool PatchTrials::shows_same(const Suspect& suspect, const TrialResults& results) {
+  return shows(suspect, results) &&
+         is_same_failure(signature_of(*named_in(results, suspect.found.failure.full_name())),
+                         suspect.signature);
+}
+
 unsigned PatchTrials::pair_limit(const Suspect& suspect) const {
   const bool came_again = suspect.found.with.failed + suspect.found.without.failed > 0;
   return came_again ? options_.most_pairs : (options_.most_pairs + 3) / 4;
@@ -91,7 +97,7 @@ Difference::State PatchTrials::state_of(const Suspect& suspect) const {
   if (suspect.comparison.differ())
     return here.share() > there.share() ? Difference::State::sure : Difference::State::chance;
   // Only whole pairs: the two sides of one end at different times.
-  if (here.ran == there.ran && here.ran >= 3 && there.failed > 0 && there.failed >= here.failed)
+  if (here.ran == there.ran && here.ran >= 3 && suspect.on_other_side && there.failed >= here.failed)
     return Difference::State::chance;
   return here.ran + there.ran == 0 && cases_[suspect.of_case].repeats == 0 ? Difference::State::unrepeated
                                                                            : Difference::State::unsure;
@@ -175,7 +181,10 @@ void PatchTrials::take(const PatchTrial& trial, const TrialResults& results) {
     one.looks.at(side) = results;
     if (!one.looks.at(1 - side).empty()) compare_looks(one);
   } else if (trial.step == PatchTrial::Step::search) {
-    if (results.front().has_verdict()) search_->add_trial(trial.patches, shows(*broken_, results));
+    // Another failure says nothing about the patch that brings this one.
+    const bool fails = shows(*broken_, results);
+    if (results.front().has_verdict() && fails == shows_same(*broken_, results))
+      search_->add_trial(trial.patches, fails);
   } else {
     for (Suspect& suspect : suspects_) {
       if (suspect.found.test != trial.test) continue;
@@ -183,6 +192,8 @@ void PatchTrials::take(const PatchTrial& trial, const TrialResults& results) {
       seen.verdict = !results.front().has_verdict() ? Verdict::error
                      : shows(suspect, results)      ? Verdict::fail
                                                     : Verdict::pass;
+      if (side == (suspect.found.worse ? 0U : 1U) && shows_same(suspect, results))
+        suspect.on_other_side = true;
       // The first look is no part of it: the case was chosen for what that showed.
       suspect.comparison.add(trial.repetition - 1, side, seen);
       (side == 1 ? suspect.found.with : suspect.found.without).add(seen);
@@ -221,6 +232,14 @@ PatchFindings PatchTrials::findings() const {
     if (!without.has_verdict() || !with.has_verdict()) {
       out.unjudged.push_back(with.has_verdict() ? without : with);
       continue;
+    }
+    // A suite that skips what the patch has broken must not pass for it.
+    for (const CaseResult& before : one.looks[0]) {
+      const CaseResult* after = named_in(one.looks[1], before.full_name());
+      if (before.verdict != Verdict::pass || (after != nullptr && after->has_verdict())) continue;
+      CaseResult& lost = out.unjudged.emplace_back(after != nullptr ? *after : before);
+      lost.verdict = Verdict::skip;
+      if (after == nullptr) lost.messages = {{"the suite no longer reports it"}};
     }
     out.least_nodes = out.compared.empty() ? with.nodes : std::min(out.least_nodes, with.nodes);
     out.most_nodes = std::max(out.most_nodes, with.nodes);

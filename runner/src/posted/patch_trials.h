@@ -96,11 +96,14 @@ class PatchTrials {
     size_t of_case = 0;
     FailureSignature signature;
     KernelComparison comparison;
+    bool on_other_side = false;  ///< the very same failure came there too
   };
 
   Case& case_of(const std::string& test);
   void compare_looks(const Case& one);
   static bool shows(const Suspect& suspect, const TrialResults& results);
+  /// Whether it fails as it did at first, and not only in some way.
+  static bool shows_same(const Suspect& suspect, const TrialResults& results);
   Difference::State state_of(const Suspect& suspect) const;
   unsigned pair_limit(const Suspect& suspect) const;
   /// An earlier suspect with the same failure that is sure or may become so; null if there is none.

@@ -155,6 +155,37 @@ TEST(PatchTrials, FindsThePatchOfASeries) {
   }
 }
 
+TEST(PatchTrials, AnotherFailureOfTheBaseExplainsNoRareCrash) {
+  const Played played({{}, {"A.a"}}, failing([](const PatchTrial& trial) {
+                        if (trial.patches == 0) return trial.repetition == 1 ? "flake" : "";
+                        return trial.step == PatchTrial::Step::look ? "crash" : "";
+                      }),
+                      1);
+  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+}
+
+TEST(PatchTrials, AnotherFailureWithinTheSeriesBlamesNoPatch) {
+  std::set<size_t> flaked;
+  const Played played({{.patches = 5}, {"A.a"}}, failing([&](const PatchTrial& trial) {
+                        if (trial.patches >= 4) return "crash";
+                        return trial.patches > 0 && flaked.insert(trial.patches).second ? "flake" : "";
+                      }),
+                      1);
+  EXPECT_FALSE(flaked.empty());
+  EXPECT_EQ(std::pair(played.found.first_blamed, played.found.last_blamed), std::pair(size_t{4}, size_t{4}));
+}
+
+TEST(PatchTrials, ATestThatTheSuiteNoLongerRunsIsNoPass) {
+  const Played played({{}, {"Suite.s"}}, [](const PatchTrial& trial) {
+    TrialResults out{ended("Suite.s", ""), ended("Suite.s/clone", "")};
+    if (trial.patches > 0) out.pop_back();
+    return out;
+  });
+  ASSERT_EQ(played.found.unjudged.size(), 1U);
+  EXPECT_EQ(played.found.unjudged[0].name, "s/clone");
+  EXPECT_NE(exit_code(played.verdict()), 0);
+}
+
 TEST(PatchTrials, AFlakyCaseSeldomBlamesAPatch) {
   std::mt19937 random(1);
   int blamed = 0;
