@@ -133,12 +133,15 @@ void Health::look_at_connections(const std::vector<Mount>& mounts, const Cluster
     for (const std::string& peer : peers) {
       const long number = tree.nodes().at(peer);
       const bool has_slot = !slots || slots->contains(number);
-      const bool writes = beats.contains(number) && lasts(beats.at(number)) < kSilence;
+      const bool writes = beats.contains(number) &&
+                          (lasts(beats.at(number)) < kSilence || !before_.contains(beats.at(number)));
       if (has_slot || writes) users.insert(peer);
       if (has_slot && writes) mounted.insert(peer);
     }
   }
   Connections connections = Connections::to(host_, tree, users);
+  // A member of another volume shows just as well that this node is not the one that is cut off.
+  connections.working = Connections::to(host_, tree, peers).working;
   const Names absent = minus(connections.absent, mounted);
   connections.stalled.merge(minus(connections.absent, absent));
   if (!absent.empty()) trouble("absent", "OCFS2 has no connection to " + joined(absent, ", "), std::nullopt);

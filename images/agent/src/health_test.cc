@@ -63,6 +63,8 @@ TEST(BrokenConnection, WhoIsCutOffGoesBeforeAnyOther) {
   EXPECT_EQ(turn_of(2, {{1, 0}, {3, 5}}), 0);
   EXPECT_EQ(turn_of(1, {{2, 5}, {3, 5}}), 2) << "if all are cut off, the others are gone by then";
   EXPECT_EQ(turn_of(2, {{1, 5}, {3, 0}}), 3);
+  EXPECT_EQ(turn_of(3, {{1, 0}, {2, 5}}, {"1", "2", "3"}, {}, "0 2\n1 3\n"), 3)
+      << "node 1 uses another volume";
 }
 
 TEST(BrokenConnection, OfTwoTheLowerStays) {
