@@ -202,8 +202,8 @@ static int run_up(const UpOptions& given) {
   Caller caller{typed_program()};
   for (const LabRecord& other : running_labs()) {
     if (other.id == id || !is_of(other, options.run.repository) || !(other.by_hand || other.kept)) continue;
-    fmt::print("o2lab: lab {} ({}, since {}) still runs, so commands need --lab{}\n", other.id, other.what,
-               other.started,
+    fmt::print("o2lab: the earlier lab {} ({}, since {}) still runs, so commands need --lab{}\n", other.id,
+               other.what, other.started,
                other.by_hand ? "; to end it: " + Caller{caller.program, other.id}.command("down") : "");
     caller.lab = id;
   }
