@@ -55,8 +55,8 @@ ours() {
 leftovers() {
   local pid
   for pid in $(ours); do printf 'process %s: %s\n' "$pid" "$({ tr "\0" " " <"/proc/$pid/cmdline"; } 2>/dev/null | cut -c1-120)"; done
-  # libvirt keeps a token there for an ordinary user, whoever uses it: not of the lab.
-  find "$rt" -mindepth 1 -maxdepth 1 ! -name libvirt -printf 'runtime %p\n'
+  # libvirt keeps a token there for an ordinary user, and ccache a folder, whoever uses them: not of the lab.
+  find "$rt" -mindepth 1 -maxdepth 1 ! -name libvirt ! -name ccache-tmp -printf 'runtime %p\n'
   find "$tmp/state" -type f ! -name "history.db*" -printf 'record %p\n'
   grep -oF -e "$rt/" -f "$tmp/pattern" /proc/self/mounts | sed 's/^/mount below /' || true
   if command -v losetup >/dev/null; then losetup -a | grep -F "$tmp" | sed 's/^/loop device /' || true; fi
