@@ -148,7 +148,15 @@ std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
     }
     out.push_back(event);
     if (own && down) left[key];
-    if (since == left.end() || down) continue;
+    if (down) continue;
+    // The global down is held with the region that went last, which need not be the first to come back.
+    if (field(event, "class") == "global")
+      for (auto& [region, downs] : left)
+        std::erase_if(downs, [&](const Event& held) {
+          return held.node == event.node && field(held, "class") == "global" &&
+                 field(held, "node") == field(event, "node");
+        });
+    if (since == left.end()) continue;
     std::erase_if(since->second,
                   [&](const Event& held) { return field(held, "node") == field(event, "node"); });
     if (!own) continue;

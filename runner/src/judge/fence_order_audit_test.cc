@@ -35,6 +35,10 @@ class Timeline {
     events.back().fields["region"] = region;
     return *this;
   }
+  Timeline& up_in_region(int observer, int node, double t, const char* region) {
+    down_in_region(observer, node, t, region).events.back().fields["event"] = "up";
+    return *this;
+  }
   Timeline& replay(int survivor, int dead, double t) { return says_replay("Begin", survivor, dead, t); }
   Timeline& replayed(int survivor, int dead, double t) { return says_replay("End", survivor, dead, t); }
   Timeline& clockless() {
@@ -110,6 +114,16 @@ TEST(FenceOrderAudit, NodeThatComesBackWithoutAnotherDeclaresItDead) {
         "node1 declared node3 dead 1.000 s before its fence was confirmed"};
     EXPECT_EQ(timeline.findings(), back < 12 ? early : std::vector<std::string>{});
   }
+}
+
+TEST(FenceOrderAudit, TwoRegionsMayComeBackInAnyOrder) {
+  Timeline timeline;
+  timeline.down_in_region(2, 2, 3, "A").down_in_region(2, 3, 3, "A");
+  timeline.down_in_region(2, 2, 4, "B").down(2, 2, 4).down_in_region(2, 3, 4, "B").down(2, 3, 4);
+  timeline.up_in_region(2, 3, 5, "A").up(2, 3, 5).up_in_region(2, 2, 6, "A").up(2, 2, 6);
+  timeline.up_in_region(2, 2, 7, "B").up_in_region(2, 3, 8, "B");
+  timeline.gone(3, 10).switched(3, "off", "ok", 12).down(1, 3, 13).down(2, 3, 13).replay(1, 3, 14);
+  EXPECT_THAT(timeline.findings(), IsEmpty());
 }
 
 TEST(FenceOrderAudit, FailedFenceConfirmsNothing) {
