@@ -11,6 +11,7 @@
 #include "judge/dlm_audit.h"
 #include "judge/fence_audit.h"
 #include "judge/fence_order_audit.h"
+#include "judge/gfs2_check.h"
 #include "judge/node_event_audit.h"
 #include "judge/sbd_record.h"
 #include "judge/silence_audit.h"
@@ -40,6 +41,11 @@ bool has_o2cb_and_fence_device(const Scene& scene) {
 
 bool has_no_cluster(const Scene& scene) {
   return scene.cluster == nullptr;
+}
+
+bool is_gfs2_replay(const Event& event) {
+  return event.is("console", "line") &&
+         event.fields.value("text", "").find(": Journal replayed in ") != std::string::npos;
 }
 
 void views_agree(Scene& scene, AuditResult& result) {
@@ -96,7 +102,10 @@ void fsck_clean(Scene& scene, AuditResult& result) {
   for (int volume = 0; volume < scene.topology.volumes; ++volume) {
     const VolumeFaults faults = check_volume(scene.cluster->disk(volume).path());
     scene.orphans.push_back(faults.orphans);
-    if (!faults.damage.empty()) result.findings.push_back(faults.damage);
+    if (only_statfs_is_wrong(faults.damage) && !scene.timeline(is_gfs2_replay).empty())
+      result.looked_at += fmt::format("; the statfs file of volume {} is wrong after a death", volume);
+    else if (!faults.damage.empty())
+      result.findings.push_back(faults.damage);
     if (!faults.dirty_journals.empty() && scene.recovered.count(volume) > 0)
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,

@@ -28,11 +28,15 @@ bool is_progress(const std::string& line) {
                         "not replaying due to the -n option"});
 }
 
+bool is_about_statfs(const std::string& line) {
+  return has_any(line, {"statfs file", "statfs values"}) || line.starts_with("blocks:") ||
+         line.starts_with("free:") || line.starts_with("dinodes:");
+}
+
 bool follows_from_leaked_blocks(const std::string& line) {
-  return has_any(line, {"statfs file", "statfs values", "but FSCK saw 0 (free)", "Bitmap at block ",
-                        " count inconsistent: is ", "Resource group counts ", "RGs: Consistent: "}) ||
-         line == "Fixed." || line.starts_with("blocks:") || line.starts_with("free:") ||
-         line.starts_with("dinodes:");
+  return is_about_statfs(line) || line == "Fixed." ||
+         has_any(line, {"but FSCK saw 0 (free)", "Bitmap at block ", " count inconsistent: is ",
+                        "Resource group counts ", "RGs: Consistent: "});
 }
 
 RunOutput fsck_gfs2(const char* answer, const fs::path& image, Deadline until) {
@@ -68,6 +72,14 @@ VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed) {
   }
   if (found > kMost) out.damage += fmt::format("and {} more\n", found - kMost);
   return out;
+}
+
+bool only_statfs_is_wrong(const std::string& damage) {
+  std::istringstream in(damage);
+  bool any = false;
+  for (std::string line; std::getline(in, line); any = true)
+    if (!is_about_statfs(line)) return false;
+  return any;
 }
 
 VolumeFaults check_gfs2_volume(const fs::path& image) {

@@ -20,4 +20,7 @@ VolumeFaults check_gfs2_volume(const fs::path& image);
 /// Replays the journals of this copy of a volume and returns the damage that is left; empty if there is none.
 std::string gfs2_damage_after_replay(const fs::path& copy, Deadline until);
 
+/// Whether this damage is no more than wrong sums for df. GFS2 can lose a dead node's share of them.
+bool only_statfs_is_wrong(const std::string& damage);
+
 }  // namespace o2lab

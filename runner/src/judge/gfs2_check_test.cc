@@ -28,6 +28,17 @@ TEST(Gfs2Check, NothingExplainsOtherDamage) {
   EXPECT_EQ(gfs2_faults_in(kUnlinked + kLinks + kUsedButFree, true).damage, kLinks + kUsedButFree);
 }
 
+TEST(Gfs2Check, TellsWrongSumsFromAnythingBesideThem) {
+  const std::string sums =
+      "shared0.img: fsck.gfs2 -n: exit 4: The statfs file is wrong:\nCurrent statfs values:\n"
+      "blocks:  131032 (0x1ffd8)\nfree:    111799 (0x1b4b7)\ndinodes: 278 (0x116)\nThe statfs file was not "
+      "fixed.\n";
+  EXPECT_TRUE(only_statfs_is_wrong(sums));
+  EXPECT_FALSE(only_statfs_is_wrong(sums + kLeaked));
+  EXPECT_FALSE(only_statfs_is_wrong(sums + "and 3 more\n"));
+  EXPECT_FALSE(only_statfs_is_wrong(""));
+}
+
 TEST(Gfs2Check, NamesDirtyJournalsByTheirFiles) {
   EXPECT_EQ(gfs2_faults_in("Journal #3 (\"journal2\") is dirty\n", false).dirty_journals, std::set<int>{2});
 }
