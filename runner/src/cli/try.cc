@@ -42,18 +42,19 @@ std::string unfit_for_base(const RunOptions& run, const CaseSpec& spec) {
   return why.empty() ? why_skipped(run, as_run) : why;
 }
 
-/// The usual cases run none of fs/dlm and fs/gfs2.
+/// The usual cases run none of fs/dlm, fs/gfs2 and OCFS2's glue to fs/dlm.
 std::vector<std::string> names_for_paths(const RunArguments& options, const std::vector<std::string>& usual,
                                          const std::vector<std::string>& paths) {
   const auto count = [&](const char* folder) {
     return std::ranges::count_if(paths, [&](const std::string& path) { return path.starts_with(folder); });
   };
-  const auto of_dlm = count("fs/dlm/"), of_gfs2 = count("fs/gfs2/");
-  if (of_dlm + of_gfs2 == 0) return usual;
-  StackChoice choice{{"dlm"}, {"gfs2"}};
-  if (of_dlm > 0) choice.file_systems.emplace_back("ocfs2");
+  const auto of_dlm = count("fs/dlm/"), of_gfs2 = count("fs/gfs2/"), of_glue = count("fs/ocfs2/stack_user.c");
+  if (of_dlm + of_gfs2 + of_glue == 0) return usual;
+  StackChoice choice{{"dlm"}, {}};
+  if (of_dlm + of_gfs2 > 0) choice.file_systems.emplace_back("gfs2");
+  if (of_dlm + of_glue > 0) choice.file_systems.emplace_back("ocfs2");
   std::vector<std::string> out = choose_stacks(choice, {}, options.selection != "lab-test");
-  if (of_dlm + of_gfs2 < std::ssize(paths))
+  if (of_dlm + of_gfs2 + of_glue < std::ssize(paths))
     for (const std::string& name : usual)
       if (std::ranges::count(out, name) == 0) out.push_back(name);
   return out;
