@@ -100,6 +100,31 @@ LAB_CASE(FailoverStack, WithoutFencingNoStartMountsOverALostNode, OnTopology("st
   user.expect_start_after("crm_attribute --name stonith-enabled --update true");
 }
 
+LAB_CASE(
+    FailoverStack, SwitchThatIsOffForTwoMinutesResetsNobody, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards("set up as o2member check asks, all nodes outlive two minutes without a network with their files "
+           "open, and then write on")) {
+  Stack stack(lab);
+  if (lab.node(1)
+          .run("o2member check --nodes own", Pacemaker::kNotify)
+          .out.find("no-quorum-policy --update freeze") != std::string::npos)
+    stack.pacemaker().set_property("no-quorum-policy", "freeze");
+  const auto writers = write_on_each(lab, 5);
+  const size_t before = lab.events().position();
+  {
+    const Undo off = lab.cut({1, 2, 3}, {1, 2, 3});
+    lab.let_pass("the switch is off", 120s);
+  }
+  stack.pacemaker().wait_online({1, 2, 3}, Pacemaker::kFormed);
+  // TCP has been waiting longer and longer between its attempts.
+  keep_working(lab, lab.nodes(), 0, Stack::kMoved);
+  stack.wait_members({1, 2, 3});
+  for (const auto& [node, writer] : writers) writer->stop();
+  expect_nobody_fenced(lab, before);
+  stack.let_go();
+}
+
 /// Pacemaker fences node 3 within `window` for the fault, and says `reason`.
 void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
                        const std::function<Undo(const Writers&)>& fault) {
