@@ -114,27 +114,40 @@ static int compare_locked(struct worker* worker, int64_t* seen, int64_t* board) 
   return error != 0 ? error : get_block(&worker->board, some_way(worker), 0, board);
 }
 
+/* `how`: as for flock(2). The fcntl lock is that of the open file, so that it holds between threads. */
+static int lock_counter(const struct worker* worker, int how) {
+  if (!worker->posix) {
+    return flock(worker->counter.buffered, how);
+  }
+  struct flock whole = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+  if (how != LOCK_UN) {
+    whole.l_type = how == LOCK_SH ? F_RDLCK : F_WRLCK;
+  }
+  return fcntl(worker->counter.buffered, F_OFD_SETLKW, &whole);
+}
+
 /* Half of the time, the exclusive lock is a shared one first. With other threads on this node it is let go
- * between the two: OCFS2 forgets that when it converts a lock, and then both wait for ever. */
+ * between the two: OCFS2 forgets that when it converts a lock, and then both wait for ever. So do two that
+ * convert an fcntl lock. */
 static void count(struct worker* worker) {
   int64_t version = -1;
   int64_t seen = -1;
   int64_t board = -1;
   if (number(worker) % 2 == 0) {
     begin(worker, "compare", "counter", -1);
-    int error = flock(worker->counter.buffered, LOCK_SH) != 0 ? errno : 0;
+    int error = lock_counter(worker, LOCK_SH) != 0 ? errno : 0;
     error = error != 0 ? error : compare_locked(worker, &seen, &board);
-    if (worker->threads > 1) {
-      flock(worker->counter.buffered, LOCK_UN);
+    if (worker->threads > 1 || worker->posix) {
+      lock_counter(worker, LOCK_UN);
     }
     end(worker, error, -1, seen, board);
   }
   begin(worker, "count", "counter", -1);
-  int error = flock(worker->counter.buffered, LOCK_EX) != 0 ? errno : 0;
+  int error = lock_counter(worker, LOCK_EX) != 0 ? errno : 0;
   if (error == 0) {
     error = count_locked(worker, &version, &seen, &board);
   }
-  if (flock(worker->counter.buffered, LOCK_UN) != 0 && error == 0) {
+  if (lock_counter(worker, LOCK_UN) != 0 && error == 0) {
     error = errno;
   }
   end(worker, error, version, seen, board);
@@ -243,11 +256,13 @@ int run_history(int argc, char* argv[]) {
   int64_t threads = 2;
   int64_t seed = 1;
   int64_t pause_ms = 0;
+  int posix = 0;
   const struct option_spec specs[] = {
       {"node", &node, 1, MAX_NODES, NULL},
       {"threads", &threads, 1, HISTORY_MOST_THREADS, NULL},
       {"seed", &seed, 0, INT64_MAX, NULL},
       {"pause-ms", &pause_ms, 0, 3600000, NULL},
+      {"posix", NULL, 0, 0, &posix},
   };
   const char* dir = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   if (mkdir(dir, 0755) != 0 && errno != EEXIST) {
@@ -261,6 +276,7 @@ int run_history(int argc, char* argv[]) {
     worker->thread = t + 1;
     worker->threads = threads;
     worker->pause_ms = pause_ms;
+    worker->posix = posix;
     worker->random.state = (uint64_t)seed * 1000003U + (uint64_t)(node * HISTORY_MOST_THREADS + t);
     prepare(worker);
   }

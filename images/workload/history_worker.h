@@ -26,6 +26,7 @@ struct worker {
   int64_t thread;
   int64_t threads; /* of this node */
   int64_t pause_ms;
+  int posix; /* the counter is locked by fcntl */
   struct walk_random random;
   int64_t operation; /* number of the last one begun */
   int64_t appended;

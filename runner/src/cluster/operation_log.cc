@@ -41,10 +41,10 @@ History::History(const std::vector<Node*>& nodes, WaitHub& hub, const HistoryPla
   for (Node* node : nodes) {
     Source& source = sources_[node->number()];
     source.node = node;
-    source.process =
-        node->start(fmt::format("exec o2work history {} --node {} --threads {} --pause-ms {} --seed {}",
-                                plan.directory, node->number(), plan.threads, ms, plan.seed),
-                    [this, &source](const StampedLine& line) { take(source, line); });
+    source.process = node->start(
+        fmt::format("exec o2work history {} --node {} --threads {} --pause-ms {} --seed {}{}", plan.directory,
+                    node->number(), plan.threads, ms, plan.seed, plan.fcntl ? " --posix" : ""),
+        [this, &source](const StampedLine& line) { take(source, line); });
   }
   hub_.wait("the workload to be ready on every node", Deadline::in(180s), [this] {
     std::string waiting;

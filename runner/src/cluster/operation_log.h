@@ -20,6 +20,7 @@ struct HistoryPlan {
   int threads = 2;        ///< per node, 1 to 16
   Duration pause = 20ms;  ///< between the starts of two operations of a thread
   uint64_t seed = 1;      ///< the same seed gives each thread the same operations
+  bool fcntl = false;     ///< count under an fcntl lock, not flock; o2cb does not carry it to other nodes
 };
 
 /// Threads on several nodes that append to files, overwrite regions of their own (buffered, O_DIRECT,
