@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Corosync, dlm_controld and the kernel's fs/dlm, under OCFS2 (which calls this stack pcmk) or GFS2.
 // dlm_controld has lost nodes fenced by the lab's power switch.
+#include "cluster/dlm_stack.h"
+
 #include <algorithm>
 #include <sstream>
 
@@ -8,7 +10,6 @@
 #include "cluster/corosync.h"
 #include "cluster/dlm_line.h"
 #include "cluster/o2cb_script.h"
-#include "cluster/stack.h"
 
 namespace o2lab {
 
@@ -60,7 +61,7 @@ std::optional<DaemonStatus> daemon_status(Node& node) {
 
 class DlmStack : public ClusterStack {
  public:
-  using ClusterStack::ClusterStack;
+  DlmStack(const StackParts& parts, Duration fencing) : ClusterStack(parts), fencing_(fencing) {}
 
   void wait_may_boot(const Node& dead) override {
     parts_.hub.wait(
@@ -98,8 +99,7 @@ class DlmStack : public ClusterStack {
 
   StackBounds bounds() const override {
     const Duration token = topology().token;
-    const Duration fenced =
-        Corosync::detected_latest(parts_.cluster.size(), token) + kPostJoinDelay + kDlmFencing;
+    const Duration fenced = Corosync::detected_latest(parts_.cluster.size(), token) + fencing_;
     return {.dead_earliest = token,
             .dead_latest = fenced,
             .cut_off_earliest = token,
@@ -114,6 +114,8 @@ class DlmStack : public ClusterStack {
     const std::optional<DlmLine> line = dlm_line_of(event);
     return line && line->says == says ? std::optional(line->member) : std::nullopt;
   }
+
+  const Duration fencing_;
 };
 
 /// Nodes that boot later than post_join_delay would be fenced at the start; ocf:pacemaker:controld turns that
@@ -162,7 +164,7 @@ void wait_dlm_controld(const StackParts& parts, const std::vector<Node*>& nodes)
 }
 
 std::string dlm_mkfs(const Topology& topology, int volume) {
-  if (!is_gfs2(topology)) return o2cb_script::mkfs(topology, volume, "pcmk");
+  if (!is_gfs2(topology)) return o2cb_script::mkfs(topology, volume);
   // Small journals keep formatting and replay short. Of a repeated option the last one counts.
   return fmt::format("mkfs.gfs2 -q -O -K -p lock_dlm -t {}:{} -j {} -J 8 {} {} </dev/null", topology.cluster,
                      gfs2_name(volume), topology.slots, topology.format, o2cb_script::device(volume));
@@ -252,6 +254,10 @@ constexpr const char* kDlmViews =
 
 }  // namespace
 
+std::unique_ptr<ClusterStack> make_dlm_stack(const StackParts& parts, Duration fencing) {
+  return std::make_unique<DlmStack>(parts, fencing);
+}
+
 StackRow dlm_stack() {
   return {.name = "dlm",
           .image = "stack",
@@ -259,14 +265,12 @@ StackRow dlm_stack() {
           .runs_any_case = true,
           .port = kDlmPort,
           .steps = dlm_steps,
-          .make = [](const StackParts& parts) -> std::unique_ptr<ClusterStack> {
-            return std::make_unique<DlmStack>(parts);
-          },
+          .make = [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFencing); },
           .lacks = dlm_lacks,
           .settings =
               [](const Topology& topology) {
-                return fmt::format("{} on dlm, token {}, {}", topology.file_system, spell(topology.token),
-                                   topology.dlm_protocol);
+                return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,
+                                   spell(topology.token), topology.dlm_protocol);
               },
           .views_script = kDlmViews,
           .lockspaces_script =

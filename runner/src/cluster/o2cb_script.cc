@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "cluster/stack.h"
+
 namespace o2lab::o2cb_script {
 
 namespace {
@@ -132,13 +134,14 @@ std::string mkfs_refusal(const Topology& topology) {
                      topology.format.empty() ? "the volume" : "\"" + topology.format + "\"");
 }
 
-std::string mkfs(const Topology& topology, int volume, const std::string& stack) {
+std::string mkfs(const Topology& topology, int volume) {
   // A small journal keeps formatting and replay short; features are the defaults of the tools. Of a repeated
   // option the last one counts.
   return fmt::format(
       "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack={} --cluster-name={} "
       "{} {} </dev/null",
-      topology.slots, volume, stack, topology.cluster, topology.format, device(volume));
+      topology.slots, volume, stack_of(topology).o2cb ? "o2cb" : "pcmk", topology.cluster, topology.format,
+      device(volume));
 }
 
 }  // namespace o2lab::o2cb_script

@@ -35,8 +35,8 @@ std::string remove_region(const Topology& topology, const std::string& uuid, int
 /// Disk mode: takes a reference to the heartbeat of a volume, and drops it.
 std::string start_heartbeat(int volume);
 std::string stop_heartbeat(int volume);
-/// `stack`: as the superblock names it, "o2cb" or "pcmk".
-std::string mkfs(const Topology& topology, int volume, const std::string& stack = "o2cb");
+/// For the stack of the topology, which the superblock names "o2cb" or "pcmk".
+std::string mkfs(const Topology& topology, int volume);
 /// What to say when the mkfs of the topology's file system fails.
 std::string mkfs_refusal(const Topology& topology);
 std::string mount(int volume);

@@ -15,6 +15,7 @@ namespace {
 
 /// Each console reaches the host by itself, so a line may come after what it has caused on another node.
 constexpr Duration kConsoleLag = 2s;
+constexpr Duration kSbdGained = 1s;
 
 int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& lockspace) {
   for (const Event& event : timeline) {
@@ -57,6 +58,11 @@ std::string wrong_with_eviction(const std::vector<Event>& timeline, const Evicti
          !event.fields.value("answer", "").starts_with("failed")))
       proven = ended;
   }
+  // The sender of an sbd message waits by its own clock, which runs fast on a busy host.
+  for (const Event& event : timeline)
+    if (event.node == eviction.lost && event.is("sbd", "counts") && event.fields.value("kills", false) &&
+        event.at >= eviction.member_since && event.at <= eviction.at + kSbdGained)
+      proven = ended;
   if (proven) return "";
   return fmt::format("node{} gave away the locks of node{} {}", eviction.survivor, eviction.lost,
                      ended ? "before anybody had confirmed its fence" : "while that still ran");

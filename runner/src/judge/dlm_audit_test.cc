@@ -26,6 +26,7 @@ class Timeline {
   Timeline& fenced(int node, const char* answer = "ok") {
     return add(node, "power", "done", {{"action", "off"}, {"answer", answer}});
   }
+  Timeline& poisoned(int node) { return add(node, "sbd", "counts", {{"kills", true}}); }
   Timeline& says(int node, const std::string& text) {
     return add(node, "console", "line", {{"text", "[   51.234567] dlm: volume0: " + text}});
   }
@@ -53,6 +54,12 @@ TEST(FenceBeforeLocks, NamesLocksThatGoWithoutProof) {
   EXPECT_THAT(Timeline().ends(3).says(1, "remove member 3").fenced(3).findings(), ElementsAre(kUnfenced));
   EXPECT_THAT(Timeline().ends(3).fenced(3, "failed: no").says(1, "remove member 3").findings(),
               ElementsAre(kUnfenced));
+}
+
+TEST(FenceBeforeLocks, APoisonPillCountsOnceItsTimeIsOverAndTheNodeHasEnded) {
+  EXPECT_THAT(Timeline().ends(3).poisoned(3).says(1, "remove member 3").findings(), IsEmpty());
+  EXPECT_THAT(Timeline().ends(3).says(1, "remove member 3").poisoned(3).findings(), ElementsAre(kUnfenced));
+  EXPECT_THAT(Timeline().poisoned(3).says(1, "remove member 3").findings(), ElementsAre(kAlive));
 }
 
 TEST(FenceBeforeLocks, ANodeThatLeavesNeedsNoFence) {
