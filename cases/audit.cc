@@ -28,7 +28,7 @@ void kill_with_held_writes(Lab& lab) {
   wait_replayed(lab, 3, before, lab.stack().bounds().dead_latest + 60s);
 }
 
-LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, OnAnyStack(), WithoutUmount(),
+LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, WithoutUmount(),
          Guards("the audit reports a delayed write that reaches the disk after its node was recovered")) {
   lab.expect_audit("no_write_after_fence", "node3 wrote to shared0 after node");
   kill_with_held_writes(lab);
@@ -36,7 +36,7 @@ LAB_CASE(Audit, LateWriteOfAKilledNodeIsNamed, OnAnyStack(), WithoutUmount(),
   lab.cluster().path(3).release();
 }
 
-LAB_CASE(Audit, WriteLostWithItsNodeIsNone, OnAnyStack(), Nightly(),
+LAB_CASE(Audit, WriteLostWithItsNodeIsNone, Nightly(),
          Guards("the audit does not report a pending write that is lost together with its node")) {
   kill_with_held_writes(lab);
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
@@ -44,7 +44,7 @@ LAB_CASE(Audit, WriteLostWithItsNodeIsNone, OnAnyStack(), Nightly(),
 }
 
 LAB_CASE(
-    Audit, AcknowledgedRecordThatGoesMissingIsNamed, OnAnyStack(), Nodes(2),
+    Audit, AcknowledgedRecordThatGoesMissingIsNamed, Nodes(2),
     Guards("the audit reports records that were acknowledged to a writer but are missing from its file")) {
   lab.expect_audit("acknowledged_writes_present", "was acknowledged to node2, the last one there is 5");
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -74,12 +74,12 @@ LAB_CASE(Audit, VolumeOfSmallBlocksIsInOrder, Nodes(2), FormattedBy("-b 1024 -C 
   });
 }
 
-LAB_CASE(Audit, RemovedAttributesAreInOrder, OnAnyStack(), OnFileSystem("ocfs2"), Nodes(2),
+LAB_CASE(Audit, RemovedAttributesAreInOrder, OnFileSystem("ocfs2"), Nodes(2),
          Guards("the audit accepts a file from which many extended attributes were removed")) {
   lab.node(1).sh("touch /mnt/file && o2work attributes /mnt/file --count 300 --remove 50", 60s);
 }
 
-LAB_CASE(Audit, DamagedVolumeIsNamed, OnAnyStack(), OnFileSystem("ocfs2"), Nodes(2),
+LAB_CASE(Audit, DamagedVolumeIsNamed, OnFileSystem("ocfs2"), Nodes(2),
          Guards("o2lab run, series and bisect all report a damaged volume after the case")) {
   lab.expect_audit("fsck_clean", "[INODE_COUNT] Inode");
   lab.node(1).sh("touch /mnt/file");
@@ -91,7 +91,7 @@ LAB_CASE(Audit, DamagedVolumeIsNamed, OnAnyStack(), OnFileSystem("ocfs2"), Nodes
                   o2cb_script::device(0), std::stoull(inode)));
 }
 
-LAB_CASE(Audit, WarningOnASilencedConsoleIsNamed, Nodes(2), Nightly(),
+LAB_CASE(Audit, WarningOnASilencedConsoleIsNamed, OnStack("o2cb"), Nodes(2), Nightly(),
          Guards("a WARN fails the case even if a suite or script has turned the console off")) {
   lab.expect_audit("no_hidden_kernel_report",
                    "node2 is tainted (W) by a report that its console did not show");

@@ -16,7 +16,7 @@ std::string ready_line(Lab& lab, const Node& node) {
   return said.empty() ? "" : said.back().fields.value("text", "");
 }
 
-LAB_CASE(Checkpoint, NodesHaveTheTimeOfTheRun,
+LAB_CASE(Checkpoint, NodesHaveTheTimeOfTheRun, OnStack("o2cb"),
          Guards("nodes resumed from a checkpoint have the current wall clock time")) {
   for (Node* node : lab.nodes()) {
     const int64_t before = wall_offset_ns() + to_ns(Clock::now());
@@ -29,7 +29,7 @@ LAB_CASE(Checkpoint, NodesHaveTheTimeOfTheRun,
   }
 }
 
-LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill,
+LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
          Guards("nodes resumed from a checkpoint keep their connections, heartbeat state and DLM domain")) {
   // Longer than every heartbeat and connection timeout, so that any loss is reported by then.
   lab.let_pass("time to notice a lost connection or heartbeat",

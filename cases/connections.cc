@@ -175,7 +175,7 @@ void leave_decision_pending(Lab& lab, const Topology& timeouts, size_t since) {
   });
 }
 
-LAB_CASE(Connections, NodeThatDiesConnectedAsksForNoDecision, Until(Ready::o2cb), Nightly(),
+LAB_CASE(Connections, NodeThatDiesConnectedAsksForNoDecision, OnStack("o2cb"), Until(Ready::o2cb), Nightly(),
          Guards("a node that dies while connected triggers no quorum decision on the survivors, not even one "
                 "left pending by an earlier silence")) {
   Topology timeouts = lab.topology();

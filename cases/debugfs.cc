@@ -131,7 +131,7 @@ void check_lists_across_death(Lab& lab, const std::function<void()>& declare_dea
   }
 }
 
-LAB_CASE(Debugfs, ListsAreRightInDiskMode, Nightly(),
+LAB_CASE(Debugfs, ListsAreRightInDiskMode, OnStack("o2cb"), Nightly(),
          Guards("with disk heartbeat, debugfs lists exactly the live nodes, their connections and the lock "
                 "owners, before and after a node dies")) {
   Node& node = lab.node(1);
@@ -180,7 +180,8 @@ void mount_pins(Lab& lab) {
 }
 
 LAB_CASE(
-    Debugfs, MountPinsItsRegionInDiskMode, Nightly(), Nodes(2), Volumes(2), Until(Ready::heartbeat),
+    Debugfs, MountPinsItsRegionInDiskMode, OnStack("o2cb"), Nightly(), Nodes(2), Volumes(2),
+    Until(Ready::heartbeat),
     Guards("with disk heartbeat, a mount pins the region of its own volume and no other, until umount")) {
   mount_pins(lab);
 }
@@ -208,7 +209,7 @@ std::string tracked(Node& node) {
   return out;
 }
 
-LAB_CASE(Debugfs, MessageThatIsNotAnsweredIsTracked, Nightly(), Nodes(2),
+LAB_CASE(Debugfs, MessageThatIsNotAnsweredIsTracked, OnStack("o2cb"), Nightly(), Nodes(2),
          Guards("o2net/send_tracking lists each unanswered message with its process and target node until "
                 "the reply arrives")) {
   Node& node = lab.node(1);
@@ -231,7 +232,7 @@ LAB_CASE(Debugfs, MessageThatIsNotAnsweredIsTracked, Nightly(), Nodes(2),
   EXPECT_EQ(lab.node(2).sh("ls /mnt | grep made"), "made-while-cut-off\n");
 }
 
-LAB_CASE(Debugfs, ListsOfO2netAreReadInSilence, Nightly(), Nodes(2), Part("00"),
+LAB_CASE(Debugfs, ListsOfO2netAreReadInSilence, OnStack("o2cb"), Nightly(), Nodes(2), Part("00"),
          Guards("reading o2net's debugfs files triggers no kernel warning about a buggy .next function")) {
   // Only for o2net: o2dlm's locking_state has the same flaw, with and without the series (lockres_seq_next).
   const std::string complaints = "dmesg | grep -cE 'buggy .next function (sc|nst)_seq_next' || true";
@@ -301,7 +302,8 @@ LAB_CASE(Debugfs, ListsAreReadWhileVolumesComeAndGo, Nightly(), Nodes(2), Until(
   second.stop();
 }
 
-LAB_CASE(Debugfs, FilesOfADomainGoBeforeItsThreads, Nightly(), Nodes(1), Until(Ready::heartbeat), Part("00"),
+LAB_CASE(Debugfs, FilesOfADomainGoBeforeItsThreads, OnStack("o2cb"), Nightly(), Nodes(1),
+         Until(Ready::heartbeat), Part("00"),
          Guards("the debugfs files of a DLM domain disappear before its threads end, even while a process "
                 "has one of them open")) {
   Node& node = lab.node(1);

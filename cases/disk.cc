@@ -9,7 +9,7 @@ namespace o2lab {
 namespace disk_cases {
 
 LAB_CASE(
-    Disk, HeartbeatHangsWhileDataGoesOn,
+    Disk, HeartbeatHangsWhileDataGoesOn, OnStack("o2cb"),
     Guards(
         "a node whose heartbeat I/O hangs fences itself in time although its data requests still succeed")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -48,7 +48,7 @@ LAB_CASE(Disk, DataHangsWhileHeartbeatGoesOn, Nightly(),
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(Disk, HeartbeatWritesFail, Nightly(),
+LAB_CASE(Disk, HeartbeatWritesFail, OnStack("o2cb"), Nightly(),
          Guards("a node whose heartbeat writes fail with EIO fences itself when the write timeout expires")) {
   lab.wait_heartbeat_write(lab.node(2));
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
@@ -57,7 +57,7 @@ LAB_CASE(Disk, HeartbeatWritesFail, Nightly(),
   keep_working(lab);
 }
 
-LAB_CASE(Disk, HeartbeatReadsFail, Nightly(),
+LAB_CASE(Disk, HeartbeatReadsFail, OnStack("o2cb"), Nightly(),
          Guards("a node whose heartbeat reads fail with EIO fences itself instead of declaring the other "
                 "nodes dead")) {
   lab.wait_heartbeat_write(lab.node(2));
@@ -67,7 +67,7 @@ LAB_CASE(Disk, HeartbeatReadsFail, Nightly(),
   keep_working(lab);
 }
 
-LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, Nightly(),
+LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
          Guards("heartbeat writes that take 1 to 2 s, below the write timeout of 6 s, fence no node")) {
   const TimePoint since = Clock::now();
   const size_t before = lab.events().position();
@@ -81,7 +81,7 @@ LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, Nightly(),
   keep_working(lab);
 }
 
-LAB_CASE(Disk, SlowHeartbeatOverTheTimeoutFences, Nightly(),
+LAB_CASE(Disk, SlowHeartbeatOverTheTimeoutFences, OnStack("o2cb"), Nightly(),
          Guards("a node whose heartbeat writes take longer than the write timeout fences itself before the "
                 "first one completes")) {
   lab.wait_heartbeat_write(lab.node(2));
@@ -96,7 +96,7 @@ LAB_CASE(Disk, SlowHeartbeatOverTheTimeoutFences, Nightly(),
 }
 
 LAB_CASE(
-    Disk, PathThatFlapsUnderTheTimeoutFencesNobody, Nightly(),
+    Disk, PathThatFlapsUnderTheTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
     Guards("a disk path that hangs repeatedly, each time for less than the write timeout, fences no node")) {
   const Duration hang_for = lab.topology().write_timeout() - 2500ms;
   const size_t before = lab.events().position();
@@ -114,7 +114,7 @@ LAB_CASE(
   keep_working(lab);
 }
 
-LAB_CASE(Disk, PathBackAfterTheFenceIsTooLate, Nightly(), WithoutUmount(),
+LAB_CASE(Disk, PathBackAfterTheFenceIsTooLate, OnStack("o2cb"), Nightly(), WithoutUmount(),
          Guards("the audit reports writes of a fenced node that reach the disk after its recovery, which no "
                 "kernel prevents")) {
   lab.expect_audit("no_write_after_fence", "node2 wrote to shared0 after node");
@@ -131,7 +131,7 @@ LAB_CASE(Disk, PathBackAfterTheFenceIsTooLate, Nightly(), WithoutUmount(),
   path.release();
 }
 
-LAB_CASE(Disk, PathThatFlapsAndThenStaysAwayFences, Nightly(),
+LAB_CASE(Disk, PathThatFlapsAndThenStaysAwayFences, OnStack("o2cb"), Nightly(),
          Guards("a disk path that recovers restarts the write timeout, so the node fences itself a full "
                 "timeout after its last heartbeat write")) {
   for (int round = 1; round <= 2; ++round) {
@@ -147,7 +147,7 @@ LAB_CASE(Disk, PathThatFlapsAndThenStaysAwayFences, Nightly(),
 }
 
 LAB_CASE(
-    Disk, OneOfTwoVolumesHangs, Nightly(), Volumes(2),
+    Disk, OneOfTwoVolumesHangs, OnStack("o2cb"), Nightly(), Volumes(2),
     Guards("a node fences itself when one of its two volumes hangs, and the others keep working on both")) {
   lab.wait_heartbeat_write(lab.node(2), 1);
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));

@@ -9,6 +9,7 @@ namespace o2lab {
 
 /// Number of heartbeat writes of `node`, begun after `since`, that took at least `least`.
 inline int64_t slow_beats(Lab& lab, Node& node, TimePoint since, Duration least, int volume = 0) {
+  if (!lab.has_o2cb()) return 0;
   const auto writes = lab.heartbeat_writes_of(node, volume);
   return std::count_if(writes.begin(), writes.end(), [&](const HeartbeatWrite& write) {
     return write.at >= since && write.good() && *write.finished - write.at >= least;

@@ -7,7 +7,7 @@
 namespace o2lab {
 namespace disk_error_cases {
 
-LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnAnyStack(), OnFileSystem("ocfs2"),
+LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnFileSystem("ocfs2"),
          Guards("a node that cannot write its journal returns EIO from fsync, then panics at the next change "
                 "despite errors=remount-ro")) {
   lab.expect_report(ReportKind::ocfs2_error, "abort");
@@ -31,7 +31,7 @@ LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnAnyStack(
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(DiskError, BothVolumesOfAnIdleNodeFail, Nightly(), Volumes(2),
+LAB_CASE(DiskError, BothVolumesOfAnIdleNodeFail, OnStack("o2cb"), Nightly(), Volumes(2),
          Guards("an idle node fences itself in time when both of its volumes return EIO")) {
   for (int volume = 0; volume < 2; ++volume) lab.wait_heartbeat_write(lab.node(2), volume);
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout,
@@ -42,7 +42,7 @@ LAB_CASE(DiskError, BothVolumesOfAnIdleNodeFail, Nightly(), Volumes(2),
   for (const int volume : {0, 1}) keep_working(lab, lab.survivors(), volume);
 }
 
-LAB_CASE(DiskError, ReadsOfDataFail, Nightly(),
+LAB_CASE(DiskError, ReadsOfDataFail, OnFileSystem("ocfs2"), Nightly(),
          Guards("a failed data read returns EIO to the program, fences no node, and succeeds again once the "
                 "disk works")) {
   // Too large for inline data.

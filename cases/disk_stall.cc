@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace disk_stall_cases {
 
-LAB_CASE(DiskStall, OfAllNodesFencesNobody, OnTopology("patient-three-node"),
+LAB_CASE(DiskStall, OfAllNodesFencesNobody, OnStack("o2cb"), OnTopology("patient-three-node"),
          Guards("a storage stall on all nodes, twice as long as the write timeout, fences no node because "
                 "the nodes negotiate")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -36,7 +36,7 @@ LAB_CASE(DiskStall, OfAllNodesFencesNobody, OnTopology("patient-three-node"),
 }
 
 LAB_CASE(
-    DiskStall, OfAllButOneFencesThose, Nightly(),
+    DiskStall, OfAllButOneFencesThose, OnStack("o2cb"), Nightly(),
     Guards("a storage stall on two of three nodes fences exactly these two, and the third recovers both")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(5, 30s);
@@ -53,7 +53,7 @@ LAB_CASE(
   lab.check_appended(lab.node(3), *writer);
 }
 
-LAB_CASE(DiskStall, DuringMountOnlyDelaysIt, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(DiskStall, DuringMountOnlyDelaysIt, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("a disk hang shorter than the write timeout only delays a mount")) {
   lab.o2cb().mount(lab.node(1));
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
@@ -78,7 +78,7 @@ LAB_CASE(DiskStall, DuringMountOnlyDelaysIt, Nightly(), Until(Ready::heartbeat),
 }
 
 LAB_CASE(
-    DiskStall, DuringUmountOnlyDelaysIt, Nightly(),
+    DiskStall, DuringUmountOnlyDelaysIt, OnStack("o2cb"), Nightly(),
     Guards(
         "a disk hang shorter than the write timeout only delays an umount, and the node needs no recovery")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -104,7 +104,7 @@ LAB_CASE(
   keep_working(lab, lab.nodes({1, 3}));
 }
 
-LAB_CASE(DiskStall, OfTheNodeThatRecoversAnother, Nightly(),
+LAB_CASE(DiskStall, OfTheNodeThatRecoversAnother, OnStack("o2cb"), Nightly(),
          Guards("a node that loses its disk while it replays a dead node's journal fences itself, and the "
                 "last node recovers both")) {
   HeldReplay replay(lab);

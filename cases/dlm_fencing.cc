@@ -37,6 +37,15 @@ LAB_CASE(
   keep_working(lab);
 }
 
+LAB_CASE(Dlm, FrozenNodeIsFenced, OnStack("dlm"), Nightly(),
+         Guards("a node that is frozen for longer than the token is powered off, and only then recovered")) {
+  DlmVictim victim(lab);
+  auto fence = expect_end_of_cut_off(lab, lab.node(3));
+  const Undo paused = lab.pause(lab.node(3));
+  fence.wait();
+  victim.expect_recovered({1, 2}, recovery_latest(lab));
+}
+
 LAB_CASE(
     Dlm, FencingNodeKilledWhileItFences, OnStack("dlm"), Nodes(5), Nightly(),
     Guards("when a node dies while it fences another, a third one fences both, and both are recovered")) {

@@ -132,7 +132,7 @@ void pass_lock(Lab& lab, const std::string& domain) {
   EXPECT_EQ(lab.node(1).sh("head -c 10 " + file), "from node2");
 }
 
-LAB_CASE(Dlmfs, LockGoesFromNodeToNode, Nightly(), Nodes(2), Until(Ready::heartbeat),
+LAB_CASE(Dlmfs, LockGoesFromNodeToNode, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
          Guards("with disk heartbeat, a dlmfs lock excludes the other node and passes to it with its value "
                 "once released")) {
   mount_dlmfs(lab);
@@ -168,7 +168,7 @@ void inherit_lock(Lab& lab, const std::string& domain, const std::function<void(
 }
 
 LAB_CASE(
-    Dlmfs, LockOfADeadNodeIsRecovered, Nightly(), Nodes(2), Until(Ready::heartbeat),
+    Dlmfs, LockOfADeadNodeIsRecovered, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
     Guards("with disk heartbeat, a dlmfs lock held by a node that dies is granted to the waiting node")) {
   mount_dlmfs(lab);
   join_everywhere(lab, "free");

@@ -9,7 +9,7 @@
 namespace o2lab {
 namespace failover_cases {
 
-LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted, OnAnyStack(),
+LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted,
          Guards("after a node dies with a dirty journal, every acknowledged write is there and its locks are "
                 "granted to others")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -56,18 +56,23 @@ class MountingThird {
   std::unique_ptr<HeldMount> mount_;
 };
 
-LAB_CASE(
-    Failover, CutOffDuringItsOwnMount, Nightly(), Until(Ready::heartbeat),
-    Guards("a node that is cut off from the others during its mount fences itself, and they keep working")) {
+LAB_CASE(Failover, CutOffDuringItsOwnMount, OnFileSystem("ocfs2"), Nightly(), Until(Ready::heartbeat),
+         Guards("a node that is cut off from the others during its mount is fenced, and they keep working")) {
   MountingThird third(lab);
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
-  const Undo cut = lab.cut({3}, {1, 2});
-  row.judge();
+  if (lab.has_o2cb()) {
+    Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+    const Undo cut = lab.cut({3}, {1, 2});
+    row.judge();
+  } else {
+    auto fence = expect_end_of_cut_off(lab, lab.node(3));
+    const Undo cut = lab.cut({3}, {1, 2});
+    fence.wait();
+  }
   third.wait_gone();
   third.expect_work_goes_on();
 }
 
-LAB_CASE(Failover, KilledDuringItsOwnMount, OnAnyStack(), OnFileSystem("ocfs2"), Until(Ready::heartbeat),
+LAB_CASE(Failover, KilledDuringItsOwnMount, OnFileSystem("ocfs2"), Until(Ready::heartbeat),
          Guards("when a node dies during its mount, the others keep working on the volume")) {
   MountingThird third(lab);
   lab.step("kill node 3 while it mounts");
@@ -78,7 +83,7 @@ LAB_CASE(Failover, KilledDuringItsOwnMount, OnAnyStack(), OnFileSystem("ocfs2"),
 }
 
 LAB_CASE(
-    Failover, KilledTwiceInARow, OnAnyStack(), Nightly(),
+    Failover, KilledTwiceInARow, Nightly(),
     Guards("a node that dies again right after rejoining is recovered again, under the same node number")) {
   for (const int round : {1, 2}) {
     const auto writer = lab.append(lab.node(3), fmt::format("/mnt/log3-{}", round));
@@ -94,7 +99,7 @@ LAB_CASE(
   }
 }
 
-LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, OnAnyStack(), Nightly(), Volumes(2),
+LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, Nightly(), Volumes(2),
          Guards("when a node dies with two volumes mounted, both journals are replayed and no acknowledged "
                 "write is lost")) {
   std::vector<std::unique_ptr<Appender>> writers;
@@ -112,7 +117,7 @@ LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, OnAnyStack(), Nightly(), Vol
 }
 
 LAB_CASE(
-    Failover, TwoOfFiveKilledAtOnce, OnAnyStack(), Nodes(5),
+    Failover, TwoOfFiveKilledAtOnce, Nodes(5),
     Guards(
         "when two of five nodes die at once, the others recover both without losing an acknowledged write")) {
   two_of_five_die(lab, recovery_latest(lab) + 20s, recovery_latest(lab) + 8s, [] {});

@@ -8,7 +8,7 @@ namespace o2lab {
 namespace fencing_cases {
 
 LAB_CASE(
-    Fencing, HungDiskPathResetsExactlyThatNode,
+    Fencing, HungDiskPathResetsExactlyThatNode, OnStack("o2cb"),
     Guards(
         "a node whose disk path hangs resets itself in time, no other does, and the others keep working")) {
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
@@ -17,7 +17,8 @@ LAB_CASE(
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, Nightly(), FenceBy(FenceMethod::panic),
+LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, OnStack("o2cb"), Nightly(),
+         FenceBy(FenceMethod::panic),
          Guards("with fence_method set to panic, a node whose disk path hangs fences itself by a panic")) {
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const size_t before = lab.events().position();
@@ -28,7 +29,7 @@ LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, Nightly(), FenceBy(Fen
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, OneOfThreeCutOffTheNetworkFences, OnAnyStack(),
+LAB_CASE(Fencing, OneOfThreeCutOffTheNetworkFences,
          Guards("a node that loses both its peers is fenced, by its own quorum decision or by them, and the "
                 "others keep working")) {
   auto fence = expect_end_of_cut_off(lab, lab.node(3));
@@ -37,7 +38,7 @@ LAB_CASE(Fencing, OneOfThreeCutOffTheNetworkFences, OnAnyStack(),
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, SplitOfTwoFencesTheHigherNumber, Nodes(2),
+LAB_CASE(Fencing, SplitOfTwoFencesTheHigherNumber, OnStack("o2cb"), Nodes(2),
          Guards("when two nodes lose each other, the one with the higher number fences itself and the other "
                 "keeps working")) {
   auto fence = lab.expect_fence(lab.node(2), Cause::quorum, quorum_window(lab));
@@ -46,7 +47,7 @@ LAB_CASE(Fencing, SplitOfTwoFencesTheHigherNumber, Nodes(2),
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, SplitOfFourFencesTheHalfWithoutTheLowest, Nightly(), Nodes(4),
+LAB_CASE(Fencing, SplitOfFourFencesTheHalfWithoutTheLowest, OnStack("o2cb"), Nightly(), Nodes(4),
          Guards("when four nodes split in half, both nodes of the half without the lowest number fence "
                 "themselves, and no other")) {
   auto third = lab.expect_fence(lab.node(3), Cause::quorum, quorum_window(lab));
@@ -58,18 +59,22 @@ LAB_CASE(Fencing, SplitOfFourFencesTheHalfWithoutTheLowest, Nightly(), Nodes(4),
 }
 
 LAB_CASE(Fencing, FencedNodeComesBackAndMounts,
-         Guards("a node that fenced itself can reboot, rejoin under its number and mount while the others "
+         Guards("a node that was fenced can reboot, rejoin under its number and mount while the others "
                 "keep working")) {
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
-  {
+  if (lab.has_disk_heartbeat()) {
     auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
     const Undo hung = lab.hang_disk(lab.node(2));
+    fence.wait();
+  } else {
+    auto fence = expect_end_of_cut_off(lab, lab.node(2));
+    const Undo cut = lab.cut({2}, {1, 3});
     fence.wait();
   }
   lab.step("restart node 2");
   lab.restart(lab.node(2));
-  lab.o2cb().mount(lab.node(2));
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
+  lab.stack().mount(lab.node(2));
+  lab.stack().wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
   writer->wait_for(10, 30s);
   writer->stop();
   lab.check_appended(lab.node(2), *writer);

@@ -29,7 +29,7 @@ LAB_CASE(
       "8921 1\n8921 1\n8921 1\n", "what node 2 sees of the files");
 }
 
-LAB_CASE(FileRecovery, AllNodesOffAndOneBack,
+LAB_CASE(FileRecovery, AllNodesOffAndOneBack, OnStack("o2cb"),
          Guards("after a power cut of all nodes the first one back has what each of them had synced")) {
   const auto writers = write_on_each(lab, 10);
   for (Node* node : lab.nodes())

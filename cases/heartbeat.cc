@@ -7,7 +7,7 @@
 namespace o2lab {
 namespace heartbeat_cases {
 
-LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, Until(Ready::o2cb),
+LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb),
          Guards("when several nodes start heartbeat at once, every node sees all of them as live")) {
   const auto nodes = lab.nodes();
   const size_t before = lab.events().position();
@@ -32,7 +32,7 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, Until(Ready::o2cb),
   lab.o2cb().wait_connected(nodes, numbers_of(nodes), Deadline::in(lab.topology().idle_timeout + 10s));
 }
 
-LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime,
+LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, OnStack("o2cb"),
          Guards("survivors declare a dead node down no earlier than its dead time, and soon after it")) {
   const HeartbeatRegion region = lab.heartbeat_region();
   const size_t before = lab.events().position();
@@ -47,7 +47,7 @@ LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime,
   }
 }
 
-LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes,
+LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
          Guards("the heartbeat region on disk lists exactly the nodes that have the volume mounted")) {
   const HeartbeatRegion region = lab.heartbeat_region();
   const auto beating = [&] {
@@ -72,7 +72,7 @@ LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes,
   });
 }
 
-LAB_CASE(Heartbeat, DiskSlowedToJustUnderTheLimitKillsNobody, Nightly(),
+LAB_CASE(Heartbeat, DiskSlowedToJustUnderTheLimitKillsNobody, OnStack("o2cb"), Nightly(),
          Guards("a node whose heartbeat writes hang for less than the write timeout neither fences itself "
                 "nor is declared dead")) {
   const size_t before = lab.events().position();

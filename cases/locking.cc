@@ -11,7 +11,8 @@ namespace locking_cases {
 // Without umount, as removing the region shows another lock cycle in the unpatched source (configfs folder
 // lock, o2nm subsystem mutex, o2net_wq_mutex, o2net workqueue), which is not tested here.
 
-LAB_CASE(Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnKernel("debug"), Part("00", "6.12"), WithoutUmount(),
+LAB_CASE(Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
+         WithoutUmount(),
          Guards("the quorum lock is always taken with softirqs disabled, because o2net's idle timer takes it "
                 "in softirq")) {
   // Any lockdep report fails the case. A killed peer makes the idle timer of each survivor take the lock.
@@ -24,7 +25,8 @@ LAB_CASE(Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnKernel("debug"), Part("
   lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(lab.topology().dead_latest() + 40s));
 }
 
-LAB_CASE(Locking, O2netDebugLockShutsSoftirqOut, OnKernel("debug"), Part("00", "6.12"), WithoutUmount(),
+LAB_CASE(Locking, O2netDebugLockShutsSoftirqOut, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
+         WithoutUmount(),
          Guards("o2net_debug_lock is always taken with softirqs disabled, because a socket may be freed in "
                 "softirq")) {
   // /proc/lockdep prints a class's usage as hard-irq, hard-irq read, softirq, softirq read: '+' in the third
@@ -35,7 +37,7 @@ LAB_CASE(Locking, O2netDebugLockShutsSoftirqOut, OnKernel("debug"), Part("00", "
   }
 }
 
-LAB_CASE(Locking, MmapMakesNoCycleOfLocks, OnKernel("debug"), Part("00"),
+LAB_CASE(Locking, MmapMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
          Guards("the sockets of o2net have their own lock class, so that page faults on mapped files cause "
                 "no lockdep report")) {
   // Some operations map their file. Any lockdep report fails the case.
@@ -46,7 +48,7 @@ LAB_CASE(Locking, MmapMakesNoCycleOfLocks, OnKernel("debug"), Part("00"),
     EXPECT_TRUE(node->run("grep -q 'sk_lock-AF_INET-O2NET' /proc/lockdep").ok()) << node->name();
 }
 
-LAB_CASE(Locking, UmountMakesNoCycleOfLocks, OnKernel("debug"), Part("00"),
+LAB_CASE(Locking, UmountMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
          Guards("work on o2net's queue takes no configfs lock, because umount and rmdir flush the queue "
                 "while holding such locks")) {
   // Connecting pins the configfs item of the peer; then every node removes its region. Any lockdep report

@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace membership_cases {
 
-LAB_CASE(Membership, MountJoinsAndUmountLeavesOnAllViews, OnAnyStack(), Until(Ready::o2cb),
+LAB_CASE(Membership, MountJoinsAndUmountLeavesOnAllViews, Until(Ready::o2cb),
          Guards("a mount adds the node to the live nodes, connections and DLM domain on every node, and an "
                 "umount removes it")) {
   ClusterStack& stack = lab.stack();
@@ -40,7 +40,7 @@ LAB_CASE(Membership, NodeTakesTheClustersSettings, Nodes(1), Until(Ready::booted
             fmt::format("{}\n", lab.topology().dead_threshold));
 }
 
-LAB_CASE(Membership, LateJoinerSeesWhatWasWritten, OnAnyStack(), Nightly(), Until(Ready::o2cb),
+LAB_CASE(Membership, LateJoinerSeesWhatWasWritten, Nightly(), Until(Ready::o2cb),
          Guards("a node that mounts while others write joins the DLM domain and reads their data")) {
   for (Node* node : lab.nodes({1, 2})) lab.stack().mount(*node);
   lab.node(1).sh("echo written before node 3 came > /mnt/early && sync /mnt/early");
@@ -56,7 +56,7 @@ LAB_CASE(Membership, LateJoinerSeesWhatWasWritten, OnAnyStack(), Nightly(), Unti
 }
 
 LAB_CASE(
-    Membership, RejoinUnderTheSameNumber,
+    Membership, RejoinUnderTheSameNumber, OnStack("o2cb"),
     Guards("a node that left cleanly can rejoin under the same number, with a new heartbeat generation")) {
   const HeartbeatRegion region = lab.heartbeat_region();
   const auto generation = [&] { return lab.read_heartbeat(region).at(3).generation; };
@@ -75,7 +75,7 @@ LAB_CASE(
   EXPECT_EQ(lab.node(1).sh("cat /mnt/back"), "back\n");
 }
 
-LAB_CASE(Membership, UmountIsAMatterOfAMoment, Part("00"),
+LAB_CASE(Membership, UmountIsAMatterOfAMoment, OnStack("o2cb"), Part("00"),
          Guards("umount purges lock resources at once instead of waiting for the DLM thread's next pass, up "
                 "to four seconds later")) {
   for (Node* node : lab.nodes({2, 3})) {
@@ -85,7 +85,7 @@ LAB_CASE(Membership, UmountIsAMatterOfAMoment, Part("00"),
   }
 }
 
-LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, OnAnyStack(), Volumes(2),
+LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, Volumes(2),
          Guards("unmounting one of two volumes affects neither the other volume nor the connections between "
                 "the nodes")) {
   ClusterStack& stack = lab.stack();
@@ -99,7 +99,7 @@ LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, OnAnyStack(), Volumes(2),
   EXPECT_EQ(lab.node(3).sh("cat /mnt/from2"), "still here\n");
 }
 
-LAB_CASE(Membership, MountedNodeKeepsItsNumber, Nodes(2), Part("00"),
+LAB_CASE(Membership, MountedNodeKeepsItsNumber, OnStack("o2cb"), Nodes(2), Part("00"),
          Guards("the local flag of a node with a mounted volume cannot be cleared, so that it keeps its "
                 "heartbeat and can fence itself")) {
   const std::string local = o2cb_script::cluster_dir(lab.topology()) + "/node/node1/local";

@@ -76,7 +76,8 @@ LAB_CASE(Mixed, RollingUpgradeUnderLoad, OnKernel("stock", {"lab"}), KernelOf(1,
   keep_working(lab);
 }
 
-LAB_CASE(Mixed, DebugKernelAmongOthers, KernelOf(1, "stock"), KernelOf(3, "debug"), Nightly(),
+LAB_CASE(Mixed, DebugKernelAmongOthers, OnStack("o2cb"), KernelOf(1, "stock"), KernelOf(3, "debug"),
+         Nightly(),
          Guards("nodes on a stock and on a debug kernel work together, and the debug node is recovered by "
                 "the others")) {
   for (const int node : {1, 3})

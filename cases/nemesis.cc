@@ -252,7 +252,7 @@ void follow(Lab& lab, int rounds, bool power_fails = false) {
   writers.check();
 }
 
-LAB_CASE(Nemesis, RandomFaultsCostOnlyTheirVictims, OnAnyStack(), TakesLong(),
+LAB_CASE(Nemesis, RandomFaultsCostOnlyTheirVictims, TakesLong(),
          Guards("random faults take down only the nodes that must fail, each for the right cause, and no "
                 "acknowledged write is lost")) {
   follow(lab, 3);
@@ -266,7 +266,7 @@ LAB_CASE(Nemesis, RandomFaultsOnFiveNodes, Nodes(5), Nightly(),
 }
 
 LAB_CASE(
-    Nemesis, RandomFaultsAndThenAPowerFailure, Nightly(),
+    Nemesis, RandomFaultsAndThenAPowerFailure, OnStack("o2cb"), Nightly(),
     Guards("no acknowledged write is lost when, after random faults, the power fails for all nodes and the "
            "disk")) {
   follow(lab, 2, true);

@@ -68,7 +68,7 @@ LAB_CASE(Network, DelayOverTheIdleTimeoutIsSilenceThatEnds, Nightly(), Until(Rea
 }
 
 LAB_CASE(
-    Network, DelayPastTheDecisionIsALostLink, Until(Ready::heartbeat), Nightly(),
+    Network, DelayPastTheDecisionIsALostLink, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards("a node whose frames are delayed past the quorum deadline fences itself, and the others stay")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo slow =
@@ -113,7 +113,7 @@ LAB_CASE(Network, LossDuplicatesReorderAndFlippedBitsHarmNoDataInUserMode, UserM
   work_on_a_bad_network(lab);
 }
 
-LAB_CASE(Network, LowestThatIsNotHeardStays, Nodes(2), Until(Ready::heartbeat), Nightly(),
+LAB_CASE(Network, LowestThatIsNotHeardStays, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat), Nightly(),
          Guards("when node 2 no longer hears node 1 but node 1 still hears node 2, node 2 fences itself")) {
   Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},
           lab.topology().keepalive_delay);
@@ -121,7 +121,7 @@ LAB_CASE(Network, LowestThatIsNotHeardStays, Nodes(2), Until(Ready::heartbeat), 
   row.judge();
 }
 
-LAB_CASE(Network, RingOneWayLosesEverybody, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(Network, RingOneWayLosesEverybody, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("three nodes that each receive frames from only one other node have no working link, and all "
                 "fence themselves")) {
   Row row(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}}, lab.topology().keepalive_delay);
@@ -205,7 +205,7 @@ LAB_CASE(Network, FlapsOverTheIdleTimeoutEachCountAnew, Until(Ready::heartbeat),
 }
 
 LAB_CASE(
-    Network, LineTooSlowForAKeepaliveIsLost, Until(Ready::heartbeat), Nightly(),
+    Network, LineTooSlowForAKeepaliveIsLost, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "a node whose links are too slow to deliver a keepalive before the quorum deadline fences itself")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
@@ -215,7 +215,7 @@ LAB_CASE(
   row.judge();
 }
 
-LAB_CASE(Network, LineWithAFullQueueKeepsItsConnections, Nightly(),
+LAB_CASE(Network, LineWithAFullQueueKeepsItsConnections, OnStack("o2cb"), Nightly(),
          Guards("keepalives arrive in time over congested links of 3,000 bytes/s, so no connection closes "
                 "and no data is lost")) {
   constexpr double kRate = 3000;
@@ -234,7 +234,7 @@ LAB_CASE(Network, LineWithAFullQueueKeepsItsConnections, Nightly(),
   work.check();
 }
 
-LAB_CASE(Network, O2netPortCutAloneFences, Until(Ready::heartbeat),
+LAB_CASE(Network, O2netPortCutAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
          Guards("a node whose o2net port is blocked fences itself even though ping and other TCP traffic get "
                 "through")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
@@ -247,7 +247,7 @@ LAB_CASE(Network, O2netPortCutAloneFences, Until(Ready::heartbeat),
   row.judge();
 }
 
-LAB_CASE(Network, FirstSynLostOnlyDelaysAConnection, Until(Ready::o2cb),
+LAB_CASE(Network, FirstSynLostOnlyDelaysAConnection, OnStack("o2cb"), Until(Ready::o2cb),
          Guards("all nodes connect even if the first SYN of every connection is lost")) {
   const Counted counted(lab, {{2, 1}, {3, 1}, {3, 2}});
   const size_t before = lab.events().position();
@@ -258,7 +258,8 @@ LAB_CASE(Network, FirstSynLostOnlyDelaysAConnection, Until(Ready::o2cb),
 }
 
 LAB_CASE(
-    Network, FirstSynOfAReconnectionLostFencesNobody, Nodes(2), Until(Ready::heartbeat), Nightly(),
+    Network, FirstSynOfAReconnectionLostFencesNobody, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
+    Nightly(),
     Guards(
         "a reset connection is remade in time, without a quorum decision, even if its first SYN is lost")) {
   const Counted counted(lab, {{2, 1}});
@@ -273,7 +274,8 @@ LAB_CASE(
   counted.expect_each("first SYNs", &PairStats::dropped_by_policy);
 }
 
-LAB_CASE(Network, ConnectionAttemptsGoOnAfterTheFirstHasExpired, Nightly(), Until(Ready::o2cb),
+LAB_CASE(Network, ConnectionAttemptsGoOnAfterTheFirstHasExpired, OnStack("o2cb"), Nightly(),
+         Until(Ready::o2cb),
          Guards("o2net retries after a connection attempt has timed out, and all nodes connect once the "
                 "network works")) {
   const size_t before = lab.events().position();

@@ -22,10 +22,7 @@ void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, Count
   Row row(lab, {});
   Undo bad = lab.degrade_links(kAllOfThree, policy);
   work.wait_for(10, 180s);
-  if (lab.has_o2cb())
-    row.judge();
-  else
-    lab.let_pass("time for a fence", time_for_any_decision(lab));
+  row.judge();
   expect_connections_kept(lab, row.since());
   counted.expect_each(name, count);
   bad.now();
@@ -33,22 +30,22 @@ void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, Count
   nobody_misses_anybody(lab, row.since());
 }
 
-LAB_CASE(Network, LossAloneDisturbsNobody, OnAnyStack(), Nightly(),
+LAB_CASE(Network, LossAloneDisturbsNobody, Nightly(),
          Guards("losing 10 % of all frames triggers no quorum decision and loses no data")) {
   expect_harmless(lab, {.loss = 0.1}, "lost", &PairStats::lost);
 }
 
-LAB_CASE(Network, DuplicatesAloneDisturbNobody, OnAnyStack(), Nightly(),
+LAB_CASE(Network, DuplicatesAloneDisturbNobody, Nightly(),
          Guards("duplicating 30 % of all frames triggers no quorum decision and duplicates no data")) {
   expect_harmless(lab, {.duplicate = 0.3}, "duplicated", &PairStats::duplicated);
 }
 
-LAB_CASE(Network, ReorderAloneDisturbsNobody, OnAnyStack(), Nightly(),
+LAB_CASE(Network, ReorderAloneDisturbsNobody, Nightly(),
          Guards("reordering 30 % of all frames triggers no quorum decision and damages no data")) {
   expect_harmless(lab, {.reorder = 0.3}, "reordered", &PairStats::reordered);
 }
 
-LAB_CASE(Network, FlippedBitsAloneDisturbNobody, OnAnyStack(), Nightly(),
+LAB_CASE(Network, FlippedBitsAloneDisturbNobody, Nightly(),
          Guards("corrupting 10 % of all TCP segments triggers no quorum decision and damages no data")) {
   expect_harmless(lab, {.corrupt = 0.1, .match = Match::tcp_port}, "corrupted", &PairStats::corrupted);
 }
@@ -56,7 +53,7 @@ LAB_CASE(Network, FlippedBitsAloneDisturbNobody, OnAnyStack(), Nightly(),
 // A delay gives one silence of known length, while after a cut TCP would stay silent for about as long again.
 // Only o2net frames are delayed, as a node without ARP replies counts as gone.
 
-LAB_CASE(Network, SilenceJustUnderTheIdleTimeoutIsNone, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(Network, SilenceJustUnderTheIdleTimeoutIsNone, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("replies that arrive half a second before the idle timeout cause no idle report, closed "
                 "connection or quorum decision")) {
   const Counted counted(lab, kAllOfThree);
@@ -84,7 +81,7 @@ LAB_CASE(
   nobody_misses_anybody(lab, row.since());
 }
 
-LAB_CASE(Network, SilenceJustOverTheDecisionFences, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(Network, SilenceJustOverTheDecisionFences, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("a node that would be heard again just after the quorum deadline fences itself, and the "
                 "others stay")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});

@@ -47,13 +47,13 @@ void expect_clock_step_harmless(Lab& lab, std::chrono::seconds by) {
 }
 
 LAB_CASE(
-    NodeClock, AnHourForwardFencesNobody, OnAnyStack(), Nightly(),
+    NodeClock, AnHourForwardFencesNobody, Nightly(),
     Guards("a wall clock that jumps one hour ahead and back does not stop heartbeat and fences no node")) {
   expect_clock_step_harmless(lab, 1h);
 }
 
 LAB_CASE(
-    NodeClock, AnHourBackwardFencesNobody, OnAnyStack(), Nightly(),
+    NodeClock, AnHourBackwardFencesNobody, Nightly(),
     Guards(
         "a wall clock that jumps one hour back and ahead again does not stop heartbeat and fences no node")) {
   expect_clock_step_harmless(lab, -1h);
@@ -87,12 +87,12 @@ void expect_drift_harmless(Lab& lab, int percent) {
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodeClock, TenPercentFastFencesNobody, OnAnyStack(), Nightly(),
+LAB_CASE(NodeClock, TenPercentFastFencesNobody, Nightly(),
          Guards("a node whose clocks run 10 % fast is neither declared dead nor fenced")) {
   expect_drift_harmless(lab, 10);
 }
 
-LAB_CASE(NodeClock, TenPercentSlowFencesNobody, OnAnyStack(), Nightly(),
+LAB_CASE(NodeClock, TenPercentSlowFencesNobody, Nightly(),
          Guards("a node whose clocks run 10 % slow is neither declared dead nor fenced")) {
   expect_drift_harmless(lab, -10);
 }

@@ -31,21 +31,21 @@ void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& 
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodeDeath, SysrqCrashIsAPanic, OnAnyStack(),
+LAB_CASE(NodeDeath, SysrqCrashIsAPanic,
          Guards("a node that panics is reported as a panic, its journal is replayed and its lock granted to "
                 "another node")) {
   lab.expect_report(ReportKind::panic, "sysrq triggered crash");
   expect_recovered_after(lab, Cause::panic, [&] { lab.crash(lab.node(3)); });
 }
 
-LAB_CASE(NodeDeath, NmiIsAPanic, OnAnyStack(), Nightly(),
+LAB_CASE(NodeDeath, NmiIsAPanic, Nightly(),
          Guards("a node that panics on an NMI is reported as a panic and recovered")) {
   lab.expect_report(ReportKind::panic, "NMI: Not continuing");
   expect_recovered_after(lab, Cause::panic, [&] { lab.inject_nmi(lab.node(3)); });
 }
 
 LAB_CASE(
-    NodeDeath, RebootWhileMounted, OnAnyStack(), Nightly(),
+    NodeDeath, RebootWhileMounted, Nightly(),
     Guards("a node that reboots with the volume mounted is recovered without losing an acknowledged write")) {
   expect_recovered_after(lab, Cause::guest_reboot, [&] { lab.reboot(lab.node(3)); });
 }
@@ -61,7 +61,7 @@ std::string left_on_volume(Node& node) {
       "done | grep -c 'Journal Flags: Dirty'\n");
 }
 
-LAB_CASE(NodeDeath, PowerDownAfterUmount, Nightly(),
+LAB_CASE(NodeDeath, PowerDownAfterUmount, OnFileSystem("ocfs2"), Nightly(),
          Guards("a node that unmounts and powers off needs no recovery and does not disturb the others")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
@@ -74,7 +74,7 @@ LAB_CASE(NodeDeath, PowerDownAfterUmount, Nightly(),
   auto death = lab.expect_fence(lab.node(3), Cause::guest_power_off, within(60s));
   lab.power_down(lab.node(3));
   death.wait();
-  lab.let_pass("no node may recover node 3", lab.topology().dead_latest());
+  lab.let_pass("no node may recover node 3", lab.stack().bounds().dead_latest);
   EXPECT_TRUE(lab.events().since(before, line_of(0, "replay journal (node 3")).empty());
   lab.stack().wait_members(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
   survivor->wait_for(10, 60s);
@@ -102,7 +102,7 @@ LAB_CASE(NodeDeath, ResetComesBackAtOnce, Nightly(), OnTopology("three-node-idle
   lab.check_appended(lab.node(3), *writer);
 }
 
-LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, OnAnyStack(), Nightly(), Nodes(4),
+LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, Nightly(), Nodes(4),
          Guards("a lock whose master dies is granted to the waiting nodes, one at a time")) {
   // The first node to ask masters the lock (dlm_get_lock_resource() in fs/ocfs2/dlm/dlmmaster.c).
   const auto held = lab.lock(lab.node(4), "/mnt/lock");
@@ -129,7 +129,8 @@ LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, OnAnyStack(), Nightly(), Node
   }
 }
 
-LAB_CASE(NodeDeath, TwoOfFiveDieWhileAThirdMounts, Nightly(), Nodes(5), Until(Ready::heartbeat),
+LAB_CASE(NodeDeath, TwoOfFiveDieWhileAThirdMounts, OnFileSystem("ocfs2"), Nightly(), Nodes(5),
+         Until(Ready::heartbeat),
          Guards("a mount succeeds while two other nodes die at once and are recovered")) {
   for (const int node : {1, 2, 4, 5}) lab.stack().mount(lab.node(node));
   const auto fourth = lab.append(lab.node(4), "/mnt/log4");

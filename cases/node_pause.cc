@@ -9,7 +9,7 @@
 namespace o2lab {
 namespace node_pause_cases {
 
-LAB_CASE(NodePause, BrieflyFencesNobody, OnAnyStack(), Nightly(),
+LAB_CASE(NodePause, BrieflyFencesNobody, Nightly(),
          Guards("a node frozen for less than every timeout keeps its connections, is not declared dead, and "
                 "resumes work")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -33,7 +33,7 @@ LAB_CASE(NodePause, BrieflyFencesNobody, OnAnyStack(), Nightly(),
 }
 
 LAB_CASE(
-    NodePause, JustUnderTheDeadTimeIsMissedByNobody, Nightly(),
+    NodePause, JustUnderTheDeadTimeIsMissedByNobody, OnStack("o2cb"), Nightly(),
     Guards("a node frozen for slightly less than its dead time is not declared dead, and resumes work")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(5, 60s);
@@ -55,7 +55,8 @@ LAB_CASE(
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, OnStack("o2cb"), Nightly(),
+         Until(Ready::heartbeat),
          Guards("a node frozen past its dead time is declared dead in time, and is live and connected again "
                 "once it resumes")) {
   const HeartbeatRegion region = lab.heartbeat_region();
@@ -81,7 +82,8 @@ LAB_CASE(NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, Nightly(), Until(Re
   nobody_misses(lab, {1, 2}, before);
 }
 
-LAB_CASE(NodePause, PastTheIdleTimeoutFencesNobody, Nightly(), OnTopology("three-node-idle-first"),
+LAB_CASE(NodePause, PastTheIdleTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
+         OnTopology("three-node-idle-first"),
          Guards("a node frozen longer than the idle timeout, but less than its dead time, reconnects and is "
                 "not fenced")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
@@ -102,7 +104,7 @@ LAB_CASE(NodePause, PastTheIdleTimeoutFencesNobody, Nightly(), OnTopology("three
   lab.check_appended(lab.node(2), *writer);
 }
 
-LAB_CASE(NodePause, PastEveryTimeoutGoesOnWriting, WithoutUmount(),
+LAB_CASE(NodePause, PastEveryTimeoutGoesOnWriting, OnStack("o2cb"), WithoutUmount(),
          Guards("the audit reports a node that was frozen, recovered by the others, and then resumes writing "
                 "to the disk")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");

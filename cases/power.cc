@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace power_cases {
 
-LAB_CASE(Power, AcknowledgedWritesOutliveItsLoss,
+LAB_CASE(Power, AcknowledgedWritesOutliveItsLoss, OnStack("o2cb"),
          Guards("after a power failure of all nodes and the disk, the first node back replays all journals, "
                 "and every write that was synced is there")) {
   flush_on_sync(lab);
@@ -22,7 +22,7 @@ LAB_CASE(Power, AcknowledgedWritesOutliveItsLoss,
   keep_working(lab);
 }
 
-LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, Nodes(2),
+LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, OnStack("o2cb"), Nodes(2),
          Guards("fdatasync flushes the disk also when the journal has nothing to commit")) {
   flush_on_sync(lab);
   // On a quiet volume: any later commit, of any node, would flush the disk as well.

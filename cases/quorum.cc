@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace quorum_cases {
 
-LAB_CASE(Quorum, EachOfThreeAloneFences, Until(Ready::heartbeat),
+LAB_CASE(Quorum, EachOfThreeAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
          Guards("when three nodes all lose each other, none has a majority and all fence themselves")) {
   Row row(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}});
   const Undo cut = lab.cut({1, 2, 3}, {1, 2, 3});
@@ -16,7 +16,7 @@ LAB_CASE(Quorum, EachOfThreeAloneFences, Until(Ready::heartbeat),
 }
 
 LAB_CASE(
-    Quorum, LowestDoesNotSaveAMinorityOfFive, Nodes(5), Until(Ready::heartbeat), Nightly(),
+    Quorum, LowestDoesNotSaveAMinorityOfFive, OnStack("o2cb"), Nodes(5), Until(Ready::heartbeat), Nightly(),
     Guards(
         "two of five nodes that are cut off fence themselves although they include the lowest node number")) {
   Row row(lab, {{1, fences(2, 5)}, {2, fences(2, 5)}, {3, stays(3, 5)}, {4, stays(3, 5)}, {5, stays(3, 5)}});
@@ -24,14 +24,15 @@ LAB_CASE(
   row.judge();
 }
 
-LAB_CASE(Quorum, LowestDoesNotSaveOneOfFour, Nodes(4), Until(Ready::heartbeat), Nightly(),
+LAB_CASE(Quorum, LowestDoesNotSaveOneOfFour, OnStack("o2cb"), Nodes(4), Until(Ready::heartbeat), Nightly(),
          Guards("the lowest of four nodes fences itself when it is cut off from the other three")) {
   Row row(lab, {{1, fences(1, 4)}, {2, stays(3, 4)}, {3, stays(3, 4)}, {4, stays(3, 4)}});
   const Undo cut = lab.cut({1}, {2, 3, 4});
   row.judge();
 }
 
-LAB_CASE(Quorum, EachNodeOfAChainDecidesForItself, Nightly(), Nodes(4), Until(Ready::heartbeat),
+LAB_CASE(Quorum, EachNodeOfAChainDecidesForItself, OnStack("o2cb"), Nightly(), Nodes(4),
+         Until(Ready::heartbeat),
          Guards("in the chain 3-1-2-4, only node 4 fences itself: it reaches half of the nodes, but not the "
                 "lowest")) {
   Row row(lab, {{1, stays(3, 4)},
@@ -44,7 +45,7 @@ LAB_CASE(Quorum, EachNodeOfAChainDecidesForItself, Nightly(), Nodes(4), Until(Re
 }
 
 LAB_CASE(
-    Quorum, LinkThatWorksOneWayIsLost, Until(Ready::heartbeat), Nightly(),
+    Quorum, LinkThatWorksOneWayIsLost, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "links that work in one direction only count as lost, so a node with two such links fences itself")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}}, lab.topology().keepalive_delay);
@@ -53,7 +54,7 @@ LAB_CASE(
   row.judge();
 }
 
-LAB_CASE(Quorum, SilenceThatEndsInTimeIsForgotten, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(Quorum, SilenceThatEndsInTimeIsForgotten, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("links that recover before the quorum deadline trigger no decision, and count as connected "
                 "in the next one")) {
   Row row(lab, {});
@@ -82,7 +83,7 @@ LAB_CASE(Quorum, SilenceThatEndsInTimeIsForgotten, Nightly(), Until(Ready::heart
   next.judge();
 }
 
-LAB_CASE(Quorum, WhoLeavesDuringTheHoldDoesNotCount, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(Quorum, WhoLeavesDuringTheHoldDoesNotCount, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("a node that stops its heartbeat while a quorum decision is pending is not counted in it")) {
   Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
   const Undo cut = lab.cut({1}, {2, 3});
@@ -93,7 +94,7 @@ LAB_CASE(Quorum, WhoLeavesDuringTheHoldDoesNotCount, Nightly(), Until(Ready::hea
   row.judge();
 }
 
-LAB_CASE(Quorum, WhoDiesDuringTheHoldDoesNotCount, Until(Ready::heartbeat), Nightly(),
+LAB_CASE(Quorum, WhoDiesDuringTheHoldDoesNotCount, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
          Guards("a node that dies while a quorum decision is pending is not counted in it")) {
   Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
   const Undo cut = lab.cut({1}, {2, 3});
@@ -102,7 +103,7 @@ LAB_CASE(Quorum, WhoDiesDuringTheHoldDoesNotCount, Until(Ready::heartbeat), Nigh
 }
 
 LAB_CASE(
-    Quorum, WhoIsGoneTakesItsHoldAlong, Until(Ready::heartbeat), Nightly(),
+    Quorum, WhoIsGoneTakesItsHoldAlong, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "no quorum decision is made when all lost nodes stop their heartbeat or die before the deadline")) {
   Row row(lab, {});
@@ -132,7 +133,7 @@ LAB_CASE(Quorum, TwoDecideAgainWhenTheNodeBetweenThemDies, Until(Ready::heartbea
   row.judge(false);
 }
 
-LAB_CASE(Quorum, WhoComesDuringTheHoldMustConnectFirst, Nightly(), Until(Ready::o2cb),
+LAB_CASE(Quorum, WhoComesDuringTheHoldMustConnectFirst, OnStack("o2cb"), Nightly(), Until(Ready::o2cb),
          Guards("a node that starts heartbeat during a pending quorum decision delays it on each node until "
                 "they are connected")) {
   lab.o2cb().start_heartbeat_everywhere(lab.nodes({1, 2}));
@@ -174,7 +175,8 @@ void reset_connection(Lab& lab, const Row& row, int first, int second) {
                  line_of(second, "No longer connected to"));
 }
 
-LAB_CASE(Quorum, ConnectionMadeAgainInTimeCounts, Nodes(2), Until(Ready::heartbeat), Nightly(),
+LAB_CASE(Quorum, ConnectionMadeAgainInTimeCounts, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
+         Nightly(),
          Guards("a reset connection that is remade before the quorum deadline triggers no decision")) {
   Row row(lab, {});
   reset_connection(lab, row, 1, 2);
@@ -182,7 +184,7 @@ LAB_CASE(Quorum, ConnectionMadeAgainInTimeCounts, Nodes(2), Until(Ready::heartbe
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(5s));
 }
 
-LAB_CASE(Quorum, ResetConnectionIsLostAtOnce, Nodes(2), Until(Ready::heartbeat),
+LAB_CASE(Quorum, ResetConnectionIsLostAtOnce, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
          Guards("a connection that is reset and cannot be remade counts as lost at once, without waiting for "
                 "the idle timeout")) {
   const Topology& topology = lab.topology();

@@ -109,6 +109,11 @@ class Row {
   /// Waits for the expected decisions, and past the deadline if a node must not decide. `held`: also check
   /// that each decision gave lost nodes enough time to die.
   void judge(bool held = true) {
+    if (!lab_.has_o2cb() && verdicts_.empty()) {
+      // Other stacks decide nothing on the node itself: they would have it fenced.
+      lab_.let_pass("time for a fence", time_for_any_decision(lab_));
+      return nobody_misses_anybody(lab_, since_);
+    }
     // The window applies to fences; a node that stays may decide later, if it has only noticed silence.
     const Duration latest = std::max(window_.within, quorum_window(lab_).within);
     for (const auto& [node, verdict] : verdicts_)

@@ -46,31 +46,31 @@ void kill_with_deleted_file(Lab& lab, const NodeSet& open_on, int by) {
   file.close();
 }
 
-LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, OnAnyStack(), OnFileSystem("ocfs2"),
+LAB_CASE(Recovery, FileDeletedAndOpenOnTheDeadNode, OnFileSystem("ocfs2"),
          Guards("the space of a file that a dead node had deleted but still held open is freed")) {
   kill_with_deleted_file(lab, {3}, 3);
 }
 
 LAB_CASE(
-    Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, OnAnyStack(), OnFileSystem("ocfs2"), Nightly(),
+    Recovery, FileDeletedOnTheDeadNodeAndOpenOnAnother, OnFileSystem("ocfs2"), Nightly(),
     Guards(
         "the space of a file deleted by a dead node is freed once the survivor that has it open closes it")) {
   kill_with_deleted_file(lab, {1}, 3);
 }
 
-LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, OnAnyStack(), OnFileSystem("ocfs2"), Nightly(),
+LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, OnFileSystem("ocfs2"), Nightly(),
          Guards("the space of a file that a survivor deleted, and only the dead node had open, is freed")) {
   kill_with_deleted_file(lab, {3}, 1);
 }
 
-LAB_CASE(Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnAnyStack(), OnFileSystem("ocfs2"),
+LAB_CASE(Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnFileSystem("ocfs2"),
          Guards("the space of a deleted file, open on a dead node and on a survivor, is freed once the "
                 "survivor closes it")) {
   kill_with_deleted_file(lab, {1, 3}, 3);
 }
 
 LAB_CASE(
-    Recovery, DeletedFilesOfADeadNodeWhoseRecoveryDies, Nightly(),
+    Recovery, DeletedFilesOfADeadNodeWhoseRecoveryDies, OnStack("o2cb"), Nightly(),
     Guards("the space of deleted files is freed when the node that recovers their dead owner dies as well")) {
   std::vector<DeletedFile> files;
   for (const int node : {1, 2, 3})
@@ -83,7 +83,8 @@ LAB_CASE(
   for (DeletedFile& file : files) file.close();
 }
 
-LAB_CASE(Recovery, BeginsAndEndsAtOnce, Part("00"),
+// Without the fixes it passes whenever the poll comes soon.
+LAB_CASE(Recovery, BeginsAndEndsAtOnce, OnStack("o2cb"), FromPart("00"),
          Guards("recovery starts as soon as a node is declared dead, without waiting for the DLM's next "
                 "five-second poll")) {
   const size_t before = lab.events().position();
@@ -97,7 +98,7 @@ LAB_CASE(Recovery, BeginsAndEndsAtOnce, Part("00"),
 }
 
 LAB_CASE(
-    Recovery, TwoOfANodeAskADyingMasterForTheLock, Nodes(2), Part("00"),
+    Recovery, TwoOfANodeAskADyingMasterForTheLock, OnStack("o2cb"), Nodes(2), Part("00"),
     Guards("when the master of a lock dies, two processes on one node that wait for it both get the lock")) {
   // The first node to ask masters the lock.
   lab.node(1).sh("flock /mnt/lock true");
@@ -120,7 +121,7 @@ LAB_CASE(
   for (const auto& one : both) one->wait(Deadline::in(recovery_latest(lab) + 30s)).check();
 }
 
-LAB_CASE(Recovery, KilledInTheMiddleOfAReplay, Nightly(),
+LAB_CASE(Recovery, KilledInTheMiddleOfAReplay, OnStack("o2cb"), Nightly(),
          Guards("when a node dies while it replays a journal, the last node replays both journals, and no "
                 "acknowledged write is lost")) {
   HeldReplay replay(lab);
@@ -130,26 +131,29 @@ LAB_CASE(Recovery, KilledInTheMiddleOfAReplay, Nightly(),
   replay.expect_other_recovers_both();
 }
 
-LAB_CASE(Recovery, StoppedInTheMiddleOfAReplay, Nightly(),
+LAB_CASE(Recovery, StoppedInTheMiddleOfAReplay, OnFileSystem("ocfs2"), Nightly(),
          Guards("a node frozen for less than its dead time during a journal replay is not declared dead, and "
                 "completes the replay")) {
   HeldReplay replay(lab);
-  lab.wait_heartbeat_write(replay.by());
+  const bool beats = lab.has_disk_heartbeat();
+  if (beats) lab.wait_heartbeat_write(replay.by());
+  const Duration pause = beats ? longest_unmissed_pause(lab) : lab.stack().bounds().harmless_pause;
   const size_t before = lab.events().position();
   const TimePoint since = Clock::now();
   {
     // lab.pause() would wait for the held disk requests.
     const Undo stopped = lab.slow_cpu(replay.by(), 0);
-    lab.let_pass("the replaying node is frozen", longest_unmissed_pause(lab));
+    lab.let_pass("the replaying node is frozen", pause);
   }
-  lab.wait_heartbeat_write(replay.by());
-  EXPECT_GE(longest_gap(lab, replay.by(), since), longest_unmissed_pause(lab))
-      << "the replaying node was not frozen";
+  if (beats) {
+    lab.wait_heartbeat_write(replay.by());
+    EXPECT_GE(longest_gap(lab, replay.by(), since), pause) << "the replaying node was not frozen";
+  }
   replay.expect_it_ends();
   nobody_misses(lab, {1, 2}, before);
 }
 
-LAB_CASE(Recovery, MasterDiesWhileItHandsOverItsLocks, Nightly(), Until(Ready::heartbeat),
+LAB_CASE(Recovery, MasterDiesWhileItHandsOverItsLocks, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("when a lock's master dies while migrating it, the holder keeps the lock and the waiting "
                 "node gets it next")) {
   // Node 1 mounts last, so that it masters few locks, and asks first for this one, so that it masters it.

@@ -57,7 +57,7 @@ class HeldReplay {
  private:
   /// These nodes must form the domain, have the records of all three nodes, and keep working.
   void expect_whole(const NodeSet& left) {
-    lab_.o2cb().wait_domain(lab_.nodes(left), left, Deadline::in(recovery_latest(lab_)));
+    lab_.stack().wait_members(lab_.nodes(left), left, Deadline::in(recovery_latest(lab_)));
     for (const auto& [node, writer] : writers_) lab_.check_appended(other(), *writer);
     keep_working(lab_);
   }

@@ -43,7 +43,8 @@ void try_changes(Lab& lab, const std::vector<Change>& changes) {
   }
 }
 
-LAB_CASE(SharedChanges, RightsAndTimes, Nodes(2),
+// GFS2 never takes an earlier atime from another node.
+LAB_CASE(SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
          Guards("rights, owners, ACLs, flags and times that one node changes hold on the other at once")) {
   try_changes(
       lab,
@@ -63,7 +64,7 @@ LAB_CASE(SharedChanges, RightsAndTimes, Nodes(2),
         "5368709124 end"}});
 }
 
-LAB_CASE(SharedChanges, NamesAndAttributes, Nodes(2),
+LAB_CASE(SharedChanges, NamesAndAttributes, OnFileSystem("ocfs2"), Nodes(2),
          Guards("names and extended attributes that one node makes, replaces or removes are so on the other "
                 "at once")) {
   try_changes(
@@ -136,19 +137,19 @@ void try_content(Lab& lab, const UsedDisk& disk) {
   lab.node(1).sh("sync; echo 3 >/proc/sys/vm/drop_caches");
 }
 
-LAB_CASE(SharedChanges, Content, Nodes(2), Until(Ready::o2cb),
+LAB_CASE(SharedChanges, Content, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
          Guards("each way to change a file or its clone changes those bytes and no others, and shows no old "
                 "data of the disk")) {
   try_content(lab, {.cluster = 65536});
 }
 
-LAB_CASE(SharedChanges, ContentOnSmallBlocks, Nightly(), Nodes(2), Until(Ready::o2cb),
+LAB_CASE(SharedChanges, ContentOnSmallBlocks, OnFileSystem("ocfs2"), Nightly(), Nodes(2), Until(Ready::o2cb),
          Guards("each way to change a file changes only those bytes, with blocks of 512 bytes")) {
   try_content(lab, {.block = 512});
 }
 
 LAB_CASE(
-    SharedChanges, PagesUnderWriteback, Nodes(2), Until(Ready::o2cb),
+    SharedChanges, PagesUnderWriteback, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
     Guards("a node gives up a file only when its pages are written and dropped, however slow its disk is")) {
   // With data=ordered the journal has written them before.
   mount_used_disk(lab, {.mount_options = "data=writeback"});

@@ -106,36 +106,36 @@ void take_turns(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed) {
   Turns(lab, disk.cluster, seed).run(steps);
 }
 
-LAB_CASE(SharedFiles, NodesTakeTheSameTurnsEachTime, Until(Ready::o2cb),
+LAB_CASE(SharedFiles, NodesTakeTheSameTurnsEachTime, OnFileSystem("ocfs2"), Until(Ready::o2cb),
          Guards("whatever one node does to a file, its clones, names and attributes, the others see exactly "
                 "that at once")) {
   // A fixed seed, so that what the quick selection notices does not depend on luck.
   take_turns(lab, {.cluster = 16384}, 300, 1);
 }
 
-LAB_CASE(SharedFiles, NodesTakeTurns, Nightly(), Until(Ready::o2cb),
+LAB_CASE(SharedFiles, NodesTakeTurns, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
          Guards("nodes see exactly what the others do to files, in steps that differ from run to run")) {
   take_turns(lab, {}, 400, lab.seed());
 }
 
-LAB_CASE(SharedFiles, NodesTakeTurnsOnLargeClusters, Nightly(), Until(Ready::o2cb),
+LAB_CASE(SharedFiles, NodesTakeTurnsOnLargeClusters, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
          Guards("with clusters of 1 MiB, writes and clones of a part leave the rest of the cluster alone and "
                 "never show old data")) {
   take_turns(lab, {.cluster = 1 << 20, .mount_options = "localalloc=2"}, 100, lab.seed());
 }
 
 LAB_CASE(
-    SharedFiles, NodesTakeTurnsOnSmallBlocks, Nightly(), Until(Ready::o2cb),
+    SharedFiles, NodesTakeTurnsOnSmallBlocks, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
     Guards("nodes see exactly what the others do to files, with blocks of 512 bytes in clusters of 32 KiB")) {
   take_turns(lab, {.block = 512, .cluster = 32768}, 400, lab.seed());
 }
 
-LAB_CASE(SharedFiles, NodesTakeTurnsWithChecksums, Nightly(), Until(Ready::o2cb),
+LAB_CASE(SharedFiles, NodesTakeTurnsWithChecksums, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
          Guards("nodes see exactly what the others do to files, with metaecc and blocks of 1 KiB")) {
   take_turns(lab, {.block = 1024, .features = "refcount,metaecc"}, 400, lab.seed());
 }
 
-LAB_CASE(SharedFiles, NodesTakeTurnsWithWriteback, Nightly(), Until(Ready::o2cb),
+LAB_CASE(SharedFiles, NodesTakeTurnsWithWriteback, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
          Guards("nodes see exactly what the others do to files, with data=writeback and blocks of 2 KiB")) {
   take_turns(lab, {.block = 2048, .cluster = 8192, .mount_options = "data=writeback"}, 400, lab.seed());
 }

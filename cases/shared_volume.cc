@@ -47,7 +47,7 @@ LAB_CASE(SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::heartbeat)
 }
 
 LAB_CASE(
-    SharedVolume, GrowsWhileNodesWrite, Nodes(2), Until(Ready::o2cb),
+    SharedVolume, GrowsWhileNodesWrite, OnStack("o2cb"), Nodes(2), Until(Ready::o2cb),
     Guards("a volume that is grown online has its new space on all nodes, and loses nothing that they write "
            "meanwhile")) {
   mount_used_disk(lab, {.mount_options = "localalloc=4"});
@@ -70,7 +70,7 @@ LAB_CASE(
   }
 }
 
-LAB_CASE(SharedVolume, SecondServerWithOneNumberIsRefused, Nodes(2), Until(Ready::o2cb),
+LAB_CASE(SharedVolume, SecondServerWithOneNumberIsRefused, OnStack("o2cb"), Nodes(2), Until(Ready::o2cb),
          OnTopology("kernel-defaults"),
          Guards("a copy of a server, with its node number, cannot mount the volume that the server has")) {
   Node& server = lab.node(1);

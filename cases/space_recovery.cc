@@ -69,7 +69,7 @@ class DeletesAndDies {
 };
 
 LAB_CASE(
-    SpaceRecovery, DeletedRightBeforeTheDeath, Nodes(2),
+    SpaceRecovery, DeletedRightBeforeTheDeath, OnStack("o2cb"), Nodes(2),
     Guards("space that a dead node was about to free is freed once: the survivor can fill the volume, and "
            "the node frees nothing of that when it comes back")) {
   DeletesAndDies two(lab);
@@ -86,7 +86,7 @@ LAB_CASE(
   EXPECT_EQ(two.free(), 0);
 }
 
-LAB_CASE(SpaceRecovery, DeletedBeforeEachOfTwoDeaths, Nightly(), Nodes(2),
+LAB_CASE(SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly(), Nodes(2),
          Guards("space that a dead node was about to free is freed, also when its survivor recovers it for "
                 "the second time")) {
   DeletesAndDies two(lab);
@@ -97,7 +97,7 @@ LAB_CASE(SpaceRecovery, DeletedBeforeEachOfTwoDeaths, Nightly(), Nodes(2),
   two.expect_all_free();
 }
 
-LAB_CASE(SpaceRecovery, SlotOfTheDead, Until(Ready::heartbeat), FormattedBy("-N 2"),
+LAB_CASE(SpaceRecovery, SlotOfTheDead, OnStack("o2cb"), Until(Ready::heartbeat), FormattedBy("-N 2"),
          Guards("a node gets the slot of a dead one once that is recovered, not earlier, and with all that "
                 "the dead node had written")) {
   for (const int node : {1, 2}) lab.o2cb().mount(lab.node(node));

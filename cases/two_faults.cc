@@ -29,7 +29,7 @@ class Written {
   const std::map<int, std::unique_ptr<Appender>> writers_;  ///< by node
 };
 
-LAB_CASE(TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, Nightly(),
+LAB_CASE(TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, OnStack("o2cb"), Nightly(),
          Guards("when node 1 is cut off and node 2 fences on its hung disk, node 3 fences by quorum and node "
                 "1 stays")) {
   Written work(lab);
@@ -47,7 +47,7 @@ LAB_CASE(TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, Nightly(),
   work.expect_survived({2, 3}, row.since());
 }
 
-LAB_CASE(TwoFaults, DiskHangOnTheCutOffNodeLeavesNothingToDecide, Nightly(),
+LAB_CASE(TwoFaults, DiskHangOnTheCutOffNodeLeavesNothingToDecide, OnStack("o2cb"), Nightly(),
          Guards("a cut-off node whose disk hangs fences on the disk timeout, which comes first, and no "
                 "quorum decision follows")) {
   Written work(lab);
@@ -79,7 +79,7 @@ Undo hang_until_it_negotiates(Lab& lab) {
   return hung;
 }
 
-LAB_CASE(TwoFaults, LinkLostDuringAnothersFencingIsDecidedWithoutIt, Nightly(),
+LAB_CASE(TwoFaults, LinkLostDuringAnothersFencingIsDecidedWithoutIt, OnStack("o2cb"), Nightly(),
          Guards("a node that is about to fence on its disk timeout is not counted when the other two nodes "
                 "lose each other")) {
   Written work(lab);
@@ -98,7 +98,8 @@ LAB_CASE(TwoFaults, LinkLostDuringAnothersFencingIsDecidedWithoutIt, Nightly(),
 }
 
 LAB_CASE(
-    TwoFaults, PauseDuringAnothersFencingIsOutlived, Nightly(), OnTopology("patient-three-node"),
+    TwoFaults, PauseDuringAnothersFencingIsOutlived, OnStack("o2cb"), Nightly(),
+    OnTopology("patient-three-node"),
     Guards("a node frozen for less than its dead time while another fences itself is not declared dead")) {
   Written work(lab);
   lab.wait_heartbeat_write(lab.node(3));

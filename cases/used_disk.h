@@ -19,12 +19,16 @@ struct UsedDisk {
 inline void mount_used_disk(Lab& lab, const UsedDisk& disk) {
   constexpr int kBytes = 160 << 20;
   Topology topology = lab.topology();
-  topology.format = fmt::format("-b {} -C {} -N {} --fs-features={} --nodiscard -U {}", disk.block,
-                                disk.cluster, lab.nodes().size(), disk.features, lab.o2cb().uuid());
-  lab.node(1).sh(fmt::format("xfs_io -d -c 'pwrite -q -S 0x6f -b 4m 0 {}' {} && {} {}", kBytes,
-                             o2cb_script::device(0), o2cb_script::mkfs(topology, 0), kBytes / disk.block),
-                 120s);
-  lab.o2cb().start_heartbeat_everywhere(lab.nodes());
+  // mkfs.ocfs2 wants a journal of more than eight clusters.
+  const int journal = disk.cluster < (1 << 20) ? 8 : 16;
+  topology.format = fmt::format("-b {} -C {} -J size={}M -N {} --fs-features={} --nodiscard -U $uuid",
+                                disk.block, disk.cluster, journal, lab.nodes().size(), disk.features);
+  lab.node(1).sh(
+      fmt::format(
+          "uuid=$(tunefs.ocfs2 -Q %U {1}) && xfs_io -d -c 'pwrite -q -S 0x6f -b 4m 0 {0}' {1} && {2} {3}",
+          kBytes, o2cb_script::device(0), o2cb_script::mkfs(topology, 0), kBytes / disk.block),
+      120s);
+  if (lab.has_o2cb()) lab.o2cb().start_heartbeat_everywhere(lab.nodes());
   for (Node* node : lab.nodes()) node->sh(o2cb_script::mount(0) + " -o " + disk.mount_options, 120s);
 }
 

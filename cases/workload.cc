@@ -19,28 +19,37 @@ void go_on_and_check(Lab& lab, History& history) {
   lab.check_history(history, lab.survivors());
 }
 
-std::unique_ptr<History> begin(Lab& lab) {
-  auto history = lab.history({1, 2, 3}, HistoryPlan{});
+std::unique_ptr<History> begin(Lab& lab, const HistoryPlan& plan = {}) {
+  auto history = lab.history({1, 2, 3}, plan);
   for (const int node : {1, 2, 3}) history->wait_for(node, 30, 120s);
   return history;
 }
 
-LAB_CASE(
-    Workload, QuietRunIsConsistent, OnAnyStack(), Nightly(),
-    Guards("three nodes that append, overwrite, rename and count under one lock keep all data consistent")) {
-  const auto history = begin(lab);
-  go_on_and_check(lab, *history);
-}
-
-LAB_CASE(Workload, KillOfOneOfThree, OnAnyStack(),
-         Guards("a node that dies under load loses no acknowledged write, and its locks go to one survivor "
-                "at a time")) {
-  const auto history = begin(lab);
+void kill_at_work(Lab& lab, const HistoryPlan& plan) {
+  const auto history = begin(lab, plan);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   wait_dropped(lab, 1, 3, before, lab.stack().bounds().dead_latest + 30s);
   go_on_and_check(lab, *history);
   EXPECT_EQ(lab.survivors().size(), 2u);
+}
+
+LAB_CASE(
+    Workload, QuietRunIsConsistent, Nightly(),
+    Guards("three nodes that append, overwrite, rename and count under one lock keep all data consistent")) {
+  const auto history = begin(lab);
+  go_on_and_check(lab, *history);
+}
+
+LAB_CASE(Workload, KillOfOneOfThree,
+         Guards("a node that dies under load loses no acknowledged write, and its locks go to one survivor "
+                "at a time")) {
+  kill_at_work(lab, {});
+}
+
+LAB_CASE(Workload, KillOfOneOfThreeUnderFcntlLocks, OnStack("dlm"), Nightly(),
+         Guards("nodes that count under an fcntl lock lose no step, also when one of them dies")) {
+  kill_at_work(lab, {.fcntl = true});
 }
 
 LAB_CASE(Workload, KillOfOneOfThreeInUserMode, Nightly(), UserMode(), Part("10"),
@@ -52,7 +61,7 @@ LAB_CASE(Workload, KillOfOneOfThreeInUserMode, Nightly(), UserMode(), Part("10")
   go_on_and_check(lab, *history);
 }
 
-LAB_CASE(Workload, PowerFailureOfAll,
+LAB_CASE(Workload, PowerFailureOfAll, OnStack("o2cb"),
          Guards("when the power fails for all nodes and the disk, which loses a random part of its cache, no "
                 "acknowledged write of any kind is lost, whichever node comes back first")) {
   flush_on_sync(lab);
@@ -67,7 +76,7 @@ LAB_CASE(Workload, PowerFailureOfAll,
   lab.check_history(*history, lab.survivors());
 }
 
-LAB_CASE(Workload, NetworkSplit, OnAnyStack(), Nightly(),
+LAB_CASE(Workload, NetworkSplit, Nightly(),
          Guards("a node under load that loses its peers is fenced, and no acknowledged write of either "
                 "side is lost")) {
   const auto history = begin(lab);
@@ -88,7 +97,7 @@ LAB_CASE(
   go_on_and_check(lab, *history);
 }
 
-LAB_CASE(Workload, DiskHangAndFence, Nightly(),
+LAB_CASE(Workload, DiskHangAndFence, OnStack("o2cb"), Nightly(),
          Guards("a node under load whose disk hangs fences itself, and no acknowledged write is lost")) {
   const auto history = begin(lab);
   const auto writer = lab.append(lab.node(3), "/mnt/log3");

@@ -121,8 +121,8 @@ inline CaseOption FenceBy(FenceMethod method) {
 inline CaseOption UserMode() {
   return [](CaseSpec& s) { s.heartbeat_mode = HeartbeatMode::user; };
 }
-/// The body says nothing of o2cb, so `--stack dlm` and `--fs gfs2` take the case too (case_stacks.h). Without
-/// them it runs on o2cb.
+/// `--stack dlm` and `--fs gfs2` take the case although it is a bug's, or names a part of the series. They
+/// take other cases unasked (case_stacks.h).
 inline CaseOption OnAnyStack() {
   return [](CaseSpec& s) { s.any_stack = true; };
 }

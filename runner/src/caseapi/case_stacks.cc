@@ -35,16 +35,23 @@ std::vector<Place> all_places() {
 std::string why_not(const CaseSpec& spec, const Place& place) {
   if (place.is_home_of(spec)) return "";
   if (spec.nodes == 0 || spec.name.find('/') != std::string::npos) return "it brings its own cluster";
-  if (place.stack != stack_in(spec) &&
-      (!spec.stack.empty() || stack_in(spec) != "o2cb" || !stack_named(place.stack).runs_any_case))
+  if (place.stack != stack_in(spec) && (stack_in(spec) != "o2cb" || !stack_named(place.stack).runs_any_case))
     return fmt::format("it is for the stack {}", stack_in(spec));
   if (place.file_system != spec.file_system && (spec.own_file_system_only || !spec.format.empty()))
     return fmt::format("it is about {}", spec.file_system);
   return "";
 }
 
+/// Whether another stack would tell nothing new: the case names its own, tests the series' interface, needs
+/// no stack at all, or shows a bug where that was reported.
+bool stays_on_its_stack(const CaseSpec& spec) {
+  const auto of_interface = [](const std::string& part) { return !part.empty() && part != "00"; };
+  return !spec.any_stack && (!spec.stack.empty() || of_interface(spec.part) || of_interface(spec.from_part) ||
+                             spec.ready == Ready::booted || spec.suite == "Bug");
+}
+
 bool says_it_is_for(const CaseSpec& spec, const Place& place) {
-  return why_not(spec, place).empty() && (place.stack == stack_in(spec) || spec.any_stack);
+  return why_not(spec, place).empty() && (place.stack == stack_in(spec) || !stays_on_its_stack(spec));
 }
 
 RegisteredCase moved(RegisteredCase one, const Place& place) {

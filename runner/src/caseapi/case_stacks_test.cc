@@ -21,9 +21,11 @@ class ChooseStacks : public testing::Test {
       spec.name = name;
       register_case(spec, nullptr, options);
     };
-    add("Any", {OnAnyStack(), Part("00")});
-    add("Format", {OnAnyStack(), OnFileSystem("ocfs2"), Nodes(5)});
-    add("Silent", {});
+    add("Any", {Part("00")});
+    add("Format", {OnFileSystem("ocfs2"), Nodes(5)});
+    add("O2cb", {OnStack("o2cb")});
+    add("Series", {FromPart("01")});
+    add("Booted", {Until(Ready::booted)});
     add("User", {UserMode()});
     add("Own", {OnStack("dlm"), Nightly()});
   }
@@ -38,19 +40,29 @@ class ChooseStacks : public testing::Test {
 };
 
 TEST_F(ChooseStacks, MakesTheMatrixOfWhatCasesSayTheyAreFor) {
-  EXPECT_THAT(
-      choose_stacks({{"o2cb", "dlm"}, {"ocfs2", "gfs2"}}, {"OnStacks.*"}, true),
-      ElementsAre("OnStacks.Any", "OnStacks.Format", "OnStacks.Silent", "OnStacks.Any/dlm",
-                  "OnStacks.Format/dlm", "OnStacks.Own", "OnStacks.Any/dlm_gfs2", "OnStacks.Own/dlm_gfs2"));
+  EXPECT_THAT(choose_stacks({{"o2cb", "dlm"}, {"ocfs2", "gfs2"}}, {"OnStacks.*"}, true),
+              ElementsAre("OnStacks.Any", "OnStacks.Format", "OnStacks.O2cb", "OnStacks.Series",
+                          "OnStacks.Booted", "OnStacks.Any/dlm", "OnStacks.Format/dlm", "OnStacks.Own",
+                          "OnStacks.Any/dlm_gfs2", "OnStacks.Own/dlm_gfs2"));
   EXPECT_THAT(choose_stacks({{}, {"gfs2"}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.Any/dlm_gfs2"));
   EXPECT_THAT(choose_stacks({{"o2cb-user"}, {}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.User"));
 }
 
 TEST_F(ChooseStacks, TakesAnyCaseThatIsNamedInFullAndCanRunThere) {
-  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"OnStacks.Silent"}, false), ElementsAre("OnStacks.Silent/dlm"));
+  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"OnStacks.O2cb"}, false), ElementsAre("OnStacks.O2cb/dlm"));
   EXPECT_EQ(refusal({{"dlm"}, {}}, "OnStacks.User"), "OnStacks.User: it is for the stack o2cb-user");
   EXPECT_EQ(refusal({{"o2cb"}, {}}, "OnStacks.Own"), "OnStacks.Own: it is for the stack dlm");
   EXPECT_EQ(refusal({{}, {"gfs2"}}, "OnStacks.Format"), "OnStacks.Format: it is about ocfs2");
+}
+
+TEST_F(ChooseStacks, LeavesABugWhereItWasReported) {
+  CaseSpec spec;
+  spec.suite = "Bug";
+  spec.name = "OnStacksOwn";
+  register_case(spec, nullptr, {});
+  spec.name = "OnStacksAny";
+  register_case(spec, nullptr, {OnAnyStack()});
+  EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"Bug.OnStacks*"}, true), ElementsAre("Bug.OnStacksAny/dlm"));
 }
 
 TEST_F(ChooseStacks, RefusesWhatThereIsNot) {
