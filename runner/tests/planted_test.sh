@@ -48,6 +48,11 @@ fs-flock-upgrade FileRecovery.SharedLockWhoseMasterDies: node 1 has the lock for
 fs-journal-cached FileRecovery.SamePeerRecoversAgainAndAgain: node 2 wrote in each life
 fs-truncate-log-twice SpaceRecovery.DeletedRightBeforeTheDeath: audit fsck_clean
 fs-fsync-flush Power.SyncedOverwriteOutlivesItsLoss: the overwritten file
+dlm-no-grant-after-death Failover.DirtyJournalIsReplayedAndLocksAreGranted/dlm: for node2 to get the lock
+dlm-read-beside-write SharedChanges.RightsAndTimes/dlm: on node 2
+dlm-ocfs2-not-told NodeDeath.SysrqCrashIsAPanic/dlm: to replay the journal of node 3
+gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: .
+gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: .
 '
 
 # RUN TEXT: in headless Chromium the page's script has run without a complaint, and the page has the text and what is wrong first.
@@ -67,9 +72,10 @@ while read -r defect rest; do
   (($# == 0)) || [[ " $* " == *" $defect "* ]] || continue
   name=${rest%%: *} text=${rest#*: }
   "$repository/kernel-config/variant.sh" "stock@$defect" >"$tmp/build-$defect" 2>&1 || { not_ok "$defect builds" "$(tail -n 5 "$tmp/build-$defect")"; continue; }
-  code=0 faults=()
-  [[ $name != Nemesis.* ]] || faults=(--schedule "$isolation" --shrink 0)
-  env "${env_of_lab[@]}" "$O2LAB" run "$name" "${faults[@]}" --topology short --bundles 0 --kernel "stock@$defect" --results "$tmp/results-$defect" >"$tmp/out-$defect" 2>&1 \
+  code=0 options=()
+  [[ $name != Nemesis.* ]] || options=(--schedule "$isolation" --shrink 0)
+  [[ $name == */* ]] || options+=(--topology short)
+  env "${env_of_lab[@]}" "$O2LAB" run "$name" "${options[@]}" --bundles 0 --kernel "stock@$defect" --results "$tmp/results-$defect" >"$tmp/out-$defect" 2>&1 \
     </dev/null || code=$?
   check "$defect turns $name red" test "$code" = 1
   verdict=$tmp/results-$defect/latest/cases/$name/verdict.json
