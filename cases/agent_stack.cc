@@ -208,6 +208,7 @@ LAB_CASE(AgentStack, DeviceThatIsGoneKeepsNoStopBack, Agents(2, Ready::mounted),
                 "and the other node keeps working")) {
   Agent agent(lab, 2);
   agent.adopt();
+  lab.record().expect_io_errors(agent.node().number());
   agent.node().sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
   agent.expect(kDone, "monitor");
   agent.expect(kDone, "stop");

@@ -149,6 +149,7 @@ LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-nod
         // The removal of a disk hangs unless its journal is checkpointed, which a reader elsewhere causes.
         writers.dying->stop();
         lab.check_appended(lab.node(2), *writers.dying);
+        lab.record().expect_io_errors(3);
         lab.node(3).sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
         return Undo(nullptr);
       });
