@@ -10,23 +10,15 @@ namespace o2lab {
 
 namespace {
 
-std::string clone_of(const std::string& id, const std::string& agent,
-                     const std::map<std::string, std::string>& parameters) {
-  std::string pairs;
-  for (const auto& [name, value] : parameters)
-    pairs += fmt::format(R"(<nvpair id="{0}-{1}" name="{1}" value="{2}"/>)", id, name, value);
-  return fmt::format(R"(<clone id="{0}-clone">
-<meta_attributes id="{0}-meta"><nvpair id="{0}-interleave" name="interleave" value="true"/></meta_attributes>
-<primitive id="{0}" class="ocf" {1}>
- <instance_attributes id="{0}-attributes">{2}</instance_attributes>
- <operations>
-  <op id="{0}-start" name="start" interval="0" timeout="{3}s"/>
-  <op id="{0}-stop" name="stop" interval="0" timeout="{3}s"/>
-  <op id="{0}-probe" name="monitor" interval="0" timeout="{3}s"/>
-  <op id="{0}-monitor" name="monitor" interval="60s" timeout="{3}s"/>
- </operations>
-</primitive></clone>)",
-                     id, agent, pairs, Corosync::kCommand / 1s);
+stack_config::Clone interleaved(const std::string& id, const std::string& provider, const std::string& type) {
+  constexpr Duration kLimit = Corosync::kCommand;
+  return {
+      .id = id,
+      .provider = provider,
+      .type = type,
+      .meta = {{"interleave", "true"}},
+      .operations = {
+          {"start", 0s, kLimit}, {"stop", 0s, kLimit}, {"monitor", 0s, kLimit}, {"monitor", 60s, kLimit}}};
 }
 
 /// In one change, or a volume could be started before its constraints are there.
@@ -34,11 +26,12 @@ std::string add_volumes(const ClusterPlan& plan) {
   std::string resources, constraints;
   for (int volume = 0; volume < plan.volumes; ++volume) {
     const std::string id = fmt::format("volume{}", volume);
-    resources += clone_of(id, R"(provider="heartbeat" type="Filesystem")",
-                          {{"device", o2cb_script::device(volume)},
-                           {"directory", o2cb_script::mount_point(volume)},
-                           {"fstype", plan.topology.file_system},
-                           {"options", "acl"}});
+    stack_config::Clone clone = interleaved(id, "heartbeat", "Filesystem");
+    clone.parameters = {{"device", o2cb_script::device(volume)},
+                        {"directory", o2cb_script::mount_point(volume)},
+                        {"fstype", plan.topology.file_system},
+                        {"options", "acl"}};
+    resources += xml_of(clone);
     constraints += fmt::format(
         R"(<rsc_order id="{0}-after-dlm" first="dlm-clone" then="{0}-clone"/>
 <rsc_colocation id="{0}-with-dlm" rsc="{0}-clone" with-rsc="dlm-clone" score="INFINITY"/>)",
@@ -52,14 +45,8 @@ std::string add_volumes(const ClusterPlan& plan) {
          "cibadmin --modify --allow-create --scope configuration --xml-file /run/volumes.xml";
 }
 
-Pacemaker pacemaker_on(const StackParts& parts) {
-  Pacemaker pacemaker(parts.cluster, parts.hub, "");
-  pacemaker.take_over();
-  return pacemaker;
-}
-
 void wait_resource(const StackParts& parts, const std::string& resource) {
-  pacemaker_on(parts).wait_started_everywhere(resource);
+  Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(resource);
 }
 
 /// The dlm_stonith of Debian 13 loads the library of Pacemaker 2 by name, and without it nobody is recovered.
@@ -83,7 +70,8 @@ std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
        .limit = Corosync::kCommand,
        .settle =
            [](const StackParts& parts, const std::vector<Node*>&) {
-             pacemaker_on(parts).wait_online(numbers_of(parts.cluster.running_nodes()), Pacemaker::kFormed);
+             Pacemaker::running_on(parts.cluster, parts.hub)
+                 .wait_online(numbers_of(parts.cluster.running_nodes()), Pacemaker::kFormed);
            }},
       // dlm_controld asks for a reboot, and Pacemaker joins only requests of one kind. The node stays off all
       // the same, until the case restarts it.
@@ -93,7 +81,7 @@ std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
            "set -e\ncrm_attribute --name no-quorum-policy --update freeze\n"
            "crm_attribute --name stonith-action --update reboot\n"
            "crm_resource --resource power --set-parameter pcmk_reboot_action --parameter-value off\n" +
-               stack_config::add_resource(clone_of("dlm", R"(provider="pacemaker" type="controld")", {}))),
+               stack_config::add_resource(xml_of(interleaved("dlm", "pacemaker", "controld")))),
        .limit = Corosync::kCommand,
        .settle = [](const StackParts& parts, const std::vector<Node*>&) { wait_resource(parts, "dlm"); }}};
   for (const StackStep& step : of_dlm)

@@ -52,6 +52,12 @@ PacemakerView parse_crm_mon(const std::string& xml) {
 Pacemaker::Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing)
     : cluster_(cluster), hub_(hub), corosync_(cluster, hub), fencing_(std::move(fencing)) {}
 
+Pacemaker Pacemaker::running_on(Cluster& cluster, WaitHub& hub) {
+  Pacemaker pacemaker(cluster, hub, "");
+  pacemaker.take_over();
+  return pacemaker;
+}
+
 void Pacemaker::bring_up() {
   keeping_logs_on_error([&] { start(cluster_.nodes()); });
   wait_all_online();

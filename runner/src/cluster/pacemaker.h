@@ -38,6 +38,17 @@ std::string cib(const std::string& fencing);
 std::string power_switch(int nodes, const std::string& delays = "");
 /// A fencing resource that uses messages on the disk of sbd(8), with the agent that is part of o2member.
 std::string poison_pills(int nodes, const std::string& device);
+/// An OCF resource that runs on every node.
+struct Clone {
+  struct Operation {
+    std::string name;
+    Duration interval, timeout;
+  };
+  std::string id, provider, type;
+  std::map<std::string, std::string> meta{}, parameters{};
+  std::vector<Operation> operations;
+};
+std::string xml_of(const Clone& clone);
 /// A clone of ocf:o2lab:o2member named `id`, whose instances are notified when another one starts or stops.
 /// It mounts volume `volume` on its mount point, on as many nodes as the volume has slots.
 std::string membership_clone(const Topology& topology, const std::string& id, int volume = 0);
@@ -72,6 +83,9 @@ class Pacemaker {
 
   /// `fencing`: a fencing resource from stack_config.
   Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing);
+
+  /// For nodes that all run both already, and that nobody starts again through it.
+  static Pacemaker running_on(Cluster& cluster, WaitHub& hub);
 
   /// Starts both on all nodes and waits until they are online. Saves the logs when that fails.
   void bring_up();

@@ -7,12 +7,6 @@ namespace o2lab {
 
 namespace {
 
-Pacemaker running_pacemaker(const StackParts& parts) {
-  Pacemaker pacemaker(parts.cluster, parts.hub, stack_config::power_switch(parts.cluster.size()));
-  pacemaker.take_over();
-  return pacemaker;
-}
-
 std::vector<StackStep> pacemaker_steps(const ClusterPlan& plan) {
   std::vector<StackStep> steps = o2cb_user_stack().steps(plan);
   std::erase_if(steps, [](const StackStep& step) { return step.leads_to != Ready::configured; });
@@ -32,11 +26,13 @@ std::vector<StackStep> pacemaker_steps(const ClusterPlan& plan) {
         Corosync(parts.cluster, parts.hub).wait_members(nodes, numbers_of(nodes));
       });
   add("corosync and Pacemaker", Ready::pacemaker, plan.nodes, stack_config::kStartPacemaker,
-      [](const StackParts& parts, const std::vector<Node*>&) { running_pacemaker(parts).wait_all_online(); });
+      [](const StackParts& parts, const std::vector<Node*>&) {
+        Pacemaker::running_on(parts.cluster, parts.hub).wait_all_online();
+      });
   add("the clone", Ready::managed, 1,
       stack_config::add_resource(stack_config::membership_clone(plan.topology, Pacemaker::kVolume)),
       [](const StackParts& parts, const std::vector<Node*>&) {
-        running_pacemaker(parts).wait_started_everywhere(Pacemaker::kVolume);
+        Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(Pacemaker::kVolume);
       });
   return steps;
 }

@@ -106,29 +106,40 @@ std::string cib(const std::string& fencing) {
       Pacemaker::kElection / 1s, Pacemaker::kFencing / 1s, fencing);
 }
 
-std::string membership_clone(const Topology& topology, const std::string& id, int volume) {
-  return fmt::format(
-      R"(<clone id="{0}-clone"><meta_attributes id="{0}-meta">
- <nvpair id="{0}-notify" name="notify" value="true"/>
- <nvpair id="{0}-interleave" name="interleave" value="true"/>
- <nvpair id="{0}-max" name="clone-max" value="{5}"/>
-</meta_attributes>
-<primitive id="{0}" class="ocf" provider="o2lab" type="o2member">
- <instance_attributes id="{0}-attributes">
-  <nvpair id="{0}-device" name="device" value="{1}"/>
-  <nvpair id="{0}-directory" name="directory" value="{2}"/>
-  <nvpair id="{0}-fstype" name="fstype" value="ocfs2"/>
-  <nvpair id="{0}-cluster" name="cluster" value="{3}"/>
- </instance_attributes>
- <operations>
-  <op id="{0}-start" name="start" interval="0" timeout="{4}s"/>
-  <op id="{0}-stop" name="stop" interval="0" timeout="{4}s"/>
-  <op id="{0}-notify-op" name="notify" interval="0" timeout="{4}s"/>
-  <op id="{0}-monitor" name="monitor" interval="30s" timeout="120s"/>
- </operations>
+std::string xml_of(const Clone& clone) {
+  const auto pairs = [&](const std::map<std::string, std::string>& values) {
+    std::string xml;
+    for (const auto& [name, value] : values)
+      xml += fmt::format(R"(<nvpair id="{0}-{1}" name="{1}" value="{2}"/>)", clone.id, name, value);
+    return xml;
+  };
+  std::string operations;
+  for (const Clone::Operation& operation : clone.operations)
+    operations += fmt::format(R"(<op id="{0}-{1}-{2}" name="{1}" interval="{2}s" timeout="{3}s"/>)", clone.id,
+                              operation.name, operation.interval / 1s, operation.timeout / 1s);
+  return fmt::format(R"(<clone id="{0}-clone"><meta_attributes id="{0}-meta">{1}</meta_attributes>
+<primitive id="{0}" class="ocf" provider="{2}" type="{3}">
+ <instance_attributes id="{0}-attributes">{4}</instance_attributes>
+ <operations>{5}</operations>
 </primitive></clone>)",
-      id, o2cb_script::device(volume), o2cb_script::mount_point(volume), topology.cluster,
-      Pacemaker::kNotify / 1s, topology.slots);
+                     clone.id, pairs(clone.meta), clone.provider, clone.type, pairs(clone.parameters),
+                     operations);
+}
+
+std::string membership_clone(const Topology& topology, const std::string& id, int volume) {
+  return xml_of(
+      {.id = id,
+       .provider = "o2lab",
+       .type = "o2member",
+       .meta = {{"notify", "true"}, {"interleave", "true"}, {"clone-max", std::to_string(topology.slots)}},
+       .parameters = {{"device", o2cb_script::device(volume)},
+                      {"directory", o2cb_script::mount_point(volume)},
+                      {"fstype", "ocfs2"},
+                      {"cluster", topology.cluster}},
+       .operations = {{"start", 0s, Pacemaker::kNotify},
+                      {"stop", 0s, Pacemaker::kNotify},
+                      {"notify", 0s, Pacemaker::kNotify},
+                      {"monitor", 30s, 120s}}});
 }
 
 }  // namespace o2lab::stack_config
