@@ -218,10 +218,8 @@ AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const D
   // Only the first recovery of an incarnation counts; writes after a later one are after the first as well.
   std::map<std::tuple<int, int, int>, Recovery> first;
   std::vector<Recovery> recoveries = recoveries_by_dlm(timeline, histories);
-  std::set<std::pair<int, int>> evicted;
-  for (const Recovery& one : recoveries) evicted.emplace(one.dead, one.volume);
-  for (const Recovery& one : recoveries_of(timeline))
-    if (!evicted.contains({one.dead, one.volume})) recoveries.push_back(one);
+  for (const Recovery& one : recoveries_of(timeline)) recoveries.push_back(one);
+  std::ranges::stable_sort(recoveries, {}, &Recovery::at);
   for (const Recovery& recovery : recoveries)
     first.try_emplace({recovery.dead, recovery.volume, recovery.incarnation}, recovery);
   for (const auto& [key, recovery] : first) {

@@ -35,6 +35,11 @@ class Timeline {
     if (end > 0) add(end, survivor, "console", "line", {{"text", text("End")}});
     return *this;
   }
+  Timeline& evicts(int survivor, int dead, double t) {
+    return add(t, 0, "lab", "volume", {{"volume", 0}, {"region", "AB"}})
+        .add(t, survivor, "console", "line",
+             {{"text", fmt::format("[   12.345678] dlm: AB: remove member {}", dead)}});
+  }
   Timeline& mounts(int node, double t, bool on = true) {
     return add(t, node, "console", "line",
                {{"text", fmt::format("[   12.345678] ocfs2: {} device (8,0) on (node {}, slot 1)",
@@ -90,6 +95,12 @@ TEST(FenceAudit, RecoveryByANodeThatHadLeftInOrderBeginsAtItsReturn) {
   timeline.gone(3, 10).sees(1, 1, "up", 18).replay(1, 3, 19, 20);
   EXPECT_THAT(audit(timeline, {write(9, 9.01)}).findings, IsEmpty());
   EXPECT_THAT(audit(timeline, {write(9, 18.5)}).findings, SizeIs(1));
+}
+
+TEST(FenceAudit, AnEvictionByTheDlmHidesNoLaterReplayOfALivingNode) {
+  auto timeline = booted().gone(3, 10).evicts(1, 3, 18).replay(1, 3, 19, 20).on(3, 30).mounts(3, 40);
+  EXPECT_THAT(audit(timeline, {write(55, 55.1)}).findings, IsEmpty());
+  EXPECT_THAT(audit(timeline.replay(1, 3, 50, 51), {write(55, 55.1)}).findings, SizeIs(1));
 }
 
 TEST(FenceAudit, IgnoresWritesThatNeverReachedTheDisk) {
