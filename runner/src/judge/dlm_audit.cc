@@ -8,6 +8,7 @@
 #include <set>
 
 #include "cluster/dlm_line.h"
+#include "judge/sbd_record.h"
 
 namespace o2lab {
 
@@ -15,7 +16,6 @@ namespace {
 
 /// Each console reaches the host by itself, so a line may come after what it has caused on another node.
 constexpr Duration kConsoleLag = 2s;
-constexpr Duration kSbdGained = 1s;
 
 int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& lockspace) {
   for (const Event& event : timeline) {
@@ -26,7 +26,8 @@ int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& l
   return -1;
 }
 
-/// When the node that removes a member had last taken it in.
+/// When the node that removes a member had last taken it in, or when that had begun to join, if earlier: it
+/// may leave or die before the other has said anything.
 TimePoint member_since(const std::vector<Event>& timeline, const Event& removal, const DlmLine& removed) {
   TimePoint since = TimePoint::min();
   for (const Event& event : timeline)
@@ -35,7 +36,13 @@ TimePoint member_since(const std::vector<Event>& timeline, const Event& removal,
                                                 line->member == removed.member &&
                                                 line->lockspace == removed.lockspace)
         since = event.at;
-  return since;
+  TimePoint joining = since;
+  for (const Event& event : timeline)
+    if (event.node == removed.member && event.at < removal.at && event.at - kConsoleLag <= since)
+      if (const auto line = dlm_line_of(event);
+          line && line->says == DlmLine::Says::joining && line->lockspace == removed.lockspace)
+        joining = event.at;
+  return std::min(since, joining);
 }
 
 bool asked_to_leave(const std::vector<Event>& timeline, const DlmLine& removed, TimePoint from,
@@ -58,10 +65,9 @@ std::string wrong_with_eviction(const std::vector<Event>& timeline, const Evicti
          !event.fields.value("answer", "").starts_with("failed")))
       proven = ended;
   }
-  // The sender of an sbd message waits by its own clock, which runs fast on a busy host.
   for (const Event& event : timeline)
     if (event.node == eviction.lost && event.is("sbd", "counts") && event.fields.value("kills", false) &&
-        event.at >= eviction.member_since && event.at <= eviction.at + kSbdGained)
+        event.at >= eviction.member_since && event.at <= eviction.at + kSbdClockGain)
       proven = ended;
   if (proven) return "";
   return fmt::format("node{} gave away the locks of node{} {}", eviction.survivor, eviction.lost,

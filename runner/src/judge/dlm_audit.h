@@ -15,7 +15,7 @@ struct Eviction {
   int survivor = 0;
   int lost = 0;
   int volume = -1;         ///< -1: the lockspace is of no volume
-  TimePoint member_since;  ///< when the survivor took it in; TimePoint::min() before the timeline
+  TimePoint member_since;  ///< when it joined; TimePoint::min() before the timeline
   TimePoint at;            ///< when the line reached the host, so never too early
 };
 std::vector<Eviction> evictions_of(const std::vector<Event>& timeline);

@@ -77,6 +77,17 @@ TEST(FenceBeforeLocks, WhatWasBeforeANodeJoinedAgainDoesNotCount) {
   EXPECT_THAT(fenced.says(1, "remove member 3").findings(), ElementsAre(kAlive));
 }
 
+TEST(FenceBeforeLocks, ANodeMayLeaveOrDieBeforeAnotherSaysThatItHasJoined) {
+  Timeline left;
+  left.says(3, "joining the lockspace group...").says(3, "leaving the lockspace group...");
+  EXPECT_THAT(left.says(1, "add member 3").says(1, "remove member 3").findings(), IsEmpty());
+  Timeline died;
+  died.says(3, "joining the lockspace group...").ends(3).says(1, "add member 3").fenced(3);
+  EXPECT_THAT(died.says(1, "remove member 3").findings(), IsEmpty());
+  died.boots(3).says(3, "joining the lockspace group...").says(1, "add member 3");
+  EXPECT_THAT(died.says(1, "remove member 3").findings(), ElementsAre(kAlive));
+}
+
 TEST(FenceBeforeLocks, ReadsTheMemberWhateverFollowsItsNumber) {
   for (const char* line : {"remove member 3 comm_seq 2 2", "remove member 3 (release_recover)"})
     EXPECT_THAT(Timeline().says(1, line).findings(), ElementsAre(kAlive)) << line;

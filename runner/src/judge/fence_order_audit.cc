@@ -10,6 +10,7 @@
 
 #include "judge/fence_audit.h"
 #include "judge/node_event_audit.h"
+#include "judge/sbd_record.h"
 
 namespace o2lab {
 
@@ -45,14 +46,11 @@ bool confirms_fence(const Event& event) {
 /// incarnation that had stopped by then, even if the switch has turned the node on again since.
 std::optional<TimePoint> fence_confirmed_at(const std::vector<Event>& timeline, int node,
                                             const Incarnation& life) {
-  // The sender of an sbd message waits by its own clock, which gained 0.7 s on the host's in 30 s on a busy
-  // host.
-  constexpr Duration kGained = 1s;
   std::optional<TimePoint> first;
   for (const Event& event : timeline) {
     if (event.node != node || event.at < life.from || !confirms_fence(event)) continue;
     if (event.source == "power" && (!life.gone || event.at < *life.gone)) continue;
-    const TimePoint at = event.source == "sbd" ? event.at - kGained : event.at;
+    const TimePoint at = event.source == "sbd" ? event.at - kSbdClockGain : event.at;
     first = std::min(first.value_or(at), at);
   }
   return first;

@@ -23,6 +23,10 @@ struct SbdMessage {
   bool kills() const { return kind == Kind::reset || kind == Kind::off || kind == Kind::crashdump; }
 };
 
+/// How much earlier than `takes_effect` a sender may act: it waits by its own clock, which gains up to 0.7 s
+/// in 30 s on a busy host.
+inline constexpr Duration kSbdClockGain = std::chrono::seconds(1);
+
 const char* name_of(SbdMessage::Kind kind);
 
 /// Returns all messages on all volumes, oldest first. A volume counts as an sbd disk from the write of its
