@@ -161,7 +161,9 @@ class AnswerWriter {
   void cannot_tell() {
     const Difference* one = first(true, Difference::State::unsure);
     if (one == nullptr && found_.unjudged.empty())
-      return out_.say("Cannot tell yet: too few cases have run with and without it.");
+      return out_.say(found_.unreached.empty()
+                          ? "Cannot tell yet: too few cases have run with and without it."
+                          : "Cannot tell yet: without it, the suite ends before a test that fails.");
     if (one == nullptr) {
       out_.say("Cannot tell yet: a case was skipped on one side only:");
       return quote(unjudged_words());
@@ -188,6 +190,8 @@ class AnswerWriter {
                                              : "failed, not sure:",
                                       one.failure.full_name()));
       }
+    for (const std::string& test : found_.unreached)
+      entries.push_back("failed, not reached without: " + test);
     list("Other differences:", entries);
   }
 

@@ -73,6 +73,7 @@ PatchVerdict verdict_on(const PatchAnswer& answer) {
       found.compared.empty() || found.not_run > 0)
     return cannot_tell;
   if (has(false, State::sure)) return mends;
+  if (!found.unreached.empty()) return cannot_tell;
   const bool any_ran =
       std::ranges::any_of(answer.lines, [](const LineRun& run) { return !run.cases.empty(); });
   return !any_ran && std::ranges::any_of(answer.lines, &LineRun::missed) ? not_run : no_difference;
@@ -117,6 +118,7 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
            {{"compared", found.compared},
             {"fail_on_both", found.fail_alike},
             {"without_verdict", unjudged},
+            {"fail_and_not_reached_without", found.unreached},
             {"not_run", found.not_run}}},
           {"differences", differences},
           {"blamed_patches", blamed},

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <map>
 
+#include "run/suite_case.h"
+
 namespace o2lab {
 
 namespace {
@@ -13,6 +15,25 @@ constexpr double kSureOfPatch = 0.95;
 const CaseResult* named_in(const TrialResults& results, const std::string& name) {
   const auto at = std::ranges::find(results, name, &CaseResult::full_name);
   return at == results.end() ? nullptr : &*at;
+}
+
+/// Tests are compared one by one, so a suite itself fails only by what they do not tell.
+TrialResults without_count_of_tests(TrialResults results) {
+  CaseResult& suite = results.front();
+  if (results.size() > 1 && std::erase_if(suite.messages, is_count_of_failed_tests) > 0 &&
+      suite.counts_as_failure() &&
+      std::ranges::all_of(suite.messages, [](const Finding& one) { return one.kind == FindingKind::note; })) {
+    suite.verdict = Verdict::pass;
+    suite.failure = FailureClass::none;
+  }
+  return results;
+}
+
+/// False if the lab failed, or the suite itself did before it came to this test.
+bool tells_of(const TrialResults& results, const CaseResult& test) {
+  if (!results.front().has_verdict()) return false;
+  const CaseResult* same = named_in(results, test.full_name());
+  return !results.front().counts_as_failure() || (same != nullptr && same->has_verdict());
 }
 
 /// The pairs after which a failure that comes at this rate on one side only is sure.
@@ -50,7 +71,7 @@ void PatchTrials::compare_looks(const Case& one) {
     std::map<std::string, const CaseResult*> others;
     for (const CaseResult& result : one.looks[worse ? 0 : 1]) others[result.full_name()] = &result;
     for (const CaseResult& result : one.looks[worse ? 1 : 0]) {
-      if (!result.counts_as_failure()) continue;
+      if (!result.counts_as_failure() || !tells_of(one.looks[worse ? 0 : 1], result)) continue;
       const FailureSignature signature = signature_of(result);
       const CaseResult* other = others[result.full_name()];
       const bool both = other != nullptr && other->counts_as_failure();
@@ -173,7 +194,8 @@ void PatchTrials::cannot_build(const PatchTrial& trial) {
   search_->cannot_tell(trial.patches);
 }
 
-void PatchTrials::take(const PatchTrial& trial, const TrialResults& results) {
+void PatchTrials::take(const PatchTrial& trial, const TrialResults& as_run) {
+  const TrialResults results = without_count_of_tests(as_run);
   --running_;
   Case& one = case_of(trial.test);
   const size_t side = trial.patches == 0 ? 0 : 1;
@@ -183,15 +205,15 @@ void PatchTrials::take(const PatchTrial& trial, const TrialResults& results) {
   } else if (trial.step == PatchTrial::Step::search) {
     // Another failure says nothing about the patch that brings this one.
     const bool fails = shows(*broken_, results);
-    if (results.front().has_verdict() && fails == shows_same(*broken_, results))
+    if (tells_of(results, broken_->found.failure) && fails == shows_same(*broken_, results))
       search_->add_trial(trial.patches, fails);
   } else {
     for (Suspect& suspect : suspects_) {
       if (suspect.found.test != trial.test) continue;
       CaseResult seen;
-      seen.verdict = !results.front().has_verdict() ? Verdict::error
-                     : shows(suspect, results)      ? Verdict::fail
-                                                    : Verdict::pass;
+      seen.verdict = !tells_of(results, suspect.found.failure) ? Verdict::error
+                     : shows(suspect, results)                 ? Verdict::fail
+                                                               : Verdict::pass;
       if (side == (suspect.found.worse ? 0U : 1U) && shows_same(suspect, results))
         suspect.on_other_side = true;
       // The first look is no part of it: the case was chosen for what that showed.
@@ -241,10 +263,16 @@ PatchFindings PatchTrials::findings() const {
       lost.verdict = Verdict::skip;
       if (after == nullptr) lost.messages = {{"the suite no longer reports it"}};
     }
+    for (const CaseResult& after : one.looks[1])
+      if (after.counts_as_failure() && !tells_of(one.looks[0], after))
+        out.unreached.push_back(after.full_name());
     out.least_nodes = out.compared.empty() ? with.nodes : std::min(out.least_nodes, with.nodes);
     out.most_nodes = std::max(out.most_nodes, with.nodes);
     out.compared.push_back(one.name);
-    if (without.counts_as_failure() && with.counts_as_failure()) out.fail_alike.push_back(one.name);
+    if (std::ranges::all_of(one.looks, [](const TrialResults& look) {
+          return std::ranges::any_of(look, &CaseResult::counts_as_failure);
+        }))
+      out.fail_alike.push_back(one.name);
   }
   std::map<const Suspect*, size_t> listed;
   for (const Suspect& suspect : suspects_) {

@@ -53,6 +53,7 @@ struct PatchFindings {
   std::vector<std::string> compared;    ///< cases with a verdict on both sides
   std::vector<std::string> fail_alike;  ///< those of them that failed on both
   std::vector<CaseResult> unjudged;     ///< the lab failed, or the case was skipped on one side only
+  std::vector<std::string> unreached;   ///< tests that fail with the patches; without, the suite ends before
   size_t not_run = 0;                   ///< cases that were left when the answer was known
   int least_nodes = 0, most_nodes = 0;
   /// The first sure failure comes with a patch from `first_blamed` to `last_blamed`, counted from 1; 0:
@@ -78,7 +79,7 @@ class PatchTrials {
   void know_without(const std::string& test, const TrialResults& results);
   /// None: nothing to run until more results are in, or nothing at all.
   std::optional<PatchTrial> next();
-  void take(const PatchTrial& trial, const TrialResults& results);
+  void take(const PatchTrial& trial, const TrialResults& as_run);
   /// Takes back a trial of the search whose kernel does not compile.
   void cannot_build(const PatchTrial& trial);
   bool answered() const { return running_ == 0 && !choose(); }

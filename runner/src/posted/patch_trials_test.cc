@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "posted/patch_trials.h"
 
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <random>
@@ -42,6 +43,7 @@ struct Played {
       running.erase(at);
     }
     EXPECT_TRUE(plan_to_play.answered());
+    answer.posting.titles = {"a patch"};
     answer.findings = found = plan_to_play.findings();
   }
   PatchVerdict verdict() const { return verdict_on(answer); }
@@ -140,6 +142,50 @@ TEST(PatchTrials, TestsOfASuiteAreComparedOneByOne) {
   EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
   ASSERT_EQ(played.found.differences.size(), 1U);
   EXPECT_EQ(played.found.differences[0].failure.name, "s/new");
+}
+
+/// A suite whose tests end so; `own`: what else fails it.
+TrialResults suite_of(const std::map<std::string, std::string>& tests, const std::string& own = "") {
+  TrialResults out{ended("Suite.s", own)};
+  std::vector<std::string> failed;
+  for (const auto& [name, failure] : tests) {
+    out.push_back(ended("Suite.s/" + name, failure));
+    if (!failure.empty()) failed.push_back(name);
+  }
+  if (failed.empty()) return out;
+  out[0] = ended("Suite.s", fmt::format("{} of {} tests failed: {}", failed.size(), tests.size(),
+                                        fmt::join(failed, ", ")));
+  if (!own.empty()) out[0].messages.push_back({.text = own, .kind = FindingKind::audit});
+  return out;
+}
+
+Played suite_played(const TrialResults& without, const TrialResults& with) {
+  return {{{}, {"Suite.s"}}, [&](const PatchTrial& trial) { return trial.patches > 0 ? with : without; }};
+}
+
+TEST(PatchTrials, TheCountOfFailedTestsIsNoFailureOfItsOwn) {
+  const TrialResults two = suite_of({{"a", "short read"}, {"b", "old"}}),
+                     one = suite_of({{"a", ""}, {"b", "old"}});
+  EXPECT_TRUE(answer_text(suite_played(two, one).answer).starts_with("It mends Suite.s/a. Without"));
+  EXPECT_TRUE(
+      answer_text(suite_played(one, two).answer).starts_with("It breaks Suite.s/a:\n\n  short read\n"));
+  EXPECT_EQ(suite_played(one, one).found.fail_alike, std::vector<std::string>{"Suite.s"});
+}
+
+TEST(PatchTrials, AFailingTestHidesNoFailureOfTheSuiteItself) {
+  const Played played = suite_played(suite_of({{"a", "old"}}), suite_of({{"a", "old"}}, "fsck finds damage"));
+  EXPECT_TRUE(answer_text(played.answer).starts_with("It breaks Suite.s:\n\n  fsck finds damage\n"));
+}
+
+TEST(PatchTrials, ATestThatTheBaseNeverReachesIsNotBroken) {
+  const TrialResults oops = suite_of({{"a", ""}}, "oops");
+  const Played played = suite_played(oops, suite_of({{"a", ""}, {"b", "old"}}));
+  EXPECT_EQ(played.verdict(), PatchVerdict::mends);
+  EXPECT_NE(answer_text(played.answer).find("failed, not reached without: Suite.s/b"), std::string::npos);
+  EXPECT_EQ(suite_played(oops, suite_of({{"a", ""}, {"b", "old"}}, "oops")).verdict(),
+            PatchVerdict::cannot_tell);
+  EXPECT_EQ(suite_played(suite_of({{"a", ""}}), suite_of({{"a", ""}, {"b", "new"}})).verdict(),
+            PatchVerdict::breaks);
 }
 
 TEST(PatchTrials, FindsThePatchOfASeries) {

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
+#include "base/pattern.h"
 #include "base/process.h"
 #include "base/valid_text.h"
 #include "run/lab_record.h"
@@ -185,6 +186,11 @@ void run_suite(Lab& lab) {
 }
 
 }  // namespace
+
+bool is_count_of_failed_tests(const Finding& finding) {
+  static const Pattern count("^[0-9]+ of [0-9]+ tests failed: ");
+  return count.first(finding.text).has_value();
+}
 
 void judge_tests_by(std::function<void(CaseResult&)> judge) {
   judge_of_tests() = std::move(judge);

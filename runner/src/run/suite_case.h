@@ -28,4 +28,7 @@ std::string register_suite(SuiteProgram program, const fs::path& topology);
 /// fails as expected does not fail it.
 void judge_tests_by(std::function<void(CaseResult&)> judge);
 
+/// Whether this finding of a suite only sums up its tests: "3 of 40 tests failed: a, b, c".
+bool is_count_of_failed_tests(const Finding& finding);
+
 }  // namespace o2lab
