@@ -10,6 +10,7 @@
 #include "base/trimmed.h"
 #include "base/valid_text.h"
 #include "cluster/builds.h"
+#include "run/admission.h"
 #include "run/labs.h"
 #include "suite/test_result.h"
 
@@ -28,6 +29,12 @@ std::vector<PatchMemory::Candidate> candidates_of(const PatchQuestion::Options& 
   return out;
 }
 
+/// The name try-HASH does not tell whether a kernel is a slow one.
+RunOptions by_flavour(RunOptions run) {
+  run.flavour = load_kernel(run.repository, run.flavour).info.value("flavour", run.flavour);
+  return run;
+}
+
 }  // namespace
 
 PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds,
@@ -41,7 +48,8 @@ PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, Patc
       probes_(lines_,
               places_of(load_kernel(run.repository, builds.kernel(options.trials.patches)).dir / "modules",
                         LineProbes::wanted(lines_))),
-      trials_(options.trials, memory_.right_cases_first(candidates_of(options), lines_)) {
+      trials_(options.trials, memory_.right_cases_first(candidates_of(options), lines_)),
+      fits_(fits_this_host(by_flavour(run))) {
   if (probes_.empty()) return;
   const std::string& patched = builds.kernel(options.trials.patches);
   const fs::path dir = probes_.add_to_kernel(load_kernel(run.repository, patched).dir);
@@ -51,13 +59,13 @@ PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, Patc
   fs::create_directory_symlink(dir, link);
 }
 
-const CaseSpec& PatchQuestion::spec_of_case(const std::string& test) const {
-  return (*std::ranges::find(options_.cases, test, &RegisteredCase::full_name))->spec;
+const RegisteredCase& PatchQuestion::case_named(const std::string& test) const {
+  return **std::ranges::find(options_.cases, test, &RegisteredCase::full_name);
 }
 
 std::string PatchQuestion::key_of(const std::string& test) const {
   return fmt::format("{}\n{}\n{}", run_key_, test,
-                     read_file_or_empty(run_.repository / spec_of_case(test).file));
+                     read_file_or_empty(run_.repository / case_named(test).spec.file));
 }
 
 void PatchQuestion::begin(Labs& labs) {
@@ -77,7 +85,8 @@ void PatchQuestion::begin(Labs& labs) {
 }
 
 std::optional<Trial> PatchQuestion::next(const Trial*) {
-  while (const std::optional<PatchTrial> trial = trials_.next()) {
+  const auto fits = [this](const std::string& test) { return fits_(running_, case_named(test)); };
+  while (const std::optional<PatchTrial> trial = trials_.next(fits)) {
     const bool looks = trial->step == PatchTrial::Step::look;
     std::string kernel;
     try {
@@ -88,6 +97,7 @@ std::optional<Trial> PatchQuestion::next(const Trial*) {
       continue;
     }
     begun_.push_back(*trial);
+    running_.push_back(&case_named(trial->test));
     // What decides has no probes, and boots: trials from one checkpoint would not be independent. One of them
     // keeps the state of a failure.
     return Trial{.test = trial->test,
@@ -102,6 +112,7 @@ std::optional<Trial> PatchQuestion::next(const Trial*) {
 
 void PatchQuestion::take(const Trial& trial, CaseResult& result) {
   const PatchTrial& ours = begun_.at(static_cast<size_t>(trial.side));
+  running_.erase(std::ranges::find(running_, &case_named(trial.test)));
   result.flavour = trial.kernel;  // also if the lab died
   RunResult alone;
   alone.cases = {result};
@@ -118,7 +129,7 @@ void PatchQuestion::take(const Trial& trial, CaseResult& result) {
 
 /// The steps of a short script; otherwise how to run the case.
 std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
-  const CaseSpec& spec = spec_of_case(difference.test);
+  const CaseSpec& spec = case_named(difference.test).spec;
   if (options_.is_suite) return {};
   const bool is_script = spec.file.ends_with(".sh");
   std::vector<std::string> steps;

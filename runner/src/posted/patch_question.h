@@ -32,7 +32,7 @@ class PatchQuestion : public Question {
   Answer answer(Labs& labs) override;
 
  private:
-  const CaseSpec& spec_of_case(const std::string& test) const;
+  const RegisteredCase& case_named(const std::string& test) const;
   std::string key_of(const std::string& test) const;
   std::vector<std::string> way_to(const Difference& difference);
 
@@ -44,6 +44,8 @@ class PatchQuestion : public Question {
   const std::vector<ChangedLine> lines_;
   LineProbes probes_;
   PatchTrials trials_;
+  const std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_;
+  std::vector<const RegisteredCase*> running_;
   std::string probed_;  ///< name of the kernel with probes; empty if no line takes one
   std::string run_key_;
   fs::path run_dir_;

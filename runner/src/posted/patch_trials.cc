@@ -178,9 +178,9 @@ std::optional<PatchTrial> PatchTrials::choose() const {
   return choose_repeat(false);
 }
 
-std::optional<PatchTrial> PatchTrials::next() {
+std::optional<PatchTrial> PatchTrials::next(const std::function<bool(const std::string&)>& fits) {
   std::optional<PatchTrial> trial = choose();
-  if (!trial) return trial;
+  if (!trial || (fits && !fits(trial->test))) return std::nullopt;
   Case& one = case_of(trial->test);
   if (trial->step == PatchTrial::Step::look) one.begun.at(trial->patches == 0 ? 0 : 1) = true;
   if (trial->step == PatchTrial::Step::repeat) ++one.repeats;

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -77,8 +78,9 @@ class PatchTrials {
 
   /// Takes the place of the first run of this case without the patches.
   void know_without(const std::string& test, const TrialResults& results);
-  /// None: nothing to run until more results are in, or nothing at all.
-  std::optional<PatchTrial> next();
+  /// None: nothing to run until more results are in, or nothing at all. `fits`: whether the host has room for
+  /// this case now.
+  std::optional<PatchTrial> next(const std::function<bool(const std::string&)>& fits = {});
   void take(const PatchTrial& trial, const TrialResults& as_run);
   /// Takes back a trial of the search whose kernel does not compile.
   void cannot_build(const PatchTrial& trial);

@@ -69,6 +69,15 @@ TEST(PatchTrials, WhatEndsAlikeRunsOnceOnEachSideAndWhatIsKnownNotAtAll) {
   EXPECT_EQ(played.verdict(), PatchVerdict::no_difference);
 }
 
+TEST(PatchTrials, ATrialThatDoesNotFitWaits) {
+  PatchTrials plan({}, kCases);
+  EXPECT_EQ(plan.next().value().patches, 1U);
+  EXPECT_FALSE(plan.next([](const std::string& test) { return test != "A.a"; }));
+  const PatchTrial held = plan.next([](const std::string&) { return true; }).value();
+  EXPECT_EQ(held.test, "A.a");
+  EXPECT_EQ(held.patches, 0U);
+}
+
 TEST(PatchTrials, ASureFailureEndsTheRun) {
   const Played played({{}, kCases},
                       failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
