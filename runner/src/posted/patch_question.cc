@@ -37,6 +37,13 @@ RunOptions by_flavour(RunOptions run) {
 
 }  // namespace
 
+std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
+  const std::string topology = topology_in(one.spec, run.topology);
+  return fmt::format("{} {} {}\n{}", one.full_name(), topology,
+                     load_image(run.repository, find_topology(topology).image).info.value("hash", ""),
+                     read_file_or_empty(run.repository / one.spec.file));
+}
+
 PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds,
                              PatchAnswer& answer)
     : options_(options),
@@ -63,19 +70,16 @@ const RegisteredCase& PatchQuestion::case_named(const std::string& test) const {
   return **std::ranges::find(options_.cases, test, &RegisteredCase::full_name);
 }
 
-std::string PatchQuestion::key_of(const std::string& test) const {
-  return fmt::format("{}\n{}\n{}", run_key_, test,
-                     read_file_or_empty(run_.repository / case_named(test).spec.file));
-}
-
 void PatchQuestion::begin(Labs& labs) {
   const RunResult& run = labs.result();
   run_dir_ = labs.run_dir();
-  run_key_ =
+  const std::string run_key =
       fmt::format("{} {} {} {}", run.kernel.hash, run.image_hash, run.accel, json_text(run.topology_values));
   size_t kept = 0;
   for (const RegisteredCase* one : options_.cases) {
-    const auto results = options_.is_suite ? std::nullopt : memory_.without_patch(key_of(one->full_name()));
+    if (options_.is_suite) break;
+    const std::string& key = keys_[one->full_name()] = run_key + "\n" + key_of_case(run_, *one);
+    const auto results = memory_.without_patch(key);
     if (!results) continue;
     trials_.know_without(one->full_name(), *results);
     ++kept;
@@ -119,7 +123,7 @@ void PatchQuestion::take(const Trial& trial, CaseResult& result) {
   const TrialResults results = with_tests(alone, run_dir_).cases;
   trials_.take(ours, results);
   if (trial.kernel == probed_) probes_.add_case_dir(trial.test, run_dir_ / result.folder());
-  if (ours.patches == 0 && !options_.is_suite) memory_.keep_without_patch(key_of(trial.test), results);
+  if (ours.patches == 0 && !options_.is_suite) memory_.keep_without_patch(keys_.at(trial.test), results);
   const std::string side = ours.patches == 0                         ? "without"
                            : ours.patches == options_.trials.patches ? "with"
                                                                      : fmt::format("up to {}", ours.patches);

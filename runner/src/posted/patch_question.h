@@ -13,6 +13,9 @@
 
 namespace o2lab {
 
+/// What a kept result depends on beside the run: the case, its topology and the image that it boots.
+std::string key_of_case(const RunOptions& run, const RegisteredCase& one);
+
 /// What does a posting break or mend? Turns the trials of PatchTrials into those of labs, and fills in the
 /// answer.
 class PatchQuestion : public Question {
@@ -33,7 +36,6 @@ class PatchQuestion : public Question {
 
  private:
   const RegisteredCase& case_named(const std::string& test) const;
-  std::string key_of(const std::string& test) const;
   std::vector<std::string> way_to(const Difference& difference);
 
   const Options options_;
@@ -46,8 +48,8 @@ class PatchQuestion : public Question {
   PatchTrials trials_;
   const std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_;
   std::vector<const RegisteredCase*> running_;
-  std::string probed_;  ///< name of the kernel with probes; empty if no line takes one
-  std::string run_key_;
+  std::string probed_;                       ///< name of the kernel with probes; empty if no line takes one
+  std::map<std::string, std::string> keys_;  ///< of each case in memory_
   fs::path run_dir_;
   std::vector<PatchTrial> begun_;  ///< by Trial::side
 };

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "posted/try_patch.h"
+
+#include <gtest/gtest.h>
+
+namespace o2lab::try_patch_test {
+
+TEST(TryPatch, AKeptResultGoesWithTheImageThatItsCaseBoots) {
+  const TemporaryDir repository(fs::temp_directory_path());
+  const auto build = [&](const char* image, const char* hash) {
+    const fs::path dir = repository.path() / "build/image" / image;
+    fs::create_directories(dir);
+    write_file(dir / "root.erofs", "");
+    write_file(dir / "image.json", nlohmann::json{{"hash", hash}}.dump());
+  };
+  RunOptions run;
+  run.repository = repository.path();
+  RegisteredCase usual;
+  usual.spec.file = "case.cc";
+  RegisteredCase on_stack = usual;
+  on_stack.spec.topology = "stack-three-node";
+  build("default", "1");
+  build("stack", "2");
+  const std::string of_usual = key_of_case(run, usual), of_stack = key_of_case(run, on_stack);
+  build("stack", "3");
+  EXPECT_EQ(key_of_case(run, usual), of_usual);
+  EXPECT_NE(key_of_case(run, on_stack), of_stack);
+}
+
+}  // namespace o2lab::try_patch_test
