@@ -24,7 +24,8 @@ change() { # FILE SED_SCRIPT TITLE
 }
 says() { [[ $(tr -s '\n ' ' ' <"$1") == *"$2"* ]]; } # FILE TEXT
 
-change resize.c 's/if \(new_clusters == 0\)/if (!new_clusters)/' 'shorten a test in ocfs2_group_extend()'
+# The comment moves lines: modules that equal those of the base would not be run.
+change resize.c 's,if \(new_clusters == 0\),/* Nothing to add. */\n\tif (!new_clusters),' 'shorten a test in ocfs2_group_extend()'
 change namei.c 's/mode \| S_IFDIR/S_IFDIR | mode/' 'name the type of a new directory first'
 change dlmglue.c 's/^\t\toi->ip_dir_lock_gen\+\+;/\t\tif (lockres->l_level == DLM_LOCK_EX)\n\t&/' 'keep negative dentries where nothing has changed'
 change dlmglue.c 's/"generation: %u/"directory generation: %u/' 'say which generation is logged'

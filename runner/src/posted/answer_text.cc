@@ -51,6 +51,11 @@ class AnswerWriter {
  private:
   const char* it() const { return answer_.posting.titles.size() == 1 ? "the patch" : "the series"; }
 
+  bool probes_tell() const {
+    return std::ranges::any_of(answer_.lines,
+                               [](const LineRun& run) { return run.measured || !run.cases.empty(); });
+  }
+
   std::string patch_named(size_t number) const {
     const std::vector<std::string>& titles = answer_.posting.titles;
     return fmt::format("Patch {} of {}, \"{}\",", number, titles.size(), titles.at(number - 1));
@@ -91,7 +96,10 @@ class AnswerWriter {
       case PatchVerdict::cannot_tell:
         return cannot_tell();
       case PatchVerdict::no_difference:
-        return out_.say(fmt::format("No difference in {}.", so_many(found_.compared.size(), "case")));
+        return out_.say(fmt::format("No difference in {}{}.", so_many(found_.compared.size(), "case"),
+                                    probes_tell() ? ""
+                                                  : ", but probes cannot tell which lines ran: the change is "
+                                                    "no statement in a module of the cluster"));
       case PatchVerdict::not_run:
         return out_.say(fmt::format(
             "No case ran a line that {} changes{}. So this shows only that it compiles, and that {} "
@@ -100,6 +108,10 @@ class AnswerWriter {
             so_many(found_.compared.size(), "case"), found_.compared.size() == 1 ? "s" : ""));
       case PatchVerdict::no_change:
         return out_.say("It changes no code. Nothing was run.");
+      case PatchVerdict::same_kernel:
+        return out_.say(
+            "No case ran it: the base does not compile this change, or makes the same code of it. Kernel and "
+            "modules are the same with and without.");
       case PatchVerdict::in_already:
         return out_.say("It is in the base already. Nothing was run.");
       case PatchVerdict::does_not_apply:
@@ -223,7 +235,8 @@ class AnswerWriter {
     // A case that a failure has ended says little of what cases can run.
     if (verdict_ == PatchVerdict::breaks) return;
     out_.gap();
-    if (ran + missed == 0)
+    if (!probes_tell() && verdict_ == PatchVerdict::no_difference) return;
+    if (!probes_tell())
       return out_.say("Probes cannot tell whether a case ran the change: it is no statement in a module.");
     const std::string rest = unknown == 0 ? "" : fmt::format(" Probes cannot tell of {}.", unknown);
     if (verdict_ == PatchVerdict::not_run) return list("", missed_ranges());

@@ -13,10 +13,11 @@ struct PatchVerdictRow {
   int code;
 };
 /// In the order of PatchVerdict.
-constexpr std::array<PatchVerdictRow, 12> kPatchVerdicts{{{"no_difference", 0},
+constexpr std::array<PatchVerdictRow, 13> kPatchVerdicts{{{"no_difference", 0},
                                                           {"not_run", 0},
                                                           {"mends", 0},
                                                           {"no_change", 0},
+                                                          {"same_kernel", 0},
                                                           {"breaks", 1},
                                                           {"does_not_apply", 2},
                                                           {"in_already", 2},
@@ -61,6 +62,7 @@ PatchVerdict verdict_on(const PatchAnswer& answer) {
   if (fit == "needs_whole") return needs_whole_kernel;
   if (!answer.held_back.empty()) return held_back;
   if (!answer.compile_error.empty()) return does_not_compile;
+  if (answer.same_kernel) return same_kernel;
   const PatchFindings& found = answer.findings;
   const auto has = [&](bool worse, State state) {
     return std::ranges::any_of(

@@ -19,6 +19,7 @@ struct PatchAnswer {
   PatchFit fit;
   std::string held_back;  ///< a file of the build that it changes, which --watch does not run unattended
   std::string compile_error;
+  bool same_kernel = false;  ///< vmlinux and modules are those of the base
   std::vector<std::string> warnings;
   PatchFindings findings;
   std::vector<LineRun> lines;
@@ -34,6 +35,7 @@ enum class PatchVerdict {
   not_run,  ///< no difference, but no case ran a changed line
   mends,
   no_change,
+  same_kernel,
   breaks,
   does_not_apply,
   in_already,

@@ -128,6 +128,30 @@ To repeat: o2lab try rest.mbx
   EXPECT_TRUE(answer_json(answer).at("lines").at(3).at("ran").is_null());
 }
 
+TEST(PatchAnswer, CodeThatProbesCannotSeeIsInTheFirstLine) {
+  PatchAnswer answer = tried();
+  answer.lines = {line(1, {})};
+  answer.lines[0].measured = false;
+  expect_answer(answer, 0, R"(
+No difference in 2 cases, but probes cannot tell which lines ran: the
+change is no statement in a module of the cluster.
+
+Patch: ocfs2: free the rest
+It applies exactly.
+Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes.
+To repeat: o2lab try rest.mbx
+)");
+}
+
+TEST(PatchAnswer, TheBaseDoesNotCompileIt) {
+  PatchAnswer answer = tried();
+  answer.findings = {};
+  answer.same_kernel = true;
+  EXPECT_TRUE(answer_text(answer).starts_with("No case ran it: the base does not compile this change"));
+  EXPECT_EQ(answer_json(answer).at("verdict"), "same_kernel");
+  EXPECT_EQ(answer_json(answer).at("exit"), 0);
+}
+
 TEST(PatchAnswer, CannotTellYet) {
   PatchAnswer answer = tried();
   answer.findings.differences = {differs(Difference::State::unsure, 0)};

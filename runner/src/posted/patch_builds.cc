@@ -57,6 +57,13 @@ Posting read_posting(const fs::path& repository, const std::vector<std::string>&
   return out;
 }
 
+bool boot_the_same(const fs::path& one, const fs::path& other) {
+  const auto same = [&](const char* file) {
+    return read_file_or_empty(one / file) == read_file_or_empty(other / file);
+  };
+  return same("modules.erofs") && same("vmlinux") && same("bzImage");
+}
+
 PatchBuilds::PatchBuilds(fs::path repository, std::string base, bool whole, const StopFd& stop)
     : repository_(std::move(repository)),
       base_(std::move(base)),

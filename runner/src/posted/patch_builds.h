@@ -44,6 +44,9 @@ struct PatchFit {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PatchFit, outcome, patch, reason, offset, fuzz, loose_blanks, made_for,
                                    paths, outside, left_out)
 
+/// Whether the nodes would boot the same bytes from these two folders of build/kernel.
+bool boot_the_same(const fs::path& one, const fs::path& other);
+
 /// The kernels of one posting on one base, by kernel-config/try.sh. Progress goes to stderr.
 class PatchBuilds {
  public:

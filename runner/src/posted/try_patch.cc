@@ -96,8 +96,8 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   options.trials.patches = answer.posting.titles.size();
   options.trials.seed = run.seed;
   run.flavour = builds.kernel(0);
-  const std::string release = load_kernel(run.repository, run.flavour).release;
-  answer.version = release.substr(0, release.find('+'));
+  const KernelBuild base = load_kernel(run.repository, run.flavour);
+  answer.version = base.release.substr(0, base.release.find('+'));
   options.cases = setup.cases(run, answer.fit.paths);
   try {
     answer.warnings = builds.new_warnings(options.trials.patches);
@@ -106,6 +106,9 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
     answer.compile_error = compiler_words(error.what());
     return answer;
   }
+  answer.same_kernel =
+      boot_the_same(base.dir, load_kernel(run.repository, builds.kernel(options.trials.patches)).dir);
+  if (answer.same_kernel) return answer;
   // A smaller schedule of faults does not help to tell two kernels apart.
   run.shrink = 0;
   PatchQuestion question(options, run, builds, answer);

@@ -27,4 +27,15 @@ TEST(TryPatch, AKeptResultGoesWithTheImageThatItsCaseBoots) {
   EXPECT_NE(key_of_case(run, on_stack), of_stack);
 }
 
+TEST(TryPatch, KernelsDifferByVmlinuxOrModules) {
+  const TemporaryDir one(fs::temp_directory_path()), other(fs::temp_directory_path());
+  for (const char* file : {"vmlinux", "modules.erofs"}) {
+    write_file(one.path() / file, "old");
+    write_file(other.path() / file, "new");
+    EXPECT_FALSE(boot_the_same(one.path(), other.path())) << file;
+    write_file(other.path() / file, "old");
+    EXPECT_TRUE(boot_the_same(one.path(), other.path())) << file;
+  }
+}
+
 }  // namespace o2lab::try_patch_test
