@@ -14,7 +14,7 @@ namespace o2lab {
 /// All that `o2lab try` has found out about a posting.
 struct PatchAnswer {
   Posting posting;
-  std::string base;     ///< as the user named it
+  std::string base;     ///< as the user named it; once it is built, with the flavour that runs
   std::string version;  ///< of Linux; empty if no kernel was built
   PatchFit fit;
   std::string held_back;  ///< a file of the build that it changes, which --watch does not run unattended

@@ -72,6 +72,12 @@ std::string compiler_words(std::string text) {
 
 }  // namespace
 
+std::string base_as_built(const std::string& base, const std::string& flavour) {
+  const std::string named = base.substr(0, base.find('@'));
+  if (named == flavour || flavour == "stock") return base;
+  return named == "stock" ? flavour + base.substr(named.size()) : base + ", flavour " + flavour;
+}
+
 std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<std::string>& inputs,
                                      const StopFd& stop) {
   RunOptions run = setup.run;
@@ -97,6 +103,7 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   options.trials.seed = run.seed;
   run.flavour = builds.kernel(0);
   const KernelBuild base = load_kernel(run.repository, run.flavour);
+  answer.base = base_as_built(setup.base, base.info.value("flavour", "stock"));
   answer.version = base.release.substr(0, base.release.find('+'));
   options.cases = setup.cases(run, answer.fit.paths);
   try {

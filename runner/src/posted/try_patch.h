@@ -25,6 +25,9 @@ struct TrySetup {
   std::vector<std::string> typed_options;  ///< those that matter to who repeats it
 };
 
+/// The name of a base that was built as `flavour`: with --whole, lab takes the place of stock.
+std::string base_as_built(const std::string& base, const std::string& flavour);
+
 /// Reads, applies, builds and runs a posting. `inputs`: files and folders, or - for standard input. Returns
 /// nothing if the user interrupted it. Throws an input error for what is no patch.
 std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<std::string>& inputs,

@@ -38,4 +38,12 @@ TEST(TryPatch, KernelsDifferByVmlinuxOrModules) {
   }
 }
 
+TEST(TryPatch, TheBaseIsNamedAsItRan) {
+  EXPECT_EQ(base_as_built("stock@none", "stock"), "stock@none");
+  EXPECT_EQ(base_as_built("stock@none", "lab"), "lab@none");
+  EXPECT_EQ(base_as_built("debug@none", "debug"), "debug@none");
+  EXPECT_EQ(base_as_built("7.3", "stock"), "7.3");
+  EXPECT_EQ(base_as_built("7.3", "lab"), "7.3, flavour lab");
+}
+
 }  // namespace o2lab::try_patch_test
