@@ -178,6 +178,14 @@ apply() { # SERIES_DIR
   if [[ -s $dir/changes.diff ]]; then finish applies; else finish no_change; fi
 }
 
+# announce_whole LINK: a flavour that is built lends its vmlinux to its variants.
+announce_whole() {
+  local kernels=${here%/*}/build/kernel cpus=${JOBS:-$(nproc)}
+  if [[ $KERNEL == stock || -e $kernels/$1 || (-n $own_name && -e $kernels/$KERNEL) ]]; then return; fi
+  # CPU minutes of the smallest and the largest flavour.
+  notice "the base is compiled whole, once: $(((24 + cpus - 1) / cpus)) to $(((40 + cpus - 1) / cpus)) minutes on this host, unless the cache has it"
+}
+
 build() { # COUNT
   local exact=("$dir"/exact/*) patch mode=--modules link
   exact=("${exact[@]:0:$1}")
@@ -187,6 +195,7 @@ build() { # COUNT
   if [[ ${WHOLE:-} == yes ]]; then mode=--whole; fi
   link=try-$({ printf '%s\n' "$base" "$mode" "${KERNEL_SRC:-}" "${SERIES:-}"; cat /dev/null "${exact[@]}"; } | hash_of)
   if (($1 == 0)) && [[ -n $own_name ]]; then link=$own_name; fi
+  if (($1 == 0)); then announce_whole "$link"; fi
   if [[ $link == "$KERNEL" ]]; then "$here/build.sh"; else KERNEL_LINK=$link "$here/build.sh" "$mode"; fi
   printf 'kernel: what was asked is ready: %s\n' "$link"
 }

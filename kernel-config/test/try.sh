@@ -38,6 +38,15 @@ test_try_fits() {
   expect_same 'the first two' "$(jq -c '[.patches[].name]' "$repo/build/kernel/${out##*: }/build.json")" '["0001-0.diff"]'
 }
 
+test_try_announces_a_whole_kernel() {
+  fresh try_announces_a_whole_kernel
+  expect_fit .outcome applies "$(diff_of 5)"
+  JOBS=2 try_sh build 0
+  expect_says 'the base is compiled whole, once: 12 to 20 minutes on this host'
+  try_sh build 0
+  expect_same 'announcements once it is built' "$(count_of 'compiled whole')" 0
+}
+
 test_try_series_as_one() {
   fresh try_series_as_one
   # Left out because it is in already, the revert would leave the patch that it takes back.

@@ -13,6 +13,7 @@
 #include "cli/run.h"
 #include "cli/selection.h"
 #include "cli/suite.h"
+#include "cluster/builds.h"
 #include "posted/try_patch.h"
 #include "posted/watched_folder.h"
 #include "run/ask.h"
@@ -150,9 +151,13 @@ int run_try(const TryArguments& own, const StopFd& stop) {
                  .base = own.base,
                  .whole = own.whole,
                  .unattended = !own.watch.empty(),
+                 .make_ready =
+                     [&] {
+                       make_ready(options.run, stop);
+                       load_image(options.run.repository, "default");
+                     },
                  .cases =
                      [&](const RunOptions& run, const std::vector<std::string>& paths) {
-                       make_ready(options.run, stop);
                        return cases_that_fit(
                            options.patterns.empty() ? names_for_paths(options, usual, paths) : usual, run,
                            // One mail must not end a watch.

@@ -101,6 +101,7 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   PatchQuestion::Options options = setup.question;
   options.trials.patches = answer.posting.titles.size();
   options.trials.seed = run.seed;
+  setup.make_ready();
   run.flavour = builds.kernel(0);
   const KernelBuild base = load_kernel(run.repository, run.flavour);
   answer.base = base_as_built(setup.base, base.info.value("flavour", "stock"));

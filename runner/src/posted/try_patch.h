@@ -18,6 +18,8 @@ struct TrySetup {
   std::string base;
   bool whole = false;       ///< compile whole kernels
   bool unattended = false;  ///< do not build what changes the build itself
+  /// Throws if this host cannot run nodes.
+  std::function<void()> make_ready;
   /// Returns the cases for a patch that changes these paths, on the kernel `run.flavour`.
   std::function<std::vector<const RegisteredCase*>(const RunOptions& run,
                                                    const std::vector<std::string>& paths)>
