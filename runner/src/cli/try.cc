@@ -83,10 +83,9 @@ std::vector<std::string> options_to_repeat(const TryArguments& options) {
   std::vector<std::string> out;
   if (options.base != kUsualBase) out.insert(out.end(), {"--base", options.base});
   if (options.whole) out.emplace_back("--whole");
-  if (options.selection != "lab-test") out.insert(out.end(), {"--selection", options.selection});
   for (auto word = options.line.args.begin(); word != options.line.args.end() && *word != "--"; ++word)
     for (const std::string name :
-         {"--cases", "--stack", "--fs", "--topology", "--suite", "--on", "--timeout"}) {
+         {"--cases", "--selection", "--stack", "--fs", "--topology", "--suite", "--on", "--timeout"}) {
       if (word->starts_with(name + "=")) out.push_back(*word);
       if (*word == name) out.insert(out.end(), word, word + 2);
     }
@@ -181,7 +180,8 @@ int try_command(Args& args) {
   args.add("--base", options.base,
            "A kernel of the lab (stock, debug@none, …), a version of Debian's kernel (7.3), or a tree")
       .shows_default();
-  args.add("--cases", options.patterns, "Only these cases: a name with * and ?, or a script; may be repeated")
+  args.add("--cases", options.patterns,
+           "Only these cases, nightly ones too: a name with * and ?, or a script; may be repeated")
       .repeatable();
   args.add("--selection", options.selection, "lab-test, or all: every case")
       .one_of({"lab-test", "all"})
@@ -216,6 +216,8 @@ int try_command(Args& args) {
   check_suite(options);
   options.trials.most_pairs = static_cast<unsigned>(pairs);
   const bool has_topology = !options.run.topology.empty();
+  // What the user names runs, nightly or not.
+  if (!options.patterns.empty()) options.selection = "all";
   if (options.suite.empty()) choose_cases(options, options.run);
   refuse_unknown(options.patterns);
   settle(options.run, args.line());
