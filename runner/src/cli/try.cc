@@ -44,38 +44,52 @@ std::string unfit_for_base(const RunOptions& run, const CaseSpec& spec) {
 }
 
 /// The usual cases run none of fs/dlm, fs/gfs2 and OCFS2's glue to fs/dlm.
-std::vector<std::string> names_for_paths(const RunArguments& options, const std::vector<std::string>& usual,
-                                         const std::vector<std::string>& paths) {
-  const auto count = [&](const char* folder) {
-    return std::ranges::count_if(paths, [&](const std::string& path) { return path.starts_with(folder); });
-  };
-  const auto of_dlm = count("fs/dlm/"), of_gfs2 = count("fs/gfs2/"), of_glue = count("fs/ocfs2/stack_user.c");
-  if (of_dlm + of_gfs2 + of_glue == 0) return usual;
-  StackChoice choice{{"dlm"}, {}};
-  if (of_dlm + of_gfs2 > 0) choice.file_systems.emplace_back("gfs2");
-  if (of_dlm + of_glue > 0) choice.file_systems.emplace_back("ocfs2");
-  std::vector<std::string> out = choose_stacks(choice, {}, options.selection != "lab-test");
-  if (of_dlm + of_gfs2 + of_glue < std::ssize(paths))
-    for (const std::string& name : usual)
-      if (std::ranges::count(out, name) == 0) out.push_back(name);
-  return out;
+bool needs_dlm(const std::string& path) {
+  return path.starts_with("fs/dlm/") || path.starts_with("fs/gfs2/") || path == "fs/ocfs2/stack_user.c";
 }
 
-std::vector<const RegisteredCase*> cases_that_fit(const std::vector<std::string>& names,
-                                                  const RunOptions& run, ErrorKind if_none) {
-  std::vector<const RegisteredCase*> out;
-  std::map<std::string, int> left_out;
+/// Empty if the usual cases will do.
+StackChoice stack_for_paths(const std::vector<std::string>& paths) {
+  const auto changes = [&](const char* folder) {
+    return std::ranges::any_of(
+        paths, [&](const std::string& path) { return needs_dlm(path) && path.starts_with(folder); });
+  };
+  if (std::ranges::none_of(paths, needs_dlm)) return {};
+  StackChoice choice{{"dlm"}, {}};
+  if (changes("fs/dlm/") || changes("fs/gfs2/")) choice.file_systems.emplace_back("gfs2");
+  if (changes("fs/dlm/") || changes("fs/ocfs2/")) choice.file_systems.emplace_back("ocfs2");
+  return choice;
+}
+
+CasesToTry cases_to_try(const TryArguments& own, const RunArguments& options,
+                        const std::vector<std::string>& usual, const RunOptions& run,
+                        const std::vector<std::string>& paths) {
+  const bool by_paths = options.patterns.empty();
+  const StackChoice stack =
+      by_paths ? stack_for_paths(paths) : StackChoice{options.stacks, options.file_systems};
+  std::vector<std::string> names;
+  if (by_paths) names = choose_stacks(stack, {}, options.selection != "lab-test");
+  if (!by_paths || !std::ranges::all_of(paths, needs_dlm))
+    for (const std::string& name : usual)
+      if (std::ranges::count(names, name) == 0) names.push_back(name);
+  CasesToTry out;
+  // First, as it registers cases, which moves the others.
+  if (options.selection == "lab-test")
+    for (const std::string& name : choose_stacks(stack, {}, true))
+      if (std::ranges::count(names, name) == 0 && unfit_for_base(run, find_case(name)->spec).empty())
+        ++out.further;
   for (const std::string& name : names) {
     const RegisteredCase* one = find_case(name);
     if (const std::string why = unfit_for_base(run, one->spec); why.empty())
-      out.push_back(one);
+      out.cases.push_back(one);
     else
-      ++left_out[why];
+      ++out.left_out[why];
   }
-  if (out.empty())
-    fail(if_none, "no case can run on {}{}", run.flavour,
-         left_out.empty() ? "" : ": one " + left_out.begin()->first);
-  for (const auto& [why, count] : left_out) fmt::print(stderr, "o2lab: left out ({}): {}\n", count, why);
+  // One mail must not end a watch.
+  if (out.cases.empty())
+    fail(own.watch.empty() ? ErrorKind::environment : ErrorKind::input, "no case can run on {}{}", own.base,
+         out.left_out.empty() ? "" : ": one " + out.left_out.begin()->first);
+  for (const auto& [why, count] : out.left_out) fmt::print(stderr, "o2lab: left out ({}): {}\n", count, why);
   return out;
 }
 
@@ -157,10 +171,7 @@ int run_try(const TryArguments& own, const StopFd& stop) {
                      },
                  .cases =
                      [&](const RunOptions& run, const std::vector<std::string>& paths) {
-                       return cases_that_fit(
-                           options.patterns.empty() ? names_for_paths(options, usual, paths) : usual, run,
-                           // One mail must not end a watch.
-                           own.watch.empty() ? ErrorKind::environment : ErrorKind::input);
+                       return cases_to_try(own, options, usual, run, paths);
                      },
                  .typed_options = options_to_repeat(own)};
   if (!own.watch.empty()) return answer_mails_in(own.watch, setup, own.json, stop);

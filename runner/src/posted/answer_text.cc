@@ -40,6 +40,7 @@ class AnswerWriter {
     findings_end_ = out_.lines().size();
     about_patch();
     about_base();
+    about_the_rest();
     out_.command("To repeat: " + answer_.repeat, "");
     std::vector<std::string> all = out_.lines();
     // Only endless names and titles come to this. The verdict, the base and the command stay.
@@ -288,6 +289,18 @@ class AnswerWriter {
       text += fmt::format(", {} failed with and without", found_.fail_alike.size());
     if (found_.not_run > 0) text += fmt::format("; {} more not run", found_.not_run);
     out_.say(text + ".", 2);
+  }
+
+  void about_the_rest() {
+    std::vector<std::string> parts;
+    if (const size_t cases = count_cases_left_out(answer_); cases > 0)
+      parts.push_back(so_many(cases, "case") + " that the base cannot run");
+    if (const size_t files = answer_.fit.left_out.size(); files > 0)
+      parts.push_back(so_many(files, "file") + " outside the build");
+    if (!parts.empty()) out_.say(fmt::format("Left out: {}.", fmt::join(parts, ", ")), 2);
+    if (answer_.further_cases > 0)
+      out_.say(fmt::format("--selection all has {} about this stack.",
+                           so_many(answer_.further_cases, "further case")));
   }
 
   const PatchAnswer& answer_;

@@ -81,6 +81,12 @@ PatchVerdict verdict_on(const PatchAnswer& answer) {
   return !any_ran && std::ranges::any_of(answer.lines, &LineRun::missed) ? not_run : no_difference;
 }
 
+size_t count_cases_left_out(const PatchAnswer& answer) {
+  size_t out = 0;
+  for (const auto& [why, count] : answer.cases_left_out) out += count;
+  return out;
+}
+
 double hours_to_tell(const Difference& difference, int labs) {
   return 2 * static_cast<double>(difference.pairs_needed) * to_seconds(difference.failure.waited()) / labs /
          3600;
@@ -121,7 +127,12 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
             {"fail_on_both", found.fail_alike},
             {"without_verdict", unjudged},
             {"fail_and_not_reached_without", found.unreached},
-            {"not_run", found.not_run}}},
+            {"not_run", found.not_run},
+            {"further_in_selection_all", answer.further_cases}}},
+          {"left_out",
+           {{"cases", count_cases_left_out(answer)},
+            {"why", answer.cases_left_out},
+            {"files", answer.fit.left_out.size()}}},
           {"differences", differences},
           {"blamed_patches", blamed},
           {"lines", lines},

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
@@ -22,6 +23,8 @@ struct PatchAnswer {
   bool same_kernel = false;  ///< vmlinux and modules are those of the base
   std::vector<std::string> warnings;
   PatchFindings findings;
+  std::map<std::string, size_t> cases_left_out;  ///< how many the base cannot run, by the reason
+  size_t further_cases = 0;  ///< that --selection all adds on the stack that the patch is about
   std::vector<LineRun> lines;
   std::vector<std::string> way;  ///< commands that show the first difference
   std::string stopped;           ///< why the host could not go on; empty if it could
@@ -51,6 +54,7 @@ const char* name_of(PatchVerdict verdict);
 /// 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4
 /// cannot tell yet.
 int exit_code(PatchVerdict verdict);
+size_t count_cases_left_out(const PatchAnswer& answer);
 /// How long the repetitions for an unsure difference would take on this host.
 double hours_to_tell(const Difference& difference, int labs);
 

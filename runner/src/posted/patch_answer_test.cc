@@ -152,6 +152,30 @@ TEST(PatchAnswer, TheBaseDoesNotCompileIt) {
   EXPECT_EQ(answer_json(answer).at("exit"), 0);
 }
 
+TEST(PatchAnswer, CountsWhatWasLeftOut) {
+  PatchAnswer answer = tried();
+  answer.lines = {line(1, {"A.a"})};
+  answer.cases_left_out = {{"needs the kernel debug", 2}, {"needs the stack image", 5}};
+  answer.fit.left_out = {"MAINTAINERS"};
+  answer.further_cases = 31;
+  expect_answer(answer, 0, R"(
+No difference in 2 cases.
+
+Cases ran 1 of 1 changed line of code.
+
+Patch: ocfs2: free the rest
+It applies exactly.
+Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes.
+Left out: 7 cases that the base cannot run, 1 file outside the build.
+--selection all has 31 further cases about this stack.
+To repeat: o2lab try rest.mbx
+)");
+  const nlohmann::json json = answer_json(answer);
+  EXPECT_EQ(json.at("left_out").at("cases"), 7);
+  EXPECT_EQ(json.at("left_out").at("files"), 1);
+  EXPECT_EQ(json.at("cases").at("further_in_selection_all"), 31);
+}
+
 TEST(PatchAnswer, CannotTellYet) {
   PatchAnswer answer = tried();
   answer.findings.differences = {differs(Difference::State::unsure, 0)};
@@ -193,7 +217,9 @@ TEST(PatchAnswer, NothingMakesItTooLong) {
     PatchAnswer answer = tried();
     answer.posting.title = answer.posting.missing = answer.fit.made_for = answer.base = wide;
     answer.posting.titles = answer.warnings = std::vector<std::string>(30, wide);
-    answer.way = {wide, wide, wide};
+    answer.way = answer.fit.left_out = {wide, wide, wide};
+    answer.cases_left_out = {{wide, 1000}};
+    answer.further_cases = 1000;
     answer.findings.differences.assign(30, differs(state, 5));
     answer.findings.differences[0].failure.name = answer.findings.differences[0].failure.messages[0].seen =
         wide;

@@ -106,7 +106,8 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   const KernelBuild base = load_kernel(run.repository, run.flavour);
   answer.base = base_as_built(setup.base, base.info.value("flavour", "stock"));
   answer.version = base.release.substr(0, base.release.find('+'));
-  options.cases = setup.cases(run, answer.fit.paths);
+  const CasesToTry chosen = setup.cases(run, answer.fit.paths);
+  options.cases = chosen.cases;
   try {
     answer.warnings = builds.new_warnings(options.trials.patches);
   } catch (const Error& error) {
@@ -117,6 +118,8 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   answer.same_kernel =
       boot_the_same(base.dir, load_kernel(run.repository, builds.kernel(options.trials.patches)).dir);
   if (answer.same_kernel) return answer;
+  answer.cases_left_out = chosen.left_out;
+  answer.further_cases = chosen.further;
   // A smaller schedule of faults does not help to tell two kernels apart.
   run.shrink = 0;
   PatchQuestion question(options, run, builds, answer);

@@ -10,6 +10,12 @@
 
 namespace o2lab {
 
+struct CasesToTry {
+  std::vector<const RegisteredCase*> cases;
+  std::map<std::string, size_t> left_out;  ///< see PatchAnswer
+  size_t further = 0;
+};
+
 /// How postings are tried.
 struct TrySetup {
   RunOptions run;
@@ -21,9 +27,7 @@ struct TrySetup {
   /// Throws if this host cannot run nodes.
   std::function<void()> make_ready;
   /// Returns the cases for a patch that changes these paths, on the kernel `run.flavour`.
-  std::function<std::vector<const RegisteredCase*>(const RunOptions& run,
-                                                   const std::vector<std::string>& paths)>
-      cases;
+  std::function<CasesToTry(const RunOptions& run, const std::vector<std::string>& paths)> cases;
   std::vector<std::string> typed_options;  ///< those that matter to who repeats it
 };
 
