@@ -23,8 +23,6 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kUsualBase = "stock@none";
-
 struct TryArguments : RunArguments {
   std::vector<std::string> inputs;
   std::string base = kUsualBase;

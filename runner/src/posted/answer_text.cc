@@ -167,7 +167,7 @@ class AnswerWriter {
                         ? ""
                         : " To see it, on " + so_many(static_cast<size_t>(one.failure.nodes), "node") + ":"));
     out_.gap();
-    for (const std::string& step : answer_.way) out_.command(step, "  ", 2);
+    for (const std::string& step : answer_.way) out_.command(step, "  ");
     out_.gap();
   }
 

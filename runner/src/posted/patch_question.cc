@@ -131,7 +131,7 @@ void PatchQuestion::take(const Trial& trial, CaseResult& result) {
              trial.test, result.verdict == Verdict::pass ? "" : ": " + one_line(result.reason(), 120));
 }
 
-/// The steps of a short script; otherwise how to run the case.
+/// The steps of a short script; otherwise how to try the patch on this case alone.
 std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
   const CaseSpec& spec = case_named(difference.test).spec;
   if (options_.is_suite) return {};
@@ -143,10 +143,9 @@ std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
   const bool fit =
       std::ranges::all_of(steps, [](const std::string& step) { return step.size() <= kAnswerColumns - 2; });
   if (!steps.empty() && steps.size() <= 3 && fit) return steps;
-  return {
-      typed_program() + " " +
-      shell_line({"run", is_script ? fs::proximate(run_.repository / spec.file).native() : difference.test,
-                  "--kernel", builds_.kernel(difference.worse ? options_.trials.patches : 0)})};
+  std::vector<std::string> words = options_.words_to_try_case;
+  words.push_back(is_script ? fs::proximate(run_.repository / spec.file).native() : difference.test);
+  return {typed_program() + " " + shell_line(words)};
 }
 
 Question::Answer PatchQuestion::answer(Labs& labs) {

@@ -23,8 +23,9 @@ class PatchQuestion : public Question {
   struct Options {
     PatchTrials::Options trials;
     std::vector<const RegisteredCase*> cases;
-    std::map<std::string, Duration> durations;  ///< as last seen
-    bool is_suite = false;                      ///< its results are not kept, as its files may change
+    std::map<std::string, Duration> durations;        ///< as last seen
+    bool is_suite = false;                            ///< its results are not kept, as its files may change
+    std::vector<std::string> words_to_try_case = {};  ///< see the function of that name
   };
   /// The kernels without and with all patches must compile.
   PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer);

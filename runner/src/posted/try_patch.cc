@@ -78,6 +78,19 @@ std::string base_as_built(const std::string& base, const std::string& flavour) {
   return named == "stock" ? flavour + base.substr(named.size()) : base + ", flavour " + flavour;
 }
 
+std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs) {
+  std::error_code none;
+  const bool one_file = inputs.size() == 1 && fs::is_regular_file(inputs.front(), none);
+  std::vector<std::string> out{"try", one_file ? fs::path(inputs.front()).filename().native() : "PATCH"};
+  if (setup.base != kUsualBase) out.insert(out.end(), {"--base", setup.base});
+  if (setup.whole) out.emplace_back("--whole");
+  // The default depends on the host and on the other cases.
+  out.insert(out.end(),
+             {"--topology", setup.run.topology.empty() ? std::string(kShortTimeouts) : setup.run.topology,
+              "--cases"});
+  return out;
+}
+
 std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<std::string>& inputs,
                                      const StopFd& stop) {
   RunOptions run = setup.run;
@@ -101,6 +114,7 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   PatchQuestion::Options options = setup.question;
   options.trials.patches = answer.posting.titles.size();
   options.trials.seed = run.seed;
+  options.words_to_try_case = words_to_try_case(setup, inputs);
   setup.make_ready();
   run.flavour = builds.kernel(0);
   const KernelBuild base = load_kernel(run.repository, run.flavour);

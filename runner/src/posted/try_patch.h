@@ -16,6 +16,8 @@ struct CasesToTry {
   size_t further = 0;
 };
 
+inline constexpr const char* kUsualBase = "stock@none";
+
 /// How postings are tried.
 struct TrySetup {
   RunOptions run;
@@ -33,6 +35,10 @@ struct TrySetup {
 
 /// The name of a base that was built as `flavour`: with --whole, lab takes the place of stock.
 std::string base_as_built(const std::string& base, const std::string& flavour);
+
+/// The arguments of o2lab that try the posting again on a host that has only its file, up to the name of a
+/// case.
+std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs);
 
 /// Reads, applies, builds and runs a posting. `inputs`: files and folders, or - for standard input. Returns
 /// nothing if the user interrupted it. Throws an input error for what is no patch.

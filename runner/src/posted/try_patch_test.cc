@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/shell_words.h"
+
 namespace o2lab::try_patch_test {
 
 TEST(TryPatch, AKeptResultGoesWithTheImageThatItsCaseBoots) {
@@ -44,6 +46,20 @@ TEST(TryPatch, TheBaseIsNamedAsItRan) {
   EXPECT_EQ(base_as_built("debug@none", "debug"), "debug@none");
   EXPECT_EQ(base_as_built("7.3", "stock"), "7.3");
   EXPECT_EQ(base_as_built("7.3", "lab"), "7.3, flavour lab");
+}
+
+TEST(TryPatch, ACaseIsTriedAgainWithThePatchFileAlone) {
+  const TemporaryDir mails(fs::temp_directory_path());
+  write_file(mails.path() / "fix.eml", "");
+  TrySetup setup;
+  setup.base = kUsualBase;
+  EXPECT_EQ(shell_line(words_to_try_case(setup, {mails.path() / "fix.eml"})),
+            "try fix.eml --topology short --cases");
+  setup.base = "7.3";
+  setup.whole = true;
+  setup.run.topology = "kernel-defaults";
+  EXPECT_EQ(shell_line(words_to_try_case(setup, {"-"})),
+            "try PATCH --base 7.3 --whole --topology kernel-defaults --cases");
 }
 
 }  // namespace o2lab::try_patch_test
