@@ -21,6 +21,14 @@ LAB_CASE(Gfs2, DamagedVolumeIsNamed, OnStack("dlm"), OnFileSystem("gfs2"), Night
   damage_inode(lab, kLastByteOfLinks, "\\5");
 }
 
+LAB_CASE(
+    Gfs2, DestroyedInodeIsNamed, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
+    Guards("the audit tells a file whose inode is destroyed from an inode that a dead node never wrote")) {
+  lab.expect_audit("fsck_clean", "Directory entry 'file'");
+  lab.expect_audit("fsck_clean", "is marked as an inode and holds none");
+  damage_inode(lab, 0, "bad!");
+}
+
 LAB_CASE(Gfs2, WithdrawIsAReportOfTheKernel, OnStack("dlm"), OnFileSystem("gfs2"), WithoutUmount(), Nightly(),
          Guards("the judge notices a node that finds a GFS2 volume inconsistent")) {
   lab.expect_report(ReportKind::ocfs2_error, "fatal: ");

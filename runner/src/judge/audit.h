@@ -44,6 +44,8 @@ struct VolumeFaults {
   /// Slots whose journal needs a replay. A node that unmounts leaves none, and first replays that of a dead
   /// node.
   std::set<int> dirty_journals;
+  /// What GFS2 is known to leave when a node dies, and what is damage otherwise (gfs2_check.h).
+  std::string left_by_death{};
 };
 /// Name of the audit that reports VolumeFaults::orphans.
 inline constexpr const char* kDeletedFilesGone = "deleted_files_gone";

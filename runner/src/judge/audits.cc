@@ -6,12 +6,12 @@
 
 #include <algorithm>
 
+#include "cluster/dlm_line.h"
 #include "cluster/stack.h"
 #include "judge/audit.h"
 #include "judge/dlm_audit.h"
 #include "judge/fence_audit.h"
 #include "judge/fence_order_audit.h"
-#include "judge/gfs2_check.h"
 #include "judge/node_event_audit.h"
 #include "judge/sbd_record.h"
 #include "judge/silence_audit.h"
@@ -43,9 +43,16 @@ bool has_no_cluster(const Scene& scene) {
   return scene.cluster == nullptr;
 }
 
-bool is_gfs2_replay(const Event& event) {
-  return event.is("console", "line") &&
-         event.fields.value("text", "").find(": Journal replayed in ") != std::string::npos;
+bool had_gfs2_replay(Scene& scene, int volume) {
+  const std::string of_volume = fmt::format(":{}.", gfs2_name(volume));
+  return !scene
+              .timeline([&](const Event& event) {
+                if (!event.is("console", "line")) return false;
+                const std::string text = event.fields.value("text", "");
+                return text.find(of_volume) != std::string::npos &&
+                       text.find(": Journal replayed in ") != std::string::npos;
+              })
+              .empty();
 }
 
 void views_agree(Scene& scene, AuditResult& result) {
@@ -102,14 +109,22 @@ void fsck_clean(Scene& scene, AuditResult& result) {
   for (int volume = 0; volume < scene.topology.volumes; ++volume) {
     const VolumeFaults faults = check_volume(scene.cluster->disk(volume).path());
     scene.orphans.push_back(faults.orphans);
-    if (only_statfs_is_wrong(faults.damage) && !scene.timeline(is_gfs2_replay).empty())
-      result.looked_at += fmt::format("; the statfs file of volume {} is wrong after a death", volume);
-    else if (!faults.damage.empty())
-      result.findings.push_back(faults.damage);
-    if (!faults.dirty_journals.empty() && scene.recovered.count(volume) > 0)
+    if (!faults.damage.empty()) result.findings.push_back(faults.damage);
+    if (!faults.left_by_death.empty()) {
+      const std::string found = fmt::format("volume {}: {}", volume, faults.left_by_death);
+      if (had_gfs2_replay(scene, volume))
+        result.looked_at += fmt::format("; {}, after a death", found);
+      else
+        result.findings.push_back(found);
+    }
+    if (faults.dirty_journals.empty()) continue;
+    if (scene.recovered.count(volume) > 0)
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
+    else if (scene.topology.file_system ==
+             "gfs2")  // fsck.gfs2 -n cannot tell damage from what is in a journal
+      audit_crashed_volume(scene.cluster->disk(volume), Deadline::of_host(120s));
   }
 }
 

@@ -13,14 +13,13 @@ bool is_gfs2_volume(const fs::path& image);
 /// What the output of fsck.gfs2 says. GFS2 frees the deleted files of a dead node only when it next needs
 /// their space, and fsck takes their blocks for leaked. So leaked blocks and the counts that follow from them
 /// are no damage beside such an inode (VolumeFaults::orphans), or on a volume that has `crashed`.
+/// VolumeFaults::left_by_death names wrong sums for df (cases/bugs/df-wrong-after-replay), and blocks that
+/// are marked as inodes and hold none: gfs2_create_inode() does these two in two transactions.
 VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed);
 
 /// As check_volume().
 VolumeFaults check_gfs2_volume(const fs::path& image);
 /// Replays the journals of this copy of a volume and returns the damage that is left; empty if there is none.
 std::string gfs2_damage_after_replay(const fs::path& copy, Deadline until);
-
-/// Whether this damage is no more than wrong sums for df. GFS2 can lose a dead node's share of them.
-bool only_statfs_is_wrong(const std::string& damage);
 
 }  // namespace o2lab

@@ -30,13 +30,36 @@ TEST(Gfs2Check, NothingExplainsOtherDamage) {
 
 TEST(Gfs2Check, TellsWrongSumsFromAnythingBesideThem) {
   const std::string sums =
-      "shared0.img: fsck.gfs2 -n: exit 4: The statfs file is wrong:\nCurrent statfs values:\n"
-      "blocks:  131032 (0x1ffd8)\nfree:    111799 (0x1b4b7)\ndinodes: 278 (0x116)\nThe statfs file was not "
-      "fixed.\n";
-  EXPECT_TRUE(only_statfs_is_wrong(sums));
-  EXPECT_FALSE(only_statfs_is_wrong(sums + kLeaked));
-  EXPECT_FALSE(only_statfs_is_wrong(sums + "and 3 more\n"));
-  EXPECT_FALSE(only_statfs_is_wrong(""));
+      "The statfs file is wrong:\nCurrent statfs values:\nblocks:  131032 (0x1ffd8)\nfree:    111799 "
+      "(0x1b4b7)\n"
+      "dinodes: 278 (0x116)\nThe statfs file was not fixed.\n";
+  EXPECT_EQ(gfs2_faults_in(sums, false).damage, "");
+  EXPECT_EQ(gfs2_faults_in(sums, false).left_by_death, "the statfs file is wrong");
+  EXPECT_EQ(gfs2_faults_in(kLeaked + sums, false).damage, kLeaked);
+  EXPECT_EQ(gfs2_faults_in(kLeaked, false).left_by_death, "");
+}
+
+TEST(Gfs2Check, AnInodeThatWasNeverWrittenExplainsItsOwnBlockOnly) {
+  const std::string unwritten =
+      "Found invalid inode at block 18805 (0x4975)\nBlock 18805 (0x4975) was 'inode', should be free.\n"
+      "The bitmap inconsistency was ignored.\nBlock 18805 (0x4975) bitmap says 3 (inode) but FSCK saw 0 "
+      "(free)\n"
+      "Bitmap at block 18805 (0x4975) left inconsistent\n"
+      "RG #16473 (0x4059) Inode count inconsistent: is 84 should be 83\nResource group counts left "
+      "inconsistent\n";
+  EXPECT_EQ(gfs2_faults_in(unwritten, false).damage, "");
+  EXPECT_EQ(gfs2_faults_in(unwritten, false).left_by_death,
+            "block 18805 is marked as an inode and holds none");
+  EXPECT_EQ(gfs2_faults_in(unwritten + kLinks + kUsedButFree, false).damage, kLinks + kUsedButFree);
+}
+
+TEST(Gfs2Check, AJournalThatIsThrownAwayIsDamageAndSoIsAStatfsFileThatIsGone) {
+  const std::string replay =
+      "jid=1: Looking at journal...\njid=1: Replayed 3 of 10 metadata blocks\njid=1: Done\n";
+  EXPECT_EQ(gfs2_faults_in(replay, true).damage, "");
+  for (const char* line :
+       {"jid=1: journal was cleared.\n", "jid=1: Failed\n", "Error 5 reading statfs file. Aborting.\n"})
+    EXPECT_EQ(gfs2_faults_in(replay + line, true).damage, line);
 }
 
 TEST(Gfs2Check, NamesDirtyJournalsByTheirFiles) {
