@@ -46,6 +46,42 @@ LAB_CASE(Dlm, FrozenNodeIsFenced, OnStack("dlm"), Nightly(),
   victim.expect_recovered({1, 2}, recovery_latest(lab));
 }
 
+LAB_CASE(Dlm, OneOfTwoIsFencedAndRecoveredByTheOther, OnStack("dlm"), Nodes(2), Nightly(),
+         Guards("of two nodes one has quorum alone: it fences and recovers the other, and keeps working")) {
+  DlmVictim victim(lab, 1);
+  lab.kill(lab.node(1));
+  victim.expect_recovered({2}, recovery_latest(lab));
+}
+
+LAB_CASE(
+    Dlm, KilledInTheMiddleOfAReplay, OnStack("dlm"), Nodes(5), Nightly(),
+    Guards(
+        "when a node dies while it replays a journal, the others replay both journals, and no acknowledged "
+        "write is lost")) {
+  const auto writers = write_on_each(lab, 10);
+  const std::vector<Node*> survivors = lab.nodes({1, 2, 3, 4});
+  for (const Node* node : survivors) writers.at(node->number())->stop();
+  const size_t before = lab.events().position();
+  lab.kill(lab.node(5));
+  int by = 0;
+  {
+    std::map<int, Undo> held;
+    for (Node* node : survivors) held.emplace(node->number(), lab.fault_disk(*node, disk_hang().writes()));
+    const bool gfs2 = lab.topology().file_system == "gfs2";
+    by = lab.wait_event("a survivor to begin the replay", before, recovery_latest(lab),
+                        line_of(0, gfs2 ? ": Replaying journal" : "Begin replay journal (node 5"))
+             .node;
+    lab.step("kill the replaying node");
+    lab.kill(lab.node(by));
+    ASSERT_TRUE(
+        lab.events().since(before, line_of(0, gfs2 ? ": Journal replayed" : "End replay journal")).empty())
+        << "the replay was not held";
+  }
+  for (const int dead : {by, 5}) wait_replayed(lab, dead, before, recovery_latest(lab) + 30s);
+  for (const auto& [node, writer] : writers) lab.check_appended(*lab.survivors().front(), *writer);
+  keep_working(lab);
+}
+
 LAB_CASE(
     Dlm, FencingNodeKilledWhileItFences, OnStack("dlm"), Nodes(5), Nightly(),
     Guards("when a node dies while it fences another, a third one fences both, and both are recovered")) {
