@@ -51,8 +51,8 @@ fs-fsync-flush Power.SyncedOverwriteOutlivesItsLoss: the overwritten file
 dlm-no-grant-after-death Failover.DirtyJournalIsReplayedAndLocksAreGranted/dlm: for node2 to get the lock
 dlm-read-beside-write SharedChanges.RightsAndTimes/dlm: on node 2
 dlm-ocfs2-not-told NodeDeath.SysrqCrashIsAPanic/dlm: to replay the journal of node 3
-gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: .
-gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: .
+gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots [0-9] need a replay
+gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
 # RUN TEXT: in headless Chromium the page's script has run without a complaint, and the page has the text and what is wrong first.
@@ -78,7 +78,7 @@ while read -r defect rest; do
   env "${env_of_lab[@]}" "$O2LAB" run "$name" "${options[@]}" --bundles 0 --kernel "stock@$defect" --results "$tmp/results-$defect" >"$tmp/out-$defect" 2>&1 \
     </dev/null || code=$?
   check "$defect turns $name red" test "$code" = 1
-  verdict=$tmp/results-$defect/latest/cases/$name/verdict.json
+  verdict=$tmp/results-$defect/latest/cases/${name//\//_}/verdict.json
   check "$defect is named: $text" grep -qE "$text" "$verdict"
   check "$defect is named by the page" page_says "$tmp/results-$defect/latest" "$text"
   jq -r '.messages[].text' "$verdict" | sed "s/^/# $defect: /"
