@@ -29,6 +29,10 @@ std::optional<Note> note_of(std::string_view body);
 /// it.
 bool follows_from_io_errors(std::string_view title);
 
+/// Whether lockdep only says that fs/dlm walks a list under SRCU with the macro for plain RCU, as it does in
+/// Linux 6.12 at each start.
+bool is_dlm_list_under_srcu(std::string_view text);
+
 /// Whether the line is the last of a block of this kind.
 bool ends_block(ReportKind kind, std::string_view body);
 /// After the line, only tail lines still belong to a block of this kind.

@@ -54,6 +54,18 @@ TEST(CaseRecord, NodeWhoseDiskFailsMayGiveUpItsJournal) {
   EXPECT_TRUE(record.report(1, report(ReportKind::ocfs2_error, "Aborting journal on device sda-18.")));
 }
 
+TEST(CaseRecord, AListOfTheDlmIsSafeOnlyUnderItsSrcu) {
+  CaseRecord record;
+  KernelReport walk = report(ReportKind::lockdep, "suspicious RCU usage");
+  const std::string place = "fs/dlm/lowcomms.c:273 RCU-list traversed in non-reader section!!\n";
+  walk.text =
+      place +
+      " #4: ffffffffa002b090 (connections_srcu){.+.+}-{0:0}, at: dlm_lowcomms_addr+0x4e/0x3e0 [dlm]\n";
+  EXPECT_FALSE(record.report(1, walk));
+  walk.text = place + "no locks held by dlm_controld/80.\n";
+  EXPECT_TRUE(record.report(1, walk));
+}
+
 TEST(CaseRecord, LostDataOutrankAFailureOfTheLab) {
   CaseRecord record;
   record.fail(FailureClass::infra, "a link could not be restored");
