@@ -81,7 +81,7 @@ LAB_CASE(
   EXPECT_FALSE(lab.node(1).run(mount, 60s).ok());
   on_each(lab.nodes(), [&](Node& node) {
     if (node.number() > 1) watch.start_again(node);
-    node.sh("until " + mount + "; do sleep 2; done", 90s);
+    node.sh("until " + mount + "; do sleep 2; done", 60s);
   });
   lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(Watched::kRecovery));
 }
