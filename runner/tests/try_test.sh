@@ -43,6 +43,7 @@ in_tree format-patch --stdout --cover-letter HEAD~5 | lab try - "${common[@]}" >
 sed 's/^/# /' "$tmp/answer"
 check 'the series fails' test "$code" = 1
 check 'the case is named' says "$tmp/answer" 'It breaks Script.NewName:'
+check 'an empty cover letter gives no title' says "$tmp/answer" 'Series of 5: ocfs2: shorten a test'
 check 'the patch is named' says "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negative dentries where nothing has changed", brings it.'
 
 mails=$tmp/mails

@@ -53,7 +53,8 @@ Posting read_posting(const fs::path& repository, const std::vector<std::string>&
   about.at("posting").get_to(out.posting);
   for (const nlohmann::json& patch : about.at("patches"))
     out.titles.push_back(patch.value(patch.value("title", "").empty() ? "file" : "title", ""));
-  if (out.title.empty()) out.title = out.titles.front();
+  // What git format-patch leaves in a cover letter that nobody has filled in.
+  if (out.title.empty() || out.title == "*** SUBJECT HERE ***") out.title = out.titles.front();
   return out;
 }
 
