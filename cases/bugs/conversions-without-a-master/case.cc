@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cases/dlm_case.h"
+
+namespace o2lab {
+namespace {
+
+LAB_CASE(Bug, ConversionsWithoutAMaster, OnStack("dlm"), OnFileSystem("gfs2"), WithoutUmount(), Nightly(),
+         Guards("a file can be written after two nodes have begun direct reads of it while its lock's master "
+                "was dead")) {
+  lab.node(3).sh("head -c 64k /dev/zero >/mnt/file && sync");  // the first to ask masters the lock
+  // A buffered read takes the lock as PR, a direct one converts it to CW.
+  std::vector<std::unique_ptr<RemoteProcess>> readers;
+  for (Node* node : lab.nodes({1, 2})) {
+    const RemoteProcess& reader = *readers.emplace_back(
+        node->start("cat /mnt/file >/dev/null && exec 9</mnt/file && echo open && read go && "
+                    "dd iflag=direct bs=4k of=/dev/null status=none <&9"));
+    lab.wait_until(node->name() + " to open the file", 30s, [&] {
+      return Seen{!reader.lines().empty(), "it has not"};
+    });
+  }
+  lab.kill(lab.node(3));
+  for (const auto& reader : readers) reader->write("\n");
+  for (const auto& reader : readers) reader->wait(Deadline::in(recovery_latest(lab))).check();
+  for (Node* node : lab.survivors()) node->sh("echo >>/mnt/file");
+}
+
+}  // namespace
+}  // namespace o2lab
