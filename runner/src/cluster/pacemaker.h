@@ -84,7 +84,7 @@ class Pacemaker {
   /// `fencing`: a fencing resource from stack_config.
   Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing);
 
-  /// For nodes that all run both already, and that nobody starts again through it.
+  /// Attaches to nodes that already run corosync and Pacemaker. It has no fencing resource for start().
   static Pacemaker running_on(Cluster& cluster, WaitHub& hub);
 
   /// Starts both on all nodes and waits until they are online. Saves the logs when that fails.

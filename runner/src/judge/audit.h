@@ -44,7 +44,7 @@ struct VolumeFaults {
   /// Slots whose journal needs a replay. A node that unmounts leaves none, and first replays that of a dead
   /// node.
   std::set<int> dirty_journals;
-  /// What GFS2 is known to leave when a node dies, and what is damage otherwise (gfs2_check.h).
+  /// GFS2 only: known faults that are excused after a journal replay, and damage without one.
   std::string left_by_death{};
 };
 /// Name of the audit that reports VolumeFaults::orphans.

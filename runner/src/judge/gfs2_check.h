@@ -14,7 +14,7 @@ bool is_gfs2_volume(const fs::path& image);
 /// their space, and fsck takes their blocks for leaked. So leaked blocks and the counts that follow from them
 /// are no damage beside such an inode (VolumeFaults::orphans), or on a volume that has `crashed`.
 /// VolumeFaults::left_by_death names wrong sums for df (cases/bugs/df-wrong-after-replay), and blocks that
-/// are marked as inodes and hold none: gfs2_create_inode() does these two in two transactions.
+/// are marked as inodes and hold none: GFS2 allocates and writes an inode in two transactions.
 VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed);
 
 /// As check_volume().
