@@ -58,13 +58,12 @@ bool follows_from_unwritten_inodes(const std::string& line, const std::vector<ui
                              line == "The bitmap was fixed.");
 }
 
-/// Throws unless fsck has looked at the whole volume.
-RunOutput fsck_gfs2(const char* answer, const fs::path& image, Deadline until) {
+/// Throws unless fsck has looked at the whole volume, or has met a dirty journal that it may not replay.
+RunOutput fsck_gfs2(const std::string& answer, const fs::path& image, Deadline until) {
   if (find_program("fsck.gfs2").empty())
     fail(ErrorKind::environment, "fsck.gfs2: not found in PATH: install gfs2-utils");
   RunOutput output = run_program({"fsck.gfs2", answer, image.native()}, until);
-  if (output.out.find("fsck.gfs2 complete") == std::string::npos &&
-      output.out.find(" is dirty") == std::string::npos)
+  if (!has_any(output.out, {"fsck.gfs2 complete"}) && !(answer == "-n" && has_any(output.out, {" is dirty"})))
     fail(ErrorKind::check, "{}: fsck.gfs2 {} did not come to its end: {}: {}", image.filename().native(),
          answer, output.status.text(), gfs2_faults_in(output.out, false).damage);
   return output;

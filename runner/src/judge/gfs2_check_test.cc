@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include "base/error.h"
+#include "base/fd.h"
+#include "base/temporary_dir.h"
+
 namespace o2lab {
 namespace gfs2_check_test {
 
@@ -60,6 +64,17 @@ TEST(Gfs2Check, AJournalThatIsThrownAwayIsDamageAndSoIsAStatfsFileThatIsGone) {
   for (const char* line :
        {"jid=1: journal was cleared.\n", "jid=1: Failed\n", "Error 5 reading statfs file. Aborting.\n"})
     EXPECT_EQ(gfs2_faults_in(replay + line, true).damage, line);
+}
+
+TEST(Gfs2Check, OnlyACheckThatMayNotReplayMayEndAtADirtyJournal) {
+  const TemporaryDir dir(fs::temp_directory_path());
+  write_file(dir.path() / "fsck.gfs2", "#!/bin/sh\necho 'Journal #1 (\"journal0\") is dirty'; exit 8\n",
+             0755);
+  const std::string before = std::getenv("PATH");
+  ::setenv("PATH", dir.path().c_str(), 1);
+  EXPECT_NO_THROW(check_gfs2_volume("volume"));
+  EXPECT_THROW(gfs2_damage_after_replay("volume", Deadline::of_host(10s)), Error);
+  ::setenv("PATH", before.c_str(), 1);
 }
 
 TEST(Gfs2Check, NamesDirtyJournalsByTheirFiles) {
