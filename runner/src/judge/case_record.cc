@@ -91,6 +91,8 @@ void CaseRecord::expect_io_errors(int node) {
 }
 
 bool CaseRecord::report(int node, const KernelReport& report) {
+  // Not kept: it would explain a taint that a hidden report has set, and be shown in place of a later one.
+  if (is_dlm_list_under_srcu(report.text)) return false;
   {
     const std::lock_guard lock(mutex_);
     if (is_fault(report.kind))
@@ -114,10 +116,10 @@ bool CaseRecord::report(int node, const KernelReport& report) {
     }
     const bool by_disk = report.kind == ReportKind::ocfs2_error && failing_disks_.count(node) > 0 &&
                          follows_from_io_errors(report.title);
-    const bool noted =
-        by_disk || is_dlm_list_under_srcu(report.text) ||
-        std::any_of(tolerated_reports_.begin(), tolerated_reports_.end(),
-                    [&](const std::string& text) { return report.text.find(text) != std::string::npos; });
+    const bool noted = by_disk || std::any_of(tolerated_reports_.begin(), tolerated_reports_.end(),
+                                              [&](const std::string& text) {
+                                                return report.text.find(text) != std::string::npos;
+                                              });
     if (!is_fault(report.kind) || noted || interrupted_) return false;
     if (!interrupt_) interrupt_ = Error(ErrorKind::kernel, fmt::format("node {}: {}", node, report.title));
   }

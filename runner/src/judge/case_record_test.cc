@@ -62,6 +62,7 @@ TEST(CaseRecord, AListOfTheDlmIsSafeOnlyUnderItsSrcu) {
       place +
       " #4: ffffffffa002b090 (connections_srcu){.+.+}-{0:0}, at: dlm_lowcomms_addr+0x4e/0x3e0 [dlm]\n";
   EXPECT_FALSE(record.report(1, walk));
+  EXPECT_THAT(result_of(record).kernel_reports, SizeIs(0)) << "it would explain a later taint";
   walk.text = place + "no locks held by dlm_controld/80.\n";
   EXPECT_TRUE(record.report(1, walk));
 }
