@@ -122,8 +122,8 @@ void fsck_clean(Scene& scene, AuditResult& result) {
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
-    else if (scene.topology.file_system ==
-             "gfs2")  // fsck.gfs2 -n cannot tell damage from what is in a journal
+    else if (scene.topology.file_system == "gfs2")
+      // fsck.gfs2 -n cannot tell damage from what is in a journal.
       audit_crashed_volume(scene.cluster->disk(volume), Deadline::of_host(120s));
   }
 }
@@ -132,6 +132,8 @@ void deleted_files_gone(Scene& scene, AuditResult& result) {
   if (scene.topology.file_system == "gfs2") {
     result.outcome = AuditResult::Outcome::skip;
     result.looked_at = "GFS2 frees what a dead node has deleted when it needs the space";
+    for (const std::string& orphans : scene.orphans)
+      if (!orphans.empty()) result.looked_at += "; found " + orphans + ", so leaked blocks were not judged";
     return;
   }
   result.looked_at = fmt::format("orphan directories of {} volumes", scene.orphans.size());
