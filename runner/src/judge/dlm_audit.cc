@@ -26,23 +26,22 @@ int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& l
   return -1;
 }
 
-/// When the node that removes a member had last taken it in, or when that had begun to join, if earlier: it
-/// may leave or die before the other has said anything.
+/// When the membership began that `removal` ends. The member's own "joining" counts if it is earlier than the
+/// other node's "added": the member may leave or die between the two.
 TimePoint member_since(const std::vector<Event>& timeline, const Event& removal, const DlmLine& removed) {
-  TimePoint since = TimePoint::min();
-  for (const Event& event : timeline)
-    if (event.node == removal.node && event.at < removal.at)
-      if (const auto line = dlm_line_of(event); line && line->says == DlmLine::Says::added &&
-                                                line->member == removed.member &&
-                                                line->lockspace == removed.lockspace)
-        since = event.at;
-  TimePoint joining = since;
-  for (const Event& event : timeline)
-    if (event.node == removed.member && event.at < removal.at && event.at - kConsoleLag <= since)
-      if (const auto line = dlm_line_of(event);
-          line && line->says == DlmLine::Says::joining && line->lockspace == removed.lockspace)
-        joining = event.at;
-  return std::min(since, joining);
+  const auto last = [&](int node, DlmLine::Says says, TimePoint until) {
+    std::optional<TimePoint> at;
+    for (const Event& event : timeline) {
+      if (event.node != node || event.at >= removal.at || event.at > until) continue;
+      const std::optional<DlmLine> line = dlm_line_of(event);
+      if (line && line->says == says && line->lockspace == removed.lockspace &&
+          (node == removed.member || line->member == removed.member))
+        at = event.at;
+    }
+    return at;
+  };
+  const TimePoint added = last(removal.node, DlmLine::Says::added, removal.at).value_or(TimePoint::min());
+  return std::min(added, last(removed.member, DlmLine::Says::joining, added + kConsoleLag).value_or(added));
 }
 
 bool asked_to_leave(const std::vector<Event>& timeline, const DlmLine& removed, TimePoint from,
