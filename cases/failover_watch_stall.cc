@@ -69,6 +69,28 @@ LAB_CASE(
 }
 
 LAB_CASE(
+    FailoverWatch, SwitchThatComesBackPortByPortResetsNobody, OnTopology("stack-three-node"),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards("after an outage of the whole network, the first two nodes that meet give the third the patience "
+           "anew")) {
+  constexpr Duration kLost = 45s;
+  Watched cluster(lab, {.lost = kLost});
+  const size_t before = lab.events().position();
+  Undo last = lab.cut({3}, {1, 2});
+  {
+    const Undo first = lab.cut({1}, {2});
+    lab.let_pass("the switch is off", Corosync::detected_latest(3) + kLost);
+  }
+  cluster.watch().corosync().wait_members(lab.nodes({1, 2}), {1, 2});
+  lab.let_pass("two nodes have quorum", 5s);
+  last.now();
+  lab.let_pass("their patience ends", kLost);
+  expect_nobody_fenced(lab, before);
+  // TCP has been waiting longer and longer between its attempts.
+  keep_working(lab, lab.nodes(), 0, 300s);
+}
+
+LAB_CASE(
     FailoverWatch, MountLoopOfTheManualSucceedsEverywhere, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),
     Guards("mounts that fail before the watch has made the node a member do not keep it from becoming one")) {

@@ -258,7 +258,8 @@ bool WatchCore::asks_for_fencing(size_t node, Clock::time_point now) const {
 }
 
 void WatchCore::ask_for_fencing(Clock::time_point now) {
-  if (!quorate_ || lost_.none()) return;
+  // After an outage of the whole network the nodes come back one by one, and quorum before the last.
+  if (!quorate_ || lost_.none() || now < quorate_since_ + patience_.lost) return;
   for (size_t node = 0; node < kMaxNodes; ++node) {
     if (!lost_.test(node) || fencing_.test(node) || now < due_[node] || !asks_for_fencing(node, now))
       continue;

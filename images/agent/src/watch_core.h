@@ -61,16 +61,13 @@ class WatchActions {
 /// - a node comes in by hello: all who are there link it and say so; it links them; then it links itself;
 /// - who leaves by cpg_leave has unmounted and taken its own link away: it is unlinked at once;
 /// - who vanishes stays linked until its fencing is confirmed, to all, by one message; only a quorate group
-/// asks
-///   for fencing, and the lowest of those who are in asks, with one more after every third failure or overdue
-///   answer;
+///   asks for fencing, and the lowest of those who are in asks, with one more after every third failure or
+///   overdue answer;
 /// - a hello from a node that is linked proves that its former life is over: with the volume in use its own
-/// link
-///   would be there, and taking that away fences;
+///   link would be there, and taking that away fences;
 /// - whoever comes in where nobody is in has nobody to vouch for the configured nodes that are not there:
-/// they
-///   may be cut off and use the volume, and are fenced first, but for those whose watch answers that it does
-///   not keep this volume;
+///   they may be cut off and use the volume, and are fenced first, but for those whose watch answers that it
+///   does not keep this volume;
 /// - nobody comes in while a lost node is not resolved, or while its own recovery is under way.
 /// After it is made nothing here allocates memory.
 class WatchCore {

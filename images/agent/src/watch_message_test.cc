@@ -244,6 +244,20 @@ TEST_F(WatchMessage, WhoIsBackIsHeardBeforeItIsFenced) {
   EXPECT_TRUE(recorder.links.test(2));
 }
 
+TEST_F(WatchMessage, PatienceBeginsAnewWhenQuorumIsBack) {
+  WatchCore patient{recorder, 1, {.lost = seconds(10)}};
+  const auto at = [](int time) { return Clock::time_point(seconds(time)); };
+  patient.begin(set_of({1, 2, 3}), set_of({1, 2, 3}), kOwn);
+  patient.group(set_of({1}), set_of({1}), {}, {}, at(0));
+  patient.group(set_of({1, 2}), set_of({2}), {}, {}, at(120));
+  patient.quorum(true, at(120));
+  patient.received(2, {.type = Type::here, .session = 5, .members = set_of({1, 2, 3})}, at(120));
+  patient.look(at(129));
+  EXPECT_TRUE(recorder.fenced.empty());
+  patient.look(at(130));
+  EXPECT_EQ(recorder.fenced, std::vector<uint32_t>{3});
+}
+
 TEST_F(WatchMessage, TheNextFencesWhenTheLowestSaysNothing) {
   begin(set_of({0, 1, 2}));
   join(set_of({0, 1, 2}), set_of({1}));
