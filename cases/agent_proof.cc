@@ -47,15 +47,15 @@ LAB_CASE(AgentStack, SnapshotDoesNotTakeTheVolumesPlace, Agents(1, Ready::o2cb),
   agent.expect(kDone, "start", told);
 }
 
-LAB_CASE(
-    AgentStack, NodeWhoseSbdReadsAnotherSlotDoesNotStart, Agents(1, Ready::o2cb), Volumes(2),
-    Guards(
-        "a start fails while sbd reads another slot than the one that fencing messages for the node go to")) {
+LAB_CASE(AgentStack, NodeWhoseSbdReadsAnotherSlotDoesNotStart, Agents(1, Ready::o2cb), Volumes(2),
+         Guards("a start fails while no sbd runs, or sbd reads another slot than the one that fencing "
+                "messages for the node go to")) {
   Agent agent(lab, 1);
   Sbd sbd(lab);
   agent.expect(kDone, "start", lists(" ", "node1", " "));
   agent.expect(kDone, "stop");
   sbd.stop(agent.node());
+  agent.expect(kInstalled, "start", lists(" ", "node1", " "), "no sbd runs here");
   Sbd::start(agent.node(), "-n renamed");
   agent.expect(kArgs, "start", lists(" ", "node1", " "), "SBD_OPTS=\"-n node1\"");
   agent.expect_nothing_left();

@@ -319,8 +319,7 @@ TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {
   host.answers["sbd"] = {0, "0\tnode1\tclear\n1\trenamed\tclear\n"};
   EXPECT_TRUE(ends("start", Ocf::args, "SBD_OPTS=\"-n node1\""));
   host.files["/etc/default/sbd"] += "SBD_OPTS=\"-n node1\"\n";
-  EXPECT_EQ(run("start"), Ocf::success);
-  EXPECT_EQ(run("stop"), Ocf::success);
+  EXPECT_TRUE(ends("start", Ocf::installed, "no sbd runs here"));
   host.add_process(77, "sbd");
   host.files["/proc/77/cmdline"] = "sbd: watcher: /dev/sbd - slot: 1 - uuid: 5";
   EXPECT_EQ(run("start"), Ocf::args) << "it was not restarted";

@@ -146,6 +146,12 @@ void check_own_slot(Host& host, const std::string& own) {
         throw Failure(Ocf::args, "sbd here does not read the slot " + own + " of " + disk +
                                      ": set SBD_OPTS=\"-n " + own +
                                      "\" in /etc/default/sbd and restart corosync");
+      if (read.empty())
+        throw Failure(
+            Ocf::installed,
+            "no sbd runs here, so that a fence by " + disk +
+                " would succeed and not reset this node: `systemctl enable sbd` and restart corosync, or "
+                "remove SBD_DEVICE from /etc/default/sbd");
     }
 }
 
@@ -206,8 +212,11 @@ void end_by_sbd(Host& host, const std::vector<std::string>& disks, const std::st
       // it has missed the message. What it is sent now it cannot miss, so that the next start is another
       // life's.
       if (obeys && now - sent >= watchdog) return;
-      host.say("sbd has started anew on " + node + " before msgwait was over: the message is sent again");
-      slots.send(message);
+      // A node that boots faster than its watchdog expires would be reset for ever.
+      host.say(
+          "sbd has started anew on " + node + " before msgwait was over: " +
+          (obeys ? "it is switched off now; set SBD_DELAY_START=yes there" : "the message is sent again"));
+      slots.send(obeys ? "off" : message);
       sent = now;
       obeys = true;
       stood = false;

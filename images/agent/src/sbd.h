@@ -23,7 +23,7 @@ void end_by_sbd(Host& host, const std::vector<std::string>& disks, const std::st
                 const std::string& message, Milliseconds limit, const std::string& member,
                 const AskMembers& members);
 
-/// Throws where the disks have a slot of the name `own` and the sbd of this machine reads another: a message
+/// Throws where the disks have a slot of the name `own` and no sbd of this machine reads it: a message
 /// there would stand unread, and pass for the proof of this node's death.
 void check_own_slot(Host& host, const std::string& own);
 

@@ -49,7 +49,8 @@ class Sbd : public testing::Test {
     if (argv[0] == "sh") {
       ++sent;
       for (size_t i = 4; i + 1 < argv.size(); ++i)
-        if (argv[i] == "-d" && !unwritable.contains(argv[i + 1])) slots[argv[i + 1]] = "reset\tnode1";
+        if (argv[i] == "-d" && !unwritable.contains(argv[i + 1]))
+          slots[argv[i + 1]] = argv.back() + "\tnode1";
       return CommandResult{0, ""};
     }
     if (argv[0] != "sbd") return std::nullopt;
@@ -64,10 +65,12 @@ class Sbd : public testing::Test {
 
   // Obeys at once, and comes back with an sbd that clears its slot.
   void node2() {
-    const bool told =
-        std::ranges::any_of(slots, [](const auto& slot) { return slot.second.starts_with("reset"); });
-    if (alive && running && told) {
+    const auto told = [&](const char* message) {
+      return std::ranges::any_of(slots, [&](const auto& slot) { return slot.second.starts_with(message); });
+    };
+    if (alive && running && (told("reset") || told("off"))) {
       alive = false;
+      if (told("off")) boots_in.reset();
       died_ = host.now();
     }
     if (!alive && boots_in && host.now() - died_ >= *boots_in) {
@@ -139,6 +142,14 @@ TEST_F(Sbd, ANodeThatBootsFasterThanMsgwaitIsResetTwiceAtMost) {
   EXPECT_EQ(sent, 2);
   EXPECT_EQ(lives, 3);
   EXPECT_TRUE(alive) << "and stays up";
+}
+
+TEST_F(Sbd, ANodeThatBootsFasterThanItsWatchdogIsSwitchedOff) {
+  boots_in = kWatchdog - seconds(5);
+  EXPECT_EQ(reset(seconds(120)), "");
+  EXPECT_EQ(sent, 3);
+  EXPECT_FALSE(alive);
+  EXPECT_THAT(host.said_text(), HasSubstr("SBD_DELAY_START"));
 }
 
 TEST_F(Sbd, ALimitThatIsTooShortIsNamedAtOnce) {
