@@ -96,5 +96,40 @@ LAB_CASE(AgentStack, MonitorFailsOnceTheDiskHasHungForTooLong, Agents(2, Ready::
   agent.expect(kDone, "monitor", recurring);
 }
 
+/// A stop on node 2 says `text` and unmounts nothing, so that its fence has node 1 recover all its writes.
+void expect_stop_left_to_the_fence(Lab& lab, const std::string& text, const std::function<Undo()>& fault) {
+  Agent agent(lab, 2);
+  agent.adopt();
+  const auto writer = lab.append(agent.node(), "/mnt/log2");
+  writer->wait_for(10, 60s);
+  writer->stop();
+  lab.check_appended(lab.node(1), *writer);  // which has node 2 checkpoint its journal
+  const Undo held = fault();
+  agent.expect(kFailed, "stop", {{"CRM_meta_timeout", "6000"}}, text + ": this node has to be fenced");
+  EXPECT_TRUE(agent.mounted());
+  const size_t before = lab.events().position();
+  auto fence = lab.expect_fence(agent.node(), Cause::host_power, within(60s));
+  lab.node(1).sh("fence_o2lab off node2", 60s);
+  fence.wait();
+  remove_links_of(lab, 2);
+  wait_replayed(lab, 2, before, 30s);
+  lab.check_appended(lab.node(1), *writer);
+}
+
+LAB_CASE(AgentStack, StopFailsWhenTheDiskIsGone, Agents(2, Ready::mounted),
+         Guards("a stop that comes before the next monitor does not unmount a volume whose device has "
+                "disappeared while another node has it")) {
+  expect_stop_left_to_the_fence(lab, "is gone", [&] {
+    remove_disk(lab, lab.node(2));
+    return Undo(nullptr);
+  });
+}
+
+LAB_CASE(AgentStack, StopFailsWhileTheDiskDoes, Agents(2, Ready::mounted),
+         Guards("a stop does not unmount a volume whose disk returns errors while another node has it")) {
+  expect_stop_left_to_the_fence(lab, "does not answer",
+                                [&] { return lab.fault_disk(lab.node(2), disk_eio()); });
+}
+
 }  // namespace agent_stack_cases
 }  // namespace o2lab

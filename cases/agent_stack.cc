@@ -204,17 +204,25 @@ LAB_CASE(AgentStack, WhatIsMountedOnTopGoesFirst, Agents(1, Ready::mounted),
 }
 
 LAB_CASE(AgentStack, DeviceThatIsGoneKeepsNoStopBack, Agents(2, Ready::mounted),
-         Guards("stop succeeds when the volume's device has disappeared, leaves no mount or region behind, "
-                "and the other node keeps working")) {
-  Agent agent(lab, 2);
-  agent.adopt();
-  lab.record().expect_io_errors(agent.node().number());
-  agent.node().sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
-  agent.expect(kDone, "monitor");
-  agent.expect(kDone, "stop");
-  agent.expect_nothing_left();
-  agent.expect(kNotRunning, "monitor");
-  agent.expect(kInstalled, "start", lists("node1", "node2", " "), "is no block device");
+         Guards("the only member stops the volume although its device has disappeared, and the next node "
+                "that starts recovers its slot")) {
+  Agent first(lab, 1), second(lab, 2);
+  second.report_all_stopped({1, 2});
+  for (Agent* agent : {&first, &second}) agent->adopt();
+  first.expect(kDone, "stop");
+  second.notify("post", "stop", lists("node1 node2", " ", "node1"));
+  remove_disk(lab, second.node());
+  second.expect(kDone, "monitor");
+  second.expect(kDone, "stop");
+  second.expect_nothing_left();
+  second.expect(kNotRunning, "monitor");
+  second.expect(kInstalled, "start", lists(" ", "node2", " "), "is no block device");
+  // The audit does not know that node 2 has unmounted, as its slot does not show it.
+  lab.expect_audit("fence_before_down", "node1 declared node2 dead");
+  const size_t before = lab.events().position();
+  first.report_all_stopped({1, 2});
+  first.expect(kDone, "start", lists(" ", "node1", " "));
+  wait_replayed(lab, 2, before, 30s);
   keep_working(lab, {&lab.node(1)});
 }
 

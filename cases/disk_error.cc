@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
+#include "failover_case.h"
 
 namespace o2lab {
 namespace disk_error_cases {
@@ -29,6 +30,22 @@ LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnFileSyste
   death.wait();
   keep_working(lab);
   lab.check_appended(lab.node(1), *writer);
+}
+
+LAB_CASE(DiskError, UmountWithoutTheDiskLeavesNothingToReplay, Nodes(2), UserMode(), Part("10"), Nightly(),
+         Guards("the journal that a umount leaves dirty because its disk fails undoes no later change of "
+                "another node when it is replayed")) {
+  const std::string state = "cd /mnt && find . -type f -printf '%p %s %m ' -exec md5sum {} ';' | sort";
+  lab.node(2).sh("cd /mnt && for name in a b c; do seq 9999 >$name; done && sync a b c .");
+  lab.node(1).sh(state);  // which has node 2 checkpoint its journal
+  remove_disk(lab, lab.node(2));
+  lab.node(2).sh("umount /mnt", 60s);
+  lab.node(1).sh("cd /mnt && rm a && mv b d && seq 99999 >c && chmod 600 d");
+  const std::string changed = lab.node(1).sh(state);
+  const size_t before = lab.events().position();
+  lab.node(1).sh("umount /mnt && mount -t ocfs2 /dev/shared0 /mnt", 60s);
+  wait_replayed(lab, 2, before, 30s);
+  EXPECT_EQ(lab.node(1).sh("echo 3 >/proc/sys/vm/drop_caches; " + state), changed);
 }
 
 LAB_CASE(DiskError, BothVolumesOfAnIdleNodeFail, OnStack("o2cb"), Nightly(), Volumes(2),

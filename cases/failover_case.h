@@ -51,6 +51,12 @@ inline void wait_unused(Lab& lab, Node& node) {
   wait_ended(lab.hub(), node, "o2work", 60s);
 }
 
+/// Has the kernel of `node` remove the first volume's disk. That hangs unless its journal is checkpointed.
+inline void remove_disk(Lab& lab, Node& node) {
+  lab.record().expect_io_errors(node.number());
+  node.sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
+}
+
 /// Running writers on the node that is to die and on a survivor.
 struct Writers {
   Writers(Lab& lab, int victim, int stays)

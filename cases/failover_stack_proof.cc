@@ -125,6 +125,52 @@ LAB_CASE(
   stack.let_go();
 }
 
+LAB_CASE(
+    FailoverStack, NodeThatCannotStartKeepsTheVolumeOffNoOther, OnTopology("stack-three-node"),
+    Until(Ready::pacemaker), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when all nodes start together and one cannot read the disk, the others mount at their first try")) {
+  PacemakerCase stack(lab);
+  const Undo failing = lab.fault_disk(lab.node(3), disk_eio());
+  stack.pacemaker().add_resource(stack_config::membership_clone(lab.topology(), Stack::kVolume));
+  stack.pacemaker().wait_view("the starts to end", Stack::kMoved, [](const PacemakerView& view) {
+    const auto started = view.started.find(Stack::kVolume);
+    return Seen{
+        view.failures.size() > 1 || (started != view.started.end() && started->second == NodeSet{1, 2}),
+        fmt::format("{} have failed", view.failures.size())};
+  });
+  for (const std::string& failure : stack.pacemaker().view().failures)
+    ASSERT_TRUE(failure.starts_with("node3 volume_start")) << failure;
+  wait_links(lab, {1, 2}, Stack::kMoved);
+  keep_working(lab, lab.nodes({1, 2}));
+  stack.let_go();
+}
+
+LAB_CASE(
+    FailoverStack, FencedInMaintenanceAndBackInStandbyIsRecovered, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards("a node that was fenced while no monitor ran, and is back without the volume, is recovered after "
+           "the next monitor")) {
+  Stack stack(lab);
+  const Writers writers(lab, 3, 1);
+  stack.pacemaker().set_property("maintenance-mode", "true");
+  lab.node(1).sh("crm_resource --wait", Pacemaker::kNotify);
+  // For good: what Pacemaker::standby() sets ends with a reboot.
+  lab.node(1).sh("crm_standby --node node3 --update on", Pacemaker::kNotify);
+  const size_t before = lab.events().position();
+  auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
+  lab.node(1).sh("stonith_admin --fence node3", Pacemaker::kNotify);
+  fence.wait();
+  stack.bring_back(3);
+  ASSERT_EQ(links_on(lab, lab.node(1)), links_to({1, 2, 3})) << "nobody was to notice so far";
+  lab.step("end the maintenance");
+  stack.pacemaker().set_property("maintenance-mode", "false");
+  wait_replayed(lab, 3, before, 2 * kMonitor + Pacemaker::kNotify);
+  stack.wait_members({1, 2});
+  lab.check_appended(lab.node(1), *writers.dying);
+  stack.let_go();
+}
+
 /// Pacemaker fences node 3 within `window` for the fault, and says `reason`.
 void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
                        const std::function<Undo(const Writers&)>& fault) {
@@ -143,16 +189,14 @@ LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-nod
          UserMode(), Part("10"), Nightly(),
          Guards("a node whose kernel has removed the volume's disk is fenced after the next monitor, and "
                 "recovered")) {
-  expect_fenced_for(
-      lab, "is gone: this node has to be fenced", within(kMonitor + Pacemaker::fenced_latest(3)),
-      [&](const Writers& writers) {
-        // The removal of a disk hangs unless its journal is checkpointed, which a reader elsewhere causes.
-        writers.dying->stop();
-        lab.check_appended(lab.node(2), *writers.dying);
-        lab.record().expect_io_errors(3);
-        lab.node(3).sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
-        return Undo(nullptr);
-      });
+  expect_fenced_for(lab, "is gone: this node has to be fenced",
+                    within(kMonitor + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
+                      writers.dying->stop();
+                      lab.check_appended(lab.node(2),
+                                         *writers.dying);  // which has node 3 checkpoint its journal
+                      remove_disk(lab, lab.node(3));
+                      return Undo(nullptr);
+                    });
 }
 
 LAB_CASE(FailoverStack, NodeWhoseConnectionsStayClosedIsFenced, OnTopology("stack-three-node"),

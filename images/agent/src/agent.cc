@@ -118,13 +118,31 @@ Lock Agent::lock(const std::string& uuid) const {
   return guard;
 }
 
+std::function<void()> Agent::looking(Milliseconds first, std::function<void()> look) const {
+  return [this, look = std::move(look), next = host_.now() + first]() mutable {
+    if (host_.now() < next) return;
+    host_.tries(look);
+    next = host_.now() + kBetweenLooks;
+  };
+}
+
 // A notification after fencing can be missed: Pacemaker forgets what ran on a node that was fenced by
 // somebody else's request, and then has nothing to notify of. Such a node would be waited for by the locks
 // for ever.
 void Agent::remove_dead(Region& region) const {
-  for (const auto& [node, state] : manager_.states_of(region.peers(), region.alive_since())) {
+  Moments silent = region.alive_since();
+  const auto states = manager_.states_of(region.peers(), silent);
+  for (const auto& [node, state] : states) {
     if (state != NodeState::down) continue;
     host_.say(node + " is down and nobody has said so");
+    region.remove(node);
+  }
+  // It may be back by now, in standby or not asked to mount.
+  std::erase_if(silent, [&, names = unconnected(region)](const auto& one) {
+    return !names.contains(one.first) || states.at(one.first) != NodeState::online;
+  });
+  for (const std::string& node : manager_.back_since(silent)) {
+    host_.say(node + " was fenced and nobody has said so");
     region.remove(node);
   }
 }

@@ -21,6 +21,7 @@ class Agent {
 
  private:
   static constexpr Milliseconds kBetweenTries{500};
+  static constexpr Milliseconds kBetweenLooks{2000};  // at Pacemaker: each takes a busy node seconds
 
   Ocf start();
   Ocf stop();
@@ -54,12 +55,22 @@ class Agent {
   /// Until then an action waits for others, so that there is time for what it has to do itself.
   Clock::time_point half_time() const { return begun_ + limit() / 2; }
 
+  /// For Host::run(): does `look` from `first` on, not too often, and only says a Failure of it.
+  std::function<void()> looking(Milliseconds first, std::function<void()> look) const;
+  Names unconnected(const Region& region) const {
+    return minus(region.peers(), Connections::to(host_, region.tree(), region.peers()).working);
+  }
+
   /// Of `nodes`, those of which Pacemaker does not prove that they have stopped the volume or are dead.
   std::map<std::string, NodeState> unproven_of(const Names& nodes, const Moments& since) const;
   /// Fails unless no configured node but `peers` can have the volume.
   void account_for_others(const ClusterTree& tree, const Names& peers) const;
   void make_mount_point() const;
-  void mount_volume() const;
+  void mount_volume(const std::function<void()>& meanwhile = [] {}) const;
+  /// Takes away members that were to start with this node and have not got as far as a connection.
+  void remove_failed_starts(Region& region) const;
+  /// Fails where other nodes have the volume and its disk does not answer until `end`.
+  void wait_for_disk(const std::string& uuid, Clock::time_point end) const;
   void unmount_volume(Clock::time_point end, const std::function<void()>& meanwhile) const;
   void unexport(const std::string& point) const;
   void end_holders(const MountOf& which, int signal) const;
@@ -75,7 +86,8 @@ class Agent {
   /// Ends the membership of `gone` and makes `coming` members, each as soon as that may be; throws with all
   /// that could not be done.
   void change_members(Region& region, Names gone, Names coming) const;
-  /// Takes away members that are proven to be down, for which there was no notification. Needs the lock.
+  /// Takes away members that are proven to be down or to have been, for which there was no notification.
+  /// Needs the lock.
   void remove_dead(Region& region) const;
   /// Takes away who is about to start and has been fenced since it was linked.
   void drop_former_lives(const ClusterTree& tree) const;

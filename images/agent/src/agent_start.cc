@@ -86,7 +86,7 @@ Ocf Agent::start() {
   }
   try {
     region.join(peers);
-    mount_volume();
+    mount_volume(looking(kLateNews, [&] { remove_failed_starts(region); }));
   } catch (const Failure&) {
     // The first failure is the one to report; stop comes next and tries again.
     if (host_.tries([&] { region.leave(); }, "and then: ")) StateFile::remove(host_, parameters_.directory);
@@ -127,11 +127,22 @@ void Agent::make_mount_point() const {
   }
 }
 
-void Agent::mount_volume() const {
+// The mount waits for a connection to each member. Pacemaker tries all failed starts again together, so that
+// one node that cannot start would keep the volume off all. It is linked anew before its next start.
+void Agent::remove_failed_starts(Region& region) const {
+  for (const std::string& node : manager_.start_failed_on(unconnected(region), resource())) {
+    const auto slots = slot_holders(host_, parameters_.device);
+    if (!slots || slots->contains(region.tree().nodes().at(node))) continue;
+    host_.say("the start on " + node + " has failed: the mount goes on without it");
+    region.remove(node);
+  }
+}
+
+void Agent::mount_volume(const std::function<void()>& meanwhile) const {
   std::vector<std::string> argv = {"mount", "-t", parameters_.fstype};
   if (!parameters_.options.empty()) argv.insert(argv.end(), {"-o", parameters_.options});
   argv.insert(argv.end(), {parameters_.device, parameters_.directory});
-  const CommandResult result = host_.run(argv);
+  const CommandResult result = host_.run(argv, meanwhile);
   if (result.status != 0 || !mount_here(mount_of()))
     fail(result.told("mount of " + parameters_.device + " on " + parameters_.directory) +
          remedy_of(result.output));

@@ -237,6 +237,7 @@ TEST_F(Start, SomebodyElseAtWorkIsWaitedForAndThenNamed) {
 TEST_F(Start, TwoVolumesHaveMembersOfTheirOwn) {
   const std::string other = "FEDCBA9876543210FEDCBA9876543210";
   host.add_disk("/dev/shared1", 17, {.uuid = other});
+  host.files["/sys/dev/block/0:17/uevent"] = "DEVNAME=shared1\n";
   host.add_directory("/mnt1");
   started_with({"node2"});
   environment["OCF_RESKEY_device"] = "/dev/shared1";
@@ -311,6 +312,18 @@ TEST_F(Start, ANameByUuidIsRefusedWhileASnapshotHasIt) {
   host.forget_directory("/sys/dev/block/8:0/holders");
   host.files["/sys/dev/block/8:0/device/wwid"] = host.files["/sys/dev/block/8:16/device/wwid"] = "naa.6\n";
   EXPECT_EQ(run("start"), Ocf::success) << "two paths to one disk";
+}
+
+TEST_F(Start, GoesOnWithoutANodeWhoseStartHasFailed) {
+  lists(" ", "node1 node2 node3", " ");
+  host.holders = {"node3"};
+  EXPECT_TRUE(ends("start", Ocf::generic, "not connected")) << "it may still come";
+  manager.failed = {"node3"};
+  host.slots = "0 4\n";  // node3
+  EXPECT_EQ(run("start"), Ocf::generic) << "its mount may go on, though Pacemaker has given up";
+  host.slots.clear();
+  EXPECT_TRUE(ends("start", Ocf::success, "the start on node3 has failed"));
+  EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 
 TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {

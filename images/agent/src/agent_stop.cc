@@ -9,8 +9,7 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kBetweenLooks{2000};  // at Pacemaker: each takes a busy node seconds
-constexpr Milliseconds kGrace{10'000};       // from SIGTERM to SIGKILL
+constexpr Milliseconds kGrace{10'000};  // from SIGTERM to SIGKILL
 
 }  // namespace
 
@@ -25,19 +24,14 @@ Ocf Agent::stop() {
   // Before anything is unmounted: a device may go meanwhile.
   const std::string uuid = known_uuid();
   const auto guard = lock(uuid);
-  // umount would hang, or give up the locks with a journal that nobody replays.
   if (health(uuid).has_given_up()) check_health(uuid);
+  wait_for_disk(uuid, end);
   const bool was_mounted = !to_unmount(read_mounts(host_), mount_of()).empty();
-  auto next = host_.now() + kBetweenLooks;
   // Pacemaker tells an instance that is stopping of no fencing, and its umount may wait for a lock that the
   // dead node had.
-  const std::function<void()> meanwhile = [&] {
-    if (host_.now() < next) return;
-    host_.tries([&] {
-      if (auto region = region_of(uuid)) remove_dead(*region);
-    });
-    next = host_.now() + kBetweenLooks;
-  };
+  const auto meanwhile = looking(kBetweenLooks, [&] {
+    if (auto region = region_of(uuid)) remove_dead(*region);
+  });
   unmount_volume(end, meanwhile);
 
   if (uuid.empty() && number_mounted_here())
@@ -70,6 +64,20 @@ Ocf Agent::stop() {
   health(uuid).forget();
   StateFile::remove(host_, parameters_.directory);
   return Ocf::success;
+}
+
+// Without the disk umount hangs, or leaves a slot that the other nodes do not recover, as they do after a
+// fence.
+void Agent::wait_for_disk(const std::string& uuid, Clock::time_point end) const {
+  const auto region = region_of(uuid);
+  if (parameters_.stall_timeout == 0 || !region || region->peers().empty()) return;
+  const MountOf which = mount_of();
+  for (const Mount& mount : shared_mounts(host_))
+    for (; which.matches(mount); host_.pause(kBetweenTries)) {
+      const std::string trouble = disk_trouble(host_, mount);
+      if (trouble.empty()) return;
+      if (disk_is_gone(host_, mount) || host_.now() >= end) fail(trouble + ": this node has to be fenced");
+    }
 }
 
 void Agent::unmount_volume(Clock::time_point end, const std::function<void()>& meanwhile) const {

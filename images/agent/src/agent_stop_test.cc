@@ -201,7 +201,7 @@ TEST_F(Stop, FailsWhileSomethingIsMountedThatMayBeTheVolume) {
 }
 
 TEST_F(Stop, AVolumeThatWasMountedByHandNeedsNoDiskToBeKnown) {
-  started_with({"node2"});
+  started_with({});
   host.files.erase("/run/o2member/%-mnt.state");
   host.hangs = true;
   EXPECT_EQ(run("monitor"), Ocf::success) << host.said_text();
@@ -317,6 +317,15 @@ TEST_F(Monitor, WhoIsProvenDeadIsNotWaitedForForEver) {
   EXPECT_EQ(calls_of(run("monitor")), "") << "a probe only looks";
   meta("interval", "20000");
   EXPECT_EQ(calls_of(run("monitor")), "unlink node2");
+}
+
+TEST_F(Monitor, WhoWasFencedAndIsBackWithoutTheVolumeIsNotWaitedForEither) {
+  started_with({"node2", "node3"});
+  manager.states = {{"node2", {NodeState::online}}, {"node3", {NodeState::online}}};
+  manager.back = {"node2", "node3"};
+  host.connect({{4, 0}});  // node3
+  meta("interval", "20000");
+  EXPECT_EQ(calls_of(run("monitor")), "unlink node2") << "the link of who is connected is of this life";
 }
 
 TEST_F(Monitor, StandsAsideForWhoeverHasTheLock) {

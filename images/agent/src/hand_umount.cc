@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "hand.h"
+#include "health.h"
 
 namespace o2member {
 
@@ -29,7 +30,11 @@ int Hand::umount(const UmountRequest& request) {
   const CrmView before = crm_.view(found->primitive, node);
   if (!before.hindrance.empty())
     fail(before.hindrance + ": " + found->id + " cannot be stopped here; " + bypass + " unmounts without it");
-  if (!request.force) refuse_if_used(*found, *mount, node);
+  if (!request.force) {
+    refuse_if_used(*found, *mount, node);
+    if (const std::string trouble = disk_trouble(host_, *mount); !trouble.empty())
+      fail(trouble + ": bring it back, or have this node fenced by `stonith_admin --reboot " + node + "`");
+  }
   const bool made = !found->placed && crm_.create("constraints", found->not_where_unmounted());
   // Asked whether it is in use, the kernel alone has the answer, and gives it by unmounting: a stop that
   // found the volume in use would fail, and this node be fenced for it.

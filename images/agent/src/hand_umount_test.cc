@@ -58,6 +58,12 @@ TEST_F(HandUmount, OneInUseIsRefusedByTheKernelBeforePacemakerIsAsked) {
   EXPECT_EQ(crm.constraints, "") << "and nothing has changed";
 }
 
+TEST_F(HandUmount, NothingIsUnmountedWithoutItsDisk) {
+  host.hangs = true;
+  EXPECT_THAT(umount(), HasSubstr("does not answer: bring it back, or have this node fenced"));
+  expect_untouched();
+}
+
 TEST_F(HandUmount, WhatLiesOnTopIsForTheForcedOneOnly) {
   host.mounts.push_back({"0:50", "/mnt/a", "tmpfs", "tmpfs", "rw"});
   EXPECT_EQ(umount(), "/mnt is in use by what is mounted at /mnt/a: umount -f takes these down too");

@@ -76,6 +76,10 @@ Connections Connections::to(Host& host, const ClusterTree& tree, const Names& pe
   return all;
 }
 
+bool disk_is_gone(Host& host, const Mount& mount) {
+  return !device_of(host, mount);
+}
+
 std::string disk_trouble(Host& host, const Mount& mount) {
   const auto device = device_of(host, mount);
   if (device && host.disk_answers(*device, kOneRead)) return {};
@@ -101,8 +105,7 @@ std::string Health::look(const std::vector<Mount>& mounts, const ClusterTree& tr
     bool disks_answer = true;
     for (const Mount& mount : mounts)
       if (const std::string text = disks_answer ? disk_trouble(host_, mount) : ""; !text.empty()) {
-        // A disk that comes back is another device.
-        trouble(mount.device, text, device_of(host_, mount) ? timeout_ : Milliseconds(0));
+        trouble(mount.device, text, disk_is_gone(host_, mount) ? Milliseconds(0) : timeout_);
         disks_answer = false;
       }
     // Whom corosync has lost too is the cluster manager's business.

@@ -17,6 +17,8 @@ struct Connections {
   static Connections to(Host& host, const ClusterTree& tree, const Names& peers);
 };
 
+/// Whether the kernel has removed the disk below a mount. One that comes back is another device.
+bool disk_is_gone(Host& host, const Mount& mount);
 /// What is wrong with the disk below a mount; empty: nothing. Waits for no lock, and not for long.
 std::string disk_trouble(Host& host, const Mount& mount);
 /// The mounts of OCFS2 volumes that other nodes may have too, one for each volume.

@@ -25,6 +25,23 @@ TEST_F(Disk, ThatIsGoneHasTheNodeFencedWithoutAUmount) {
   EXPECT_EQ(host.calls_text(), "");
 }
 
+TEST_F(Disk, ThatIsGoneFailsAStopThatComesBeforeTheMonitor) {
+  host.files.erase("/sys/dev/block/8:0/uevent");
+  const auto begun = host.now();
+  EXPECT_TRUE(ends("stop", Ocf::generic, "is gone: this node has to be fenced"));
+  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_LT(host.now() - begun, seconds(1)) << "it cannot come back";
+}
+
+TEST_F(Disk, ThatHangsIsWaitedForByAStop) {
+  host.hangs = true;
+  const auto begun = host.now();
+  EXPECT_TRUE(ends("stop", Ocf::generic, "does not answer: this node has to be fenced"));
+  EXPECT_EQ(host.calls_text(), "");
+  EXPECT_GE(host.now() - begun, seconds(40));
+  EXPECT_LT(host.now() - begun, seconds(60)) << "Pacemaker would kill it, and show no reason";
+}
+
 TEST_F(Disk, ThatHangsIsGivenTheTimeoutAnewEachTime) {
   for (const bool hangs : {true, true, false, true, true}) {
     host.hangs = hangs;
@@ -40,6 +57,7 @@ TEST_F(Disk, IsNotLookedAtWithoutATimeout) {
   environment["OCF_RESKEY_stall_timeout"] = "0";
   host.hangs = true;
   for (const int time : {0, 1000}) EXPECT_EQ(monitor_after(time), Ocf::success);
+  EXPECT_EQ(run("stop"), Ocf::success);
 }
 
 /// After how many timeouts node `own` resets itself under the watch; 0: never.

@@ -11,32 +11,37 @@ namespace {
 constexpr long kCalls = 1L << 31;
 const std::vector<std::string> kHistory = {"cibadmin", "--query", "--scope", "status"};
 
-// The newest operation tells; those before it stay, a recurring monitor's after a stop for one.
-bool is_stopped(const Xml& history) {
+// Name and exit code of the newest operation, as "stop 0"; empty while a start or stop is under way. Those
+// before it stay in the history, a recurring monitor's after a stop for one.
+std::string last_result(const Xml& history) {
   long newest = -1;
   std::string result;
   for (const Xml& operation : history.all("lrm_rsc_op")) {
     // What is under way has no number yet, and its end is not known.
     const long call = operation.get("@op-status") == "-1" ? -1 : number_of(operation.get("@call-id"), kCalls);
-    if (call < 0 && operation.get("@operation") != "monitor") return false;
+    if (call < 0 && operation.get("@operation") != "monitor") return {};
     if (call < 0 || call < newest) continue;
     newest = call;
     result = operation.get("concat(@operation, ' ', @rc-code)");
   }
-  return result == "stop 0" || result == "monitor 7";
+  return result;
+}
+
+// Without `resource` any o2member counts: one may be given another id while it runs.
+Names last_results(const Xml& node, const std::string& resource) {
+  Names results;
+  for (const Xml& history : node.all(".//lrm_resource[@provider='o2lab'][@type='o2member']"))
+    if (resource.empty() || without_instance(history.get("@id")) == without_instance(resource))
+      results.insert(last_result(history));
+  return results;
 }
 
 enum class Past { none, stopped, running };
 
-// Without `resource` any o2member counts: one may be given another id while it runs.
 Past past_of(const Xml& node, const std::string& resource) {
-  Past past = Past::none;
-  for (const Xml& history : node.all(".//lrm_resource[@provider='o2lab'][@type='o2member']")) {
-    if (!resource.empty() && without_instance(history.get("@id")) != without_instance(resource)) continue;
-    if (!is_stopped(history)) return Past::running;
-    past = Past::stopped;
-  }
-  return past;
+  const Names results = last_results(node, resource);
+  if (results.empty()) return Past::none;
+  return minus(results, {"stop 0", "monitor 7"}).empty() ? Past::stopped : Past::running;
 }
 
 // "2026-12-18 15:31:04Z"; newer versions add a fraction, and where it is not UTC " +01:00" is the end.
@@ -81,6 +86,16 @@ Names Pacemaker::stopped_on(const Names& nodes, const std::string& resource) {
     if (nodes.contains(node.get("@uname")) && past_of(node, resource) == Past::stopped)
       stopped.insert(node.get("@uname"));
   return stopped;
+}
+
+Names Pacemaker::start_failed_on(const Names& nodes, const std::string& resource) {
+  Names failed;
+  if (nodes.empty()) return failed;
+  for (const Xml& node : ask(kHistory).all("node_state"))
+    for (const std::string& result : last_results(node, resource))
+      if (nodes.contains(node.get("@uname")) && result.starts_with("start ") && result != "start 0")
+        failed.insert(node.get("@uname"));
+  return failed;
 }
 
 Xml Pacemaker::ask(const std::vector<std::string>& argv) {

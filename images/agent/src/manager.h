@@ -42,6 +42,8 @@ class Manager : Pinned {
   /// Of `nodes`, all online, those that `resource` is known to have stopped on, or not to have run on since
   /// they are back. Empty `resource`: every o2member.
   virtual Names stopped_on(const Names& nodes, const std::string& resource) = 0;
+  /// Of `nodes`, those where the last action of `resource` is a start that has failed.
+  virtual Names start_failed_on(const Names& nodes, const std::string& resource) = 0;
   /// Of the nodes in `since`, those that were fenced after that, are online again, and run no o2member yet:
   /// the life that they had then is over.
   virtual Names back_since(const Moments& since) = 0;
@@ -58,6 +60,7 @@ class Pacemaker : public Manager {
   using Manager::states_of;
   std::map<std::string, NodeState> states_of(const Names& nodes, const Moments& since) override;
   Names stopped_on(const Names& nodes, const std::string& resource) override;
+  Names start_failed_on(const Names& nodes, const std::string& resource) override;
   Names back_since(const Moments& since) override;
   std::string requirement_of(const std::string& resource) override;
   /// Of all nodes that what crm_mon --output-as=xml has printed tells of.

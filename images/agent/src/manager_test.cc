@@ -129,6 +129,16 @@ TEST_F(PacemakerState, AFencingOfAnEarlierLifeProvesNothing) {
   EXPECT_EQ(manager.back_since({{"node3", before}}), Names{}) << "it has the volume mounted";
 }
 
+TEST_F(PacemakerState, AStartHasFailedUntilTheNextActionBegins) {
+  const std::string failed = operation("monitor", 5, 7) + operation("start", 11, 1);
+  host.answers["cibadmin"] = {0, "<status>" + history("failed", failed) + history("unasked", failed) +
+                                     history("stopped", failed + operation("stop", 12, 0)) +
+                                     history("again", failed + operation("start", -1, 193)) +
+                                     history("runs", failed + operation("start", 13, 0)) + "</status>"};
+  EXPECT_EQ(manager.start_failed_on({"failed", "stopped", "again", "runs"}, "volume:1"), Names{"failed"});
+  EXPECT_EQ(manager.start_failed_on({"failed"}, "other"), Names{});
+}
+
 TEST_F(PacemakerState, AMonitorThatWasUnderWayDoesNotHideTheStop) {
   const auto gone = [](const std::string& operations) {
     return Pacemaker::gone_in(Xml("<status>" + history("node2", operations) + "</status>"), {});

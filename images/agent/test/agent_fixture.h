@@ -15,6 +15,7 @@ class FakeManager : public Manager {
   std::vector<std::string> asked;
   Names running;  ///< online, and not known to have stopped
   Names back;     ///< fenced since they were linked, and online again
+  Names failed;   ///< their last action is a start that has failed
   using Manager::states_of;
   std::map<std::string, NodeState> states_of(const Names& nodes, const Moments& /*since*/) override {
     std::map<std::string, NodeState> all;
@@ -22,6 +23,9 @@ class FakeManager : public Manager {
     return all;
   }
   Names stopped_on(const Names& nodes, const std::string&) override { return minus(nodes, running); }
+  Names start_failed_on(const Names& nodes, const std::string&) override {
+    return minus(nodes, minus(nodes, failed));
+  }
   std::string requirement;  ///< the meta attribute `requires`
   std::string requirement_of(const std::string&) override { return requirement; }
   Names back_since(const Moments& since) override {

@@ -331,7 +331,7 @@ CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& meanw
     return {0, area};
   }
   if (argv[0] == "debugfs.ocfs2") return {0, "\tSlot#   Node#\n" + slots};
-  if (argv[0] == "mount") return mount(argv);
+  if (argv[0] == "mount") return mount(argv, meanwhile);
   if (argv[0] == "umount" && argv.size() == 3 && argv[1] == "-i") return umount(argv[2], meanwhile);
   if (argv[0] == "umount" && argv.size() == 2) {
     // umount(8) runs a helper for OCFS2, and that is this program.
@@ -344,8 +344,18 @@ CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& meanw
   return {127, "no such program"};
 }
 
-CommandResult FakeHost::mount(const Argv& argv) {
+bool FakeHost::wait_for_holders(Milliseconds limit, const std::function<void()>& meanwhile) {
+  for (const auto end = now_ + limit; minus(holders, members()) != holders; meanwhile()) {
+    if (now_ >= end) return false;
+    pause(Milliseconds(100));
+  }
+  return true;
+}
+
+CommandResult FakeHost::mount(const Argv& argv, const std::function<void()>& meanwhile) {
   calls.push_back("mount");
+  if (!wait_for_holders(seconds(60), meanwhile))
+    return {1, "mount.ocfs2: Transport endpoint is not connected"};
   const std::string& device = argv.at(argv.size() - 2);
   if (!members().contains(own_)) return {1, "mount.ocfs2: Invalid argument"};
   if (!directories_.contains(argv.back())) return {32, "mount point does not exist"};
@@ -355,11 +365,7 @@ CommandResult FakeHost::mount(const Argv& argv) {
 
 CommandResult FakeHost::umount(const std::string& point, const std::function<void()>& meanwhile) {
   calls.push_back("umount " + point);
-  const auto waits = [&] { return minus(holders, members()) != holders; };
-  for (const auto end = now_ + Milliseconds(600'000); waits(); meanwhile()) {
-    if (now_ >= end) return {137, "killed after ten minutes"};
-    pause(Milliseconds(100));
-  }
+  if (!wait_for_holders(seconds(600), meanwhile)) return {137, "killed after ten minutes"};
   if (busy.contains(point)) return {32, "umount: " + point + ": target is busy."};
   if (umount_lies) return {0, ""};
   const auto found =

@@ -42,7 +42,7 @@ class FakeHost : public Host {
   std::vector<Mount> mounts;
   std::set<std::string> busy;     ///< mount points that umount refuses
   std::set<std::string> domains;  ///< regions that a DLM domain uses
-  Names holders;                  ///< who has locks that a umount waits for, until their links are gone
+  Names holders;                  ///< whom a mount or umount waits for, until their links are gone
   std::time_t clock_set_to = 0;   ///< the date when now() began
   bool umount_lies = false;       ///< umount says 0 and does nothing
   bool mount_lies = false;        ///< mount says 0 and does nothing
@@ -136,7 +136,9 @@ class FakeHost : public Host {
   int refused(const std::string& call);
   bool in_use(const std::string& uuid) const;
   std::string region_of(const std::string& link) const;
-  CommandResult mount(const Argv& argv);
+  /// False when `holders` are still linked after `limit`.
+  bool wait_for_holders(Milliseconds limit, const std::function<void()>& meanwhile);
+  CommandResult mount(const Argv& argv, const std::function<void()>& meanwhile);
   CommandResult umount(const std::string& point, const std::function<void()>& meanwhile);
 
   std::string own_;
