@@ -1,0 +1,8 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Guards: a clone behind the end of a file leaves zeros before it
+# Nodes: 1
+# Format: -b 4096 -C 32768
+node1 'xfs_io -fd -c "pwrite -q -S 0x6f -b 1m 0 64m" /mnt/old; rm /mnt/old; umount /mnt; mount /dev/shared0 /mnt'
+node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x62 0 32k" -c fsync g; xfs_io -f -c "pwrite -q -S 0x61 0 8k" -c fsync -c "reflink -q g 0 160k 32k" f'
+expect '8192*61 155648*00 32768*62' node1 'sync; echo 3 >/proc/sys/vm/drop_caches; o2work runs /mnt/f | xargs'
