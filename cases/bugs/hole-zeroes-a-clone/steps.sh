@@ -1,0 +1,8 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Guards: a hole that goes beyond the end of a file leaves its clone as it is
+# Nodes: 1
+# Format: -b 4096 -C 4096
+node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x61 0 10k" -c fsync f; cp --reflink=always f g; xfs_io -c "fpunch 0 101k" f'
+expect '10240*61' node1 'sync; echo 3 >/proc/sys/vm/drop_caches; o2work runs /mnt/g | xargs'
+expect '10240*00' node1 'o2work runs /mnt/f | xargs'
