@@ -6,3 +6,8 @@
 node1 'xfs_io -fd -c "pwrite -q -S 0x6f -b 1m 0 64m" /mnt/old; rm /mnt/old; umount /mnt; mount /dev/shared0 /mnt'
 node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x62 0 32k" -c fsync g; xfs_io -f -c "pwrite -q -S 0x61 0 8k" -c fsync -c "reflink -q g 0 160k 32k" f'
 expect '8192*61 155648*00 32768*62' node1 'sync; echo 3 >/proc/sys/vm/drop_caches; o2work runs /mnt/f | xargs'
+
+# Within one file whose tail is shared, the zeroing copies the source of the clone.
+node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x63 0 40k" -c fsync h; cp --reflink=always h i'
+expect '40960*63 122880*00 32768*63' node1 'xfs_io -c "reflink -q /mnt/i 0 160k 32k" /mnt/i; o2work runs /mnt/i | xargs'
+node1 'rm /mnt/i' # fsck.ocfs2 1.8.7 aborts at a file that has a cluster twice
