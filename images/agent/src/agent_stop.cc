@@ -9,7 +9,8 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kGrace{10'000};  // from SIGTERM to SIGKILL
+constexpr Milliseconds kGrace{10'000};     // from SIGTERM to SIGKILL
+constexpr Milliseconds kLastRead{15'000};  // of a disk that hangs, and then saying so
 
 }  // namespace
 
@@ -25,7 +26,7 @@ Ocf Agent::stop() {
   const std::string uuid = known_uuid();
   const auto guard = lock(uuid);
   if (health(uuid).has_given_up()) check_health(uuid);
-  wait_for_disk(uuid, end);
+  wait_for_disk(uuid, std::max(end, begun_ + limit() - kLastRead));
   const bool was_mounted = !to_unmount(read_mounts(host_), mount_of()).empty();
   // Pacemaker tells an instance that is stopping of no fencing, and its umount may wait for a lock that the
   // dead node had.

@@ -35,11 +35,12 @@ TEST_F(Disk, ThatIsGoneFailsAStopThatComesBeforeTheMonitor) {
 
 TEST_F(Disk, ThatHangsIsWaitedForByAStop) {
   host.hangs = true;
+  meta("timeout", "120000");
   const auto begun = host.now();
   EXPECT_TRUE(ends("stop", Ocf::generic, "does not answer: this node has to be fenced"));
   EXPECT_EQ(host.calls_text(), "");
-  EXPECT_GE(host.now() - begun, seconds(40));
-  EXPECT_LT(host.now() - begun, seconds(60)) << "Pacemaker would kill it, and show no reason";
+  EXPECT_GE(host.now() - begun, seconds(105));
+  EXPECT_LT(host.now() - begun, seconds(120)) << "Pacemaker would kill it, and show no reason";
 }
 
 TEST_F(Disk, ThatHangsIsGivenTheTimeoutAnewEachTime) {
