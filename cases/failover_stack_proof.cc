@@ -192,8 +192,8 @@ LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-nod
   expect_fenced_for(lab, "is gone: this node has to be fenced",
                     within(kMonitor + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
                       writers.dying->stop();
-                      lab.check_appended(lab.node(2),
-                                         *writers.dying);  // which has node 3 checkpoint its journal
+                      // A reader on node 2 makes node 3 checkpoint its journal.
+                      lab.check_appended(lab.node(2), *writers.dying);
                       remove_disk(lab, lab.node(3));
                       return Undo(nullptr);
                     });
