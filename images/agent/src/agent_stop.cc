@@ -10,7 +10,7 @@ namespace o2member {
 namespace {
 
 constexpr Milliseconds kGrace{10'000};     // from SIGTERM to SIGKILL
-constexpr Milliseconds kLastRead{15'000};  // of a disk that hangs, and then saying so
+constexpr Milliseconds kLastRead{15'000};  // time for one more read of a hung disk, and to report it
 
 }  // namespace
 
