@@ -55,7 +55,7 @@ class Agent {
   /// Until then an action waits for others, so that there is time for what it has to do itself.
   Clock::time_point half_time() const { return begun_ + limit() / 2; }
 
-  /// For Host::run(): does `look` from `first` on, not too often, and only says a Failure of it.
+  /// A callback for Host::run() that calls `look` after `first`, then every kBetweenLooks. Logs a Failure.
   std::function<void()> looking(Milliseconds first, std::function<void()> look) const;
   Names unconnected(const Region& region) const {
     return minus(region.peers(), Connections::to(host_, region.tree(), region.peers()).working);
@@ -67,7 +67,7 @@ class Agent {
   void account_for_others(const ClusterTree& tree, const Names& peers) const;
   void make_mount_point() const;
   void mount_volume(const std::function<void()>& meanwhile = [] {}) const;
-  /// Takes away members that were to start with this node and have not got as far as a connection.
+  /// Unlinks members whose start has failed and that have neither a connection nor a slot.
   void remove_failed_starts(Region& region) const;
   /// Fails where other nodes have the volume and its disk does not answer until `end`.
   void wait_for_disk(const std::string& uuid, Clock::time_point end) const;
@@ -86,8 +86,7 @@ class Agent {
   /// Ends the membership of `gone` and makes `coming` members, each as soon as that may be; throws with all
   /// that could not be done.
   void change_members(Region& region, Names gone, Names coming) const;
-  /// Takes away members that are proven to be down or to have been, for which there was no notification.
-  /// Needs the lock.
+  /// Unlinks members that are down, or were fenced and are back without the volume. Needs the lock.
   void remove_dead(Region& region) const;
   /// Takes away who is about to start and has been fenced since it was linked.
   void drop_former_lives(const ClusterTree& tree) const;
