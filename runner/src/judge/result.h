@@ -55,6 +55,9 @@ struct Finding {
   std::string audit = {};                ///< name of the audit that found it
   /// Data are lost or damaged, or nodes read different ones: true however late the nodes were. Not stored.
   bool of_data = false;
+  /// The wording that earlier releases had for this finding, if `text` differs from it. Patterns in bug.toml
+  /// and expected.toml match either text.
+  std::string legacy_text = {};
   bool operator==(const Finding&) const = default;
   /// "cases/fencing.cc:31", or empty.
   std::string place() const;

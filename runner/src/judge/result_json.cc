@@ -36,8 +36,9 @@ void to_json(json& out, const Finding& f) {
   if (f.kind != FindingKind::note) out["kind"] = name_of(f.kind);
   if (!f.nodes.empty()) out["nodes"] = f.nodes;
   if (f.at) out["ns"] = to_ns(*f.at);
-  for (const auto& [key, value] : {std::pair("expected", &f.expected), std::pair("seen", &f.seen),
-                                   std::pair("step", &f.step), std::pair("audit", &f.audit)})
+  for (const auto& [key, value] :
+       {std::pair("expected", &f.expected), std::pair("seen", &f.seen), std::pair("step", &f.step),
+        std::pair("audit", &f.audit), std::pair("legacy_text", &f.legacy_text)})
     if (!value->empty()) out[key] = *value;
 }
 void from_json(const json& in, Finding& f) {
@@ -55,6 +56,7 @@ void from_json(const json& in, Finding& f) {
   f.seen = in.value("seen", "");
   f.step = in.value("step", "");
   f.audit = in.value("audit", "");
+  f.legacy_text = in.value("legacy_text", "");
 }
 
 void to_json(json& out, const Interval& i) {

@@ -184,7 +184,7 @@ std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& 
                                       const fs::path& run_dir) {
   if (result.verdict != Verdict::fail) return {};
   for (const Finding& message : result.messages)
-    if (auto line = first_match(message.text, symptom.verdict)) return line;
+    if (auto line = first_match(message.text + "\n" + message.legacy_text, symptom.verdict)) return line;
   for (const CaseKernelReport& report : result.kernel_reports)
     if (auto line = first_match(report.text, symptom.console)) return line;
   for (const Artefact& file : result.artefacts)
@@ -197,7 +197,8 @@ std::vector<Finding> findings_beside(const Symptom& symptom, const CaseResult& r
   std::vector<Finding> out;
   std::set<int> reported;  // nodes with a kernel report that shows the symptom
   for (const Finding& finding : result.messages) {
-    bool covered = finding.kind == FindingKind::note || first_match(finding.text, symptom.verdict);
+    bool covered = finding.kind == FindingKind::note ||
+                   first_match(finding.text + "\n" + finding.legacy_text, symptom.verdict);
     if (finding.kind == FindingKind::kernel_report) {
       const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
       for (const CaseKernelReport& report : result.kernel_reports)
