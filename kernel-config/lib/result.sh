@@ -81,13 +81,11 @@ modules_image() {
 }
 
 result_json() { # DIR
-  local patch file
+  local file
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
     --argjson memory_mib "$(least_memory)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --argjson patches "$(for patch in "${patches[@]}"; do
-      jq -n --arg name "${patch##*/}" --arg sha256 "$(sha256_of "$patch")" '{$name, $sha256}'
-    done | jq -s .)" \
+    --argjson patches "$(patches_json)" --arg without "${WITHOUT:-}" \
     --argjson parts "$(parts_whole | jq -R . | jq -s .)" \
     --argjson found_parts "$(parts_found "$src" | jq -R . | jq -s .)" \
     --argjson fragments "$(for file in "${fragments[@]}"; do
@@ -97,7 +95,24 @@ result_json() { # DIR
       jq -n --arg name "${file#"$1/modules/"}" --arg build_id "$(build_id "$file")" '{$name, $build_id}'
     done | jq -s .)" \
     '{$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
+      without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
       $found_parts, $fragments, $compiler, $modules}'
+}
+
+# patches_json: name, checksum and origin (fixes, membership, planted or other) of each patch in patches[]. The contents decide the
+# origin, as they decide the cache key: builds that reach the same patch by different paths share one build.json.
+patches_json() {
+  local folder file sum patch
+  local -A origins=()
+  for folder in fixes patches planted; do
+    while read -r sum file; do
+      origins[${sum#\\}]=${folder/patches/membership}
+    done < <(find "$here/$folder/" -name '*.patch' -exec sha256sum {} + 2>/dev/null)
+  done
+  for patch in "${patches[@]}"; do
+    sum=$(sha256_of "$patch")
+    printf '%s\n' "${patch##*/}" "$sum" "${origins[$sum]:-other}"
+  done | jq -Rn '[inputs | {name: ., sha256: input, origin: input}]'
 }
 
 # least_memory: what a node needs at least, in MiB; 0 for no need of its own.

@@ -96,3 +96,17 @@ test_a_newer_package_has_a_fix() {
   expect_patches lab '02-b 0001-twenty'
   expect_says 'it applies, taking it'
 }
+
+test_build_records_the_origin_of_each_patch() {
+  fresh origin_of_each_patch
+  two_fixes
+  mkdir "$repo/kernel-config/planted"
+  diff_of 28 >"$repo/kernel-config/planted/late.patch"
+  diff_of 35 >"$repo/mine.patch"
+  run_mode --modules KERNEL_SRC="$tree" KERNEL_LINK=x WITHOUT=01 PATCHES="$repo/kernel-config/planted/late.patch $repo/mine.patch"
+  expect_code 0
+  expect_same 'origins' "$(jq -c '[.patches[].origin], .without' "$repo/build/kernel/x/build.json" | paste -sd' ')" \
+    '["fixes","membership","planted","other"] ["01"]'
+  run KERNEL_SRC="$tree"
+  expect_same 'left out of the whole series' "$(jq -c .without "$repo/build/kernel/lab/build.json")" '[]'
+}

@@ -149,6 +149,7 @@ KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const s
   build.modules = readable(build.dir / "modules.erofs", remedy);
   if (fs::exists(build.dir / "initrd")) build.initrd = readable(build.dir / "initrd", remedy);
   build.info = load_json(build.dir / "build.json", remedy);
+  build.has_prefixes = fs::exists(build.dir / "prefixes.json");
   build.least_memory_mib = build.info.value("memory_mib", 0U);
   build.release = read_file(readable(build.dir / "release", remedy));
   while (!build.release.empty() && build.release.back() == '\n') build.release.pop_back();

@@ -18,6 +18,7 @@ struct KernelBuild {
   std::string release;
   unsigned least_memory_mib = 0;  ///< minimum for a node
   nlohmann::json info;            ///< build.json: source version, series, hash, build ids
+  bool has_prefixes = false;  ///< it holds the modules of every prefix of its series (build.sh --prefixes)
 };
 
 /// The output of images/build.sh in build/image/FLAVOUR.
@@ -33,6 +34,9 @@ struct ImageBuild {
 KernelBuild load_kernel(const fs::path& repository, const std::string& flavour);
 /// The same for the folder `dir`, the target of a link in build/kernel; the build gets the name `flavour`.
 KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const std::string& remedy);
+/// What the kernel was built from, in one line: "Debian 6.12.122 + 53 fixes + 30 membership patches", "Debian
+/// 6.12.122, unpatched, debug config", "Linux 7.3.0 from linux-next + mine.patch, lab config".
+std::string describe(const KernelBuild& build);
 /// "stock" (Debian's ready-made kernel with our fs/ocfs2), or "lab" if only that is built.
 std::string default_kernel(const fs::path& repository);
 /// The value of KERNEL_SRC that builds from the same source again: "6.12", or the path of a tree or tarball.
