@@ -112,6 +112,18 @@ fixes_apply_fitting() { # STAGE RESERVED_PATHS
   done
 }
 
+# fixes_missing: for a kernel without patches, the numbers of the fixes that apply to its source, which therefore still has their bugs.
+fixes_missing() (
+  if ((${#patches[@]})); then return; fi
+  series_file=$here/patches/series FIXES=all fixes_load
+  stage_fill "$work/missing-fixes" "${fixes[@]}"
+  unfit=$'\n'$(fixes_apply_fitting "$work/missing-fixes" '')
+  rm -rf "$work/missing-fixes"
+  for fix in "${fixes[@]}"; do
+    if [[ $unfit != *$'\n'$(fix_number "$fix")$'\t'* ]]; then printf '%s\n' "$(fix_number "$fix")"; fi
+  done
+)
+
 patch_fits() { patch --dry-run -p1 -F0 -f -s -d "$2" -i "$1" "${@:3}" </dev/null >/dev/null 2>&1; } # PATCH DIR [OPTION]
 
 patch_if_it_fits() { patch_fits "$1" "$2" && patch -p1 -F0 -f -s --no-backup-if-mismatch -d "$2" -i "$1" </dev/null >/dev/null; } # PATCH DIR

@@ -88,6 +88,7 @@ result_json() { # DIR
     --argjson patches "$(patches_json)" --arg without "${WITHOUT:-}" \
     --argjson parts "$(parts_whole | jq -R . | jq -s .)" \
     --argjson found_parts "$(parts_found "$src" | jq -R . | jq -s .)" \
+    --argjson missing_fixes "$(fixes_missing | jq -R . | jq -s .)" \
     --argjson fragments "$(for file in "${fragments[@]}"; do
       jq -n --arg name "${file##*/}" --arg sha256 "$(sha256_of "$file")" '{$name, $sha256}'
     done | jq -s .)" \
@@ -96,7 +97,7 @@ result_json() { # DIR
     done | jq -s .)" \
     '{$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
-      $found_parts, $fragments, $compiler, $modules}'
+      $found_parts, $missing_fixes, $fragments, $compiler, $modules}'
 }
 
 # patches_json: name, checksum and origin (fixes, membership, planted or other) of each patch in patches[]. The contents decide the

@@ -97,6 +97,21 @@ test_a_newer_package_has_a_fix() {
   expect_says 'it applies, taking it'
 }
 
+test_unpatched_build_records_the_fixes_that_its_source_lacks() {
+  fresh missing_fixes
+  two_fixes
+  add_fix 03-c.patch 30 since=6.12
+  missing() { jq -c .missing_fixes "$repo/build/kernel/lab/build.json"; }
+  run KERNEL_SRC="$tree" SERIES=none
+  expect_same 'missing fixes' "$(missing)" '["01","02"]'
+  patch -s -p1 -d "$tree" -i "$repo/kernel-config/fixes/01-a.patch"
+  run KERNEL_SRC="$tree" SERIES=none
+  expect_same 'missing fixes of a tree with the first' "$(missing)" '["02"]'
+  sed -i 's/line 12$/line 12 fixed in another way/' "$tree/fs/ocfs2/super.c"
+  run KERNEL_SRC="$tree" SERIES=none
+  expect_same 'missing fixes of a tree with a fix of its own' "$(missing)" '[]'
+}
+
 test_build_records_the_origin_of_each_patch() {
   fresh origin_of_each_patch
   two_fixes
