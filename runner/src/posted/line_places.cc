@@ -85,7 +85,16 @@ class ModuleLines {
     return found == files.end() ? "" : *found;
   }
 
+  /// The kernel frees this code when the module has been loaded, or has failed to load. Setting a probe there
+  /// can crash the node.
+  bool is_init_code(Dwarf_Addr address) const {
+    const int section = dwfl_module_relocate_address(module_, &address);
+    const char* name = section < 0 ? nullptr : dwfl_module_relocation_info(module_, section, nullptr);
+    return name != nullptr && std::string_view(name).starts_with(".init");
+  }
+
   std::string place_at(Dwarf_Addr address) const {
+    if (is_init_code(address)) return {};
     auto at = functions_.upper_bound(address);
     if (at == functions_.begin()) return {};
     const auto& [begin, function] = *--at;

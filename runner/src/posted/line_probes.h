@@ -13,7 +13,7 @@ namespace o2lab {
 
 using FileLine = std::pair<std::string, int>;
 /// For each line the places where its statement begins, as a kprobe names them: "ocfs2:ocfs2_mknod+291". An
-/// empty name stands for a place that no probe can tell from others.
+/// empty name stands for a place that cannot have a probe of its own.
 using LinePlaces = std::map<FileLine, std::set<std::string>>;
 
 /// Looks these lines up in the line tables of all modules below `modules`. Those without code are left out.
