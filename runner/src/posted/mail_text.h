@@ -12,8 +12,8 @@ class MailText {
   explicit MailText(size_t columns) : columns_(columns) {}
 
   /// Breaks the text at blanks; what needs more than `most_lines` ends in "...".
-  void say(const std::string& text, size_t most_lines = 4) { wrap(text, "", "", most_lines); }
-  void quote(const std::string& text, size_t most_lines = 3) { wrap(text, "  ", "", most_lines); }
+  void say(const std::string& text, size_t most_lines = 4) { wrap(text, "", most_lines); }
+  void quote(const std::string& text, size_t most_lines = 3) { wrap(text, "  ", most_lines); }
   /// Breaks it by backslashes, so that it can be pasted into a shell.
   void command(const std::string& text, const std::string& indent, size_t most_lines = 3);
   /// An empty line, if more follows.
@@ -21,7 +21,10 @@ class MailText {
   const std::vector<std::string>& lines() const { return lines_; }
 
  private:
-  void wrap(const std::string& text, const std::string& indent, const std::string& more, size_t most_lines);
+  void wrap(const std::string& text, const std::string& indent, size_t most_lines);
+  void add_line(std::string line);
+  /// Adds `rest` if it fits into one line, or its beginning if the text must end. Returns whether it did.
+  bool add_last_line(const std::string& indent, const std::string& rest, bool must_end);
 
   const size_t columns_;
   std::vector<std::string> lines_;
