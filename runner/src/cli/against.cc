@@ -17,8 +17,10 @@
 #include "run/ask.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
+#include "run/suite_case.h"
 #include "suite/test_result.h"
 #include "trials/comparison.h"
+#include "trials/finding_comparison.h"
 #include "trials/kernel_comparison.h"
 
 namespace o2lab {
@@ -30,6 +32,7 @@ class Against : public Question {
  public:
   Against(const RunArguments& options, int labs);
   void begin(Labs& labs) override {
+    run_dir_ = labs.run_dir();
     fmt::print("o2lab: {}, kernels {} and {}, {}\n", labs.run_dir().native(), kernels_[0], kernels_[1],
                labs.result().accel);
   }
@@ -38,6 +41,8 @@ class Against : public Question {
   Answer answer(Labs& labs) override;
 
  private:
+  KernelComparison::Options comparison_options() const;
+  bool findings_differ(const std::string& test) const;
   bool compare_tests(RunResult& result, const fs::path& run_dir) const;
   std::vector<std::string> answer_lines(std::vector<std::string> of_tests) const;
 
@@ -45,6 +50,8 @@ class Against : public Question {
   const std::array<std::string, 2> kernels_;
   Rounds::Cases cases_;
   std::map<std::string, KernelComparison> comparisons_;  ///< by case
+  std::map<std::string, FindingComparison> findings_;    ///< by case, and by test of a suite
+  fs::path run_dir_;
   std::optional<Rounds> rounds_;
 };
 
@@ -60,12 +67,7 @@ Against::Against(const RunArguments& options, int labs)
       continue;
     }
     cases_.push_back(one);
-    comparisons_.emplace(one->full_name(),
-                         KernelComparison({.a = kernels_[0],
-                                           .b = kernels_[1],
-                                           .until_confident = until_confident,
-                                           .confidence = until_confident ? options.until_confident : 0.95,
-                                           .within = options.within}));
+    comparisons_.emplace(one->full_name(), KernelComparison(comparison_options()));
   }
   if (cases_.empty())
     fail(ErrorKind::input, "no case is left to compare {} and {} by", kernels_[0], kernels_[1]);
@@ -74,8 +76,23 @@ Against::Against(const RunArguments& options, int labs)
                                           .expected = durations_by_name(last_durations(options.run.results)),
                                           .answered = [this, until_confident](const RegisteredCase& one) {
                                             return until_confident &&
-                                                   comparisons_.at(one.full_name()).answered();
+                                                   (comparisons_.at(one.full_name()).answered() ||
+                                                    findings_differ(one.full_name()));
                                           }});
+}
+
+KernelComparison::Options Against::comparison_options() const {
+  const bool until_confident = options_.until_confident > 0;
+  return {.a = kernels_[0],
+          .b = kernels_[1],
+          .until_confident = until_confident,
+          .confidence = until_confident ? options_.until_confident : 0.95,
+          .within = options_.within};
+}
+
+bool Against::findings_differ(const std::string& test) const {
+  const auto found = findings_.find(test);
+  return found != findings_.end() && std::ranges::any_of(found->second.tallies(), &FindingTally::differs);
 }
 
 std::optional<Trial> Against::next(const Trial*) {
@@ -96,6 +113,12 @@ void Against::take(const Trial& trial, CaseResult& result) {
   result.flavour = trial.kernel;  // also if the lab died
   comparisons_.at(trial.test)
       .add(trial.repetition, kernel_for_trial(options_.run.seed, trial.repetition, half), result);
+  RunResult alone;
+  alone.cases = {result};
+  for (const CaseResult& one : without_count_of_tests(with_tests(alone, run_dir_).cases))
+    findings_.try_emplace(one.full_name(), comparison_options())
+        .first->second.add(kernel_for_trial(options_.run.seed, trial.repetition, half), trial.repetition,
+                           one);
   fmt::print("[{:>5}] {:<5} {:>8}  {} on {}{}\n", trial.repetition + 1, name_of(result.verdict),
              human(result.waited()), result.full_name(), result.flavour,
              result.verdict == Verdict::pass ? "" : ": " + result.reason());
@@ -131,10 +154,19 @@ std::vector<std::string> Against::answer_lines(std::vector<std::string> of_tests
   if (told.size() > 1) std::erase_if(told, [&](const RegisteredCase* one) { return of(one).all_passed(); });
   std::ranges::stable_sort(told, {}, [&](const RegisteredCase* one) { return -of(one).confidence(); });
   std::vector<std::string> out = std::move(of_tests);
-  for (const RegisteredCase* one : told) out.push_back(one->full_name() + " " + of(one).answer());
+  for (const RegisteredCase* one : told) {
+    const bool rates_only = of(one).differ() || !findings_differ(one->full_name());
+    out.push_back(one->full_name() + " " +
+                  (rates_only ? of(one).answer() : "fails differently on the two kernels"));
+  }
   if (out.empty())
     out.push_back(
         fmt::format("None of {} cases fails on {} or on {}", cases_.size(), kernels_[0], kernels_[1]));
+  constexpr size_t kMaxFindings = 20;
+  const std::vector<std::string> findings = finding_lines(findings_, kernels_);
+  for (size_t i = 0; i < std::min(findings.size(), kMaxFindings); ++i) out.push_back(findings[i]);
+  if (findings.size() > kMaxFindings)
+    out.push_back(fmt::format("and {} more findings; against.json has all", findings.size() - kMaxFindings));
   return out;
 }
 
@@ -148,6 +180,18 @@ Question::Answer Against::answer(Labs& labs) {
     result.answers.push_back(one->full_name() + ": " + comparison.text());
     comparisons.push_back(comparison.json());
     comparisons.back()["case"] = one->full_name();
+    nlohmann::json& findings = comparisons.back()["findings"] = nlohmann::json::array();
+    for (const auto& [test, of_test] : findings_) {
+      if (test != one->full_name() &&
+          !(one->spec.suite == kSuiteOfUser && test.starts_with(one->full_name() + "/")))
+        continue;
+      for (const FindingTally& tally : of_test.tallies()) {
+        differ = differ || tally.differs;
+        if (!tally.id) continue;
+        findings.push_back(tally_json(tally, {"kernel", "against"}));
+        findings.back()["test"] = test;
+      }
+    }
     differ = differ || comparison.differ();
   }
   differ = compare_tests(result, labs.run_dir()) || differ;
@@ -155,8 +199,8 @@ Question::Answer Against::answer(Labs& labs) {
       answer_lines({result.answers.begin() + std::ssize(cases_), result.answers.end()});
   if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";
   result.statistics["comparisons"] = comparisons;
-  const bool told = std::ranges::any_of(result.cases, &CaseResult::has_verdict);
-  return {.code = told ? differ ? 1 : 0 : 4, .files = {{"against.json", json_text(comparisons, 2) + "\n"}}};
+  return {.code = differ ? 1 : exit_code_without_difference(result.cases),
+          .files = {{"against.json", json_text(comparisons, 2) + "\n"}}};
 }
 
 }  // namespace

@@ -57,7 +57,7 @@ class Bisection : public Question {
   void read_request();
   void lay_out();
   void weigh();
-  bool tells(const BisectTrial& trial) const;
+  std::optional<bool> shows_sought(const BisectTrial& trial) const;
   size_t patches_at(size_t step) const {
     return line_steps_.at(asked().fix ? line_steps_.size() - 1 - step : step);
   }
@@ -78,7 +78,7 @@ class Bisection : public Question {
   std::optional<BisectRecord> record_;
   std::vector<size_t> line_steps_;  ///< number of patches at each step, fewest first
   std::optional<NoisyBisect> search_;
-  std::optional<FailureSignature> sought_;
+  std::optional<SoughtFailure> sought_;
   bool has_built_ = false;
   std::optional<size_t> at_;  ///< the step whose modules the nodes have
   /// Consecutive trials of a step that gave no result.
@@ -161,23 +161,33 @@ void Bisection::weigh() {
                                        .confidence = asked().confidence,
                                        .background = asked().background,
                                        .give_up = asked().give_up});
-  std::vector<FailureSignature> failures;
-  for (const BisectTrial& trial : record_->trials())
-    if (trial.failure && trial.step == patches_at(line_steps_.size() - 1)) failures.push_back(*trial.failure);
-  const auto before = std::exchange(sought_, sought_failure(asked().symptom, failures));
-  if (sought_ && sought_ != before) record_->log("the failure sought: " + words(*sought_));
-  for (const BisectTrial& trial : record_->trials())
-    if (const auto step = step_of(trial.step); step && tells(trial))
-      search_->add_trial(*step, trial.failure.has_value());
+  const auto failures_at = [&](size_t step) {
+    std::vector<FailureSignature> out;
+    for (const BisectTrial& trial : record_->trials())
+      if (trial.failure && trial.step == patches_at(step)) out.push_back(*trial.failure);
+    return out;
+  };
+  const auto before = std::exchange(
+      sought_, sought_failure(asked().symptom, failures_at(line_steps_.size() - 1), failures_at(0)));
+  if (sought_ && (!before || words(before->signature) != words(sought_->signature)))
+    record_->log("the failure sought: " + words(sought_->signature));
+  for (const BisectTrial& trial : record_->trials()) {
+    const std::optional<size_t> step = step_of(trial.step);
+    if (const std::optional<bool> shows = shows_sought(trial); step && shows)
+      search_->add_trial(*step, *shows);
+  }
   for (const auto& [patches, why] : record_->cannot_tell())
     if (const auto step = step_of(patches)) search_->cannot_tell(*step);
   for (const size_t patches : lost_)
     if (const auto step = step_of(patches)) search_->cannot_tell(*step);
 }
 
-/// False if the lab failed, or the case failed in another way than the one that is searched for.
-bool Bisection::tells(const BisectTrial& trial) const {
-  return trial.failure ? sought_ && is_same_failure(*trial.failure, *sought_) : trial.verdict == "pass";
+/// Empty if the lab failed, or if another failure or a retried attempt may have hidden the sought one.
+std::optional<bool> Bisection::shows_sought(const BisectTrial& trial) const {
+  if (trial.verdict != "pass")
+    return trial.failure && sought_ ? sought_->is_in(*trial.failure) : std::nullopt;
+  if (trial.retried && sought_ && shows_failure(*trial.retried, sought_->signature)) return std::nullopt;
+  return false;
 }
 
 std::optional<size_t> Bisection::step_of(size_t patches) const {
@@ -249,13 +259,17 @@ void Bisection::take(const Trial& trial, CaseResult& result) {
       patches,    name_of(result.verdict),     result.verdict == Verdict::pass ? "" : result.reason(),
       result.dir, to_seconds(result.waited()), {}};
   if (result.verdict == Verdict::fail) seen.failure = signature_by(asked().symptom, result, run_dir_);
+  if (const std::optional<CaseResult> retried = retried_attempts_of(result)) {
+    seen.retried = signature_by(asked().symptom, *retried, run_dir_);
+    if (seen.reason.empty()) seen.reason = "after a retried attempt with: " + main_failure_of(*retried);
+  }
   record_->add(seen);
   weigh();
   record_->save();
-  const bool told = tells(seen);
+  const bool told = shows_sought(seen).has_value();
   record_->log(fmt::format("[{:>4}] {:<5} {:>7}  {}  {}", trial.repetition + 1, seen.verdict,
                            human(result.waited()), line_->name(patches),
-                           told           ? "(" + standing() + ")"
+                           told           ? "(" + standing() + ")" + (seen.retried ? " " + seen.reason : "")
                            : seen.failure ? "another failure, which says nothing: " + seen.reason
                                           : seen.reason));
   if (stop_.raised()) return;

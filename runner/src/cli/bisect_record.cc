@@ -39,6 +39,7 @@ nlohmann::json BisectRecord::json() const {
                              {"folder", trial.folder},
                              {"seconds", trial.seconds}});
     if (trial.failure) out["trials"].back()["failure"] = *trial.failure;
+    if (trial.retried) out["trials"].back()["retried"] = *trial.retried;
   }
   for (const auto& [step, why] : cannot_tell_)
     out["cannot_tell"].push_back({{"patches", step}, {"why", why}});
@@ -75,6 +76,7 @@ BisectRecord BisectRecord::read(const fs::path& run_dir) {
       BisectTrial trial{t.at("patches"), t.at("verdict"), t.at("reason"),
                         t.at("folder"),  t.at("seconds"), {}};
       if (trial.verdict == "fail") trial.failure = t.at("failure").get<FailureSignature>();
+      if (t.contains("retried")) trial.retried = t.at("retried").get<FailureSignature>();
       out.add(trial);
     }
     for (const nlohmann::json& c : in.at("cannot_tell")) out.cannot_tell(c.at("patches"), c.at("why"));

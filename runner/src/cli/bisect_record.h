@@ -41,6 +41,7 @@ struct BisectTrial {
   std::string folder;  ///< in the directory of the run that made the trial
   double seconds = 0;
   std::optional<FailureSignature> failure = {};  ///< from signature_by(); empty if it did not fail
+  std::optional<FailureSignature> retried = {};  ///< the same for its retried attempts
 };
 
 /// Writes bisect.json and bisect.log of a run directory. bisect.json is written atomically after every trial,

@@ -95,14 +95,18 @@ class GoodOrBad : public Question {
   void take(const Trial& trial, CaseResult& result) override {
     if (result.verdict == Verdict::skip) return;  // interrupted
     const auto line = symptom_in(options_.symptom, result, run_dir_);
-    const bool passed = result.verdict == Verdict::pass;
+    const std::optional<CaseResult> retried = retried_attempts_of(result);
+    if (retried)
+      fmt::print("o2lab: trial {}: retried after: {}\n", trial.repetition + 1, main_failure_of(*retried));
+    const bool passed =
+        result.verdict == Verdict::pass && !(retried && symptom_in(options_.symptom, *retried, run_dir_));
     const bool another = result.verdict == Verdict::fail && !line;
     fmt::print("o2lab: trial {}: {} after {}{}\n", trial.repetition + 1,
                another ? "another failure, neither good nor bad," : name_of(result.verdict),
                human(result.waited()),
-               line     ? ": " + one_line(*line)
-               : passed ? ""
-                        : ": " + result.reason());
+               line                              ? ": " + one_line(*line)
+               : result.verdict == Verdict::pass ? ""
+                                                 : ": " + result.reason());
     passed_ += passed ? 1 : 0;
     silent_ = passed ? 0 : silent_ + 1;
     if (line)

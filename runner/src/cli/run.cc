@@ -6,13 +6,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cmath>
 #include <set>
 
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/shell_words.h"
 #include "cli/gtest_flags.h"
+#include "cli/known_failures.h"
 #include "cli/last_durations.h"
 #include "cli/make_ready.h"
 #include "cli/resume.h"
@@ -20,6 +20,7 @@
 #include "cli/selection.h"
 #include "cli/suite.h"
 #include "report/summary_line.h"
+#include "report/text.h"
 #include "run/admission.h"
 #include "run/ask.h"
 #include "run/gtest_front.h"
@@ -33,38 +34,6 @@ namespace o2lab {
 
 namespace {
 
-ExpectedFailures listed_failures(const RunArguments& options) {
-  const fs::path& repository = options.run.repository;
-  const fs::path file =
-      options.expected.empty() ? repository / "cases/expected.toml" : fs::path(options.expected);
-  std::error_code error;
-  if (options.expected.empty() && !fs::exists(file, error)) return {};
-  std::vector<std::string> cases;
-  for (const RegisteredCase& one : all_cases()) cases.push_back(one.full_name());
-  return {file, cases, today(), [repository](const std::string& flavour, const std::string& version) {
-            return is_since(load_kernel(repository, flavour), version);
-          }};
-}
-
-/// False for a kernel that is not on this host: no failure is excused by a guess.
-bool is_unpatched(const fs::path& repository, const std::string& flavour) {
-  try {
-    const nlohmann::json info = load_kernel(repository, flavour).info;
-    return info.contains("patches") && info.at("patches").empty();
-  } catch (const Error&) {
-    return false;
-  }
-}
-
-ExpectedFailures expected_failures(const RunArguments& options) {
-  ExpectedFailures expected = listed_failures(options);
-  if (options.expected.empty())
-    expected.allow_bugs([repository = options.run.repository](const std::string& flavour) {
-      return is_unpatched(repository, flavour) ? bugs_with_a_fix(repository) : std::vector<Bug>();
-    });
-  return expected;
-}
-
 /// Takes the durations from the plan, if there is one: each shard of a night has its own folder, which has no
 /// earlier runs.
 std::function<Duration(const RegisteredCase&)> expected_in(const RunArguments& options) {
@@ -75,13 +44,6 @@ int rounds_of(const RunArguments& options) {
   constexpr int64_t many = 1000000;
   const int by_gtest = testing::GTEST_FLAG(repeat);
   return static_cast<int>(by_gtest < 0 ? many : std::min(many, int64_t{options.repeat} * by_gtest));
-}
-
-/// Rounds to minutes; below two minutes, rounds up to ten seconds.
-std::string roughly(Duration d) {
-  const double s = to_seconds(d);
-  return s < 120 ? fmt::format("{:.0f} s", std::ceil(s / 10) * 10)
-                 : fmt::format("{:.0f} min", std::round(s / 60));
 }
 
 class Verdicts : public Question {
@@ -244,7 +206,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   make_ready(options.run, stop);
   build_for_cases(options.run, options, stop);
   ensure_kernel_built(options.run.repository, options.run.flavour, stop, stdout);
-  const ExpectedFailures expected = expected_failures(options);
+  const ExpectedFailures expected = known_failures_of(options);
   if (suite)
     judge_tests_by([&expected, flavour = options.run.flavour](CaseResult& test) {
       test.flavour = flavour;

@@ -132,6 +132,7 @@ void choose_cases(CaseChoice& asked, const RunOptions& run) {
   load_cases();
   for (std::string& pattern : asked.patterns)
     if (pattern.ends_with(".sh")) pattern = register_script(pattern);
+  asked.named = asked.patterns;
   expand_suites(asked.patterns);
   check_scripts(asked, run.repository);
   select_by_stack(asked, run.topology, false);

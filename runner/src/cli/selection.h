@@ -15,6 +15,7 @@ struct CaseChoice {
   std::vector<std::string> patterns;
   std::string selection = "lab-test";
   std::vector<std::string> stacks, file_systems;  ///< see choose_stacks()
+  std::vector<std::string> named = {};  ///< the patterns as typed, with scripts replaced by their names
 };
 /// --stack and --fs.
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems);

@@ -126,18 +126,21 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
     }
     std::string text, verdict;
     try {
-      const std::optional<PatchAnswer> answer = try_patch(setup, mails, stop);
-      if (!answer) break;
+      const PatchAnswer answer = try_patch(setup, mails, stop);
+      if (answer.interrupted) break;
       // The mail stays without an answer, for the next start.
-      if (verdict_on(*answer) == PatchVerdict::host_failed && !answer->stopped.empty()) return 3;
-      text = answer_as_asked(*answer, json);
-      verdict = answer_text(*answer);
+      if (verdict_on(answer) == PatchVerdict::host_failed && !answer.stopped.empty()) return 3;
+      text = answer_as_asked(answer, json);
+      verdict = answer_text(answer);
     } catch (const Error& error) {
       if (error.kind() != ErrorKind::input) throw;
       verdict = fmt::format("Not tried: {}\n", valid_utf8(error.what()));
-      text =
-          json ? json_text(nlohmann::json{{"verdict", "no_patch"}, {"exit", 2}, {"text", verdict}}, 2) + "\n"
-               : verdict;
+      text = json ? json_text(
+                        nlohmann::json{
+                            {"schema", kTrySchema}, {"verdict", "no_patch"}, {"exit", 2}, {"text", verdict}},
+                        2) +
+                        "\n"
+                  : verdict;
     }
     for (const std::string& mail : mails) write_file(WatchedFolder::answer_of(mail), text);
     fmt::print("{}: {}\n", WatchedFolder::answer_of(mails.front()).native(),
@@ -173,10 +176,9 @@ int run_try(const TryArguments& own, const StopFd& stop) {
                      },
                  .typed_options = options_to_repeat(own)};
   if (!own.watch.empty()) return answer_mails_in(own.watch, setup, own.json, stop);
-  const std::optional<PatchAnswer> answer = try_patch(setup, own.inputs, stop);
-  if (!answer) return kInterrupted;
-  fmt::print("{}", answer_as_asked(*answer, own.json));
-  return exit_code(verdict_on(*answer));
+  const PatchAnswer answer = try_patch(setup, own.inputs, stop);
+  fmt::print("{}", answer_as_asked(answer, own.json));
+  return answer.interrupted ? kInterrupted : exit_code(verdict_on(answer));
 }
 
 }  // namespace
@@ -216,7 +218,7 @@ int try_command(Args& args) {
   add_suite_options(args, options);
   args.footer(
       "Exit: 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could "
-      "not, 4 cannot tell yet.");
+      "not, 4 inconclusive.");
   if (!args.parse()) return 0;
   if (options.inputs.empty() == options.watch.empty())
     fail(ErrorKind::input, "try: name the patches, or a folder by --watch: see {} try --help",

@@ -57,7 +57,7 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
   // A finding without a time is dated to the start of the current step.
   if (!finding.at) finding.at = step_.empty() ? Clock::now() : step_since_;
   finding.step = step_;
-  if (!step_.empty()) finding.text += fmt::format(" (while: {})", step_);
+  finding.text += step_suffix(step_);
   // A death may be reported twice: by the code that waited for it and by the final verdict on all deaths.
   const bool known = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
     return one.text == finding.text && one.file == finding.file && one.line == finding.line;

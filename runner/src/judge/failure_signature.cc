@@ -24,18 +24,15 @@ std::string failing_report(const CaseResult& result) {
 
 }  // namespace
 
-std::string mask_numbers(const std::string& text) {
-  static const Pattern figures(
-      R"(0x[0-9a-f]+|\b[0-9a-f]{12,}\b|\b[0-9]+\.[0-9]+|\b[0-9]+(?= (?:s|ms|us)\b)|\b[0-9]{3,}\b)");
-  std::string line = text.substr(0, text.find('\n'));
-  line = line.substr(0, line.find("; last seen"));
-  return figures.replace_all(line, "#");
-}
-
 FailureSignature signature_of(const CaseResult& result) {
   FailureSignature out;
   out.failure = name_of(result.failure);
   out.report = failing_report(result);
+  for (const Finding& finding : failures_of(result))
+    if (FindingId id = id_of(finding); std::ranges::count(out.findings, id) == 0)
+      out.findings.push_back(std::move(id));
+  std::stable_partition(out.findings.begin(), out.findings.end(),
+                        [](const FindingId& id) { return id.kind == FindingKind::kernel_report; });
   if (result.messages.empty()) return out;
   // For a failed EXPECT_… use the source location: its first line is generic or contains values that change.
   const Finding& first = result.messages.front();
@@ -45,10 +42,16 @@ FailureSignature signature_of(const CaseResult& result) {
   return out;
 }
 
-bool is_same_failure(const FailureSignature& one, const FailureSignature& other) {
-  if (one.failure != other.failure) return false;
-  if (!one.report.empty() || !other.report.empty()) return one.report == other.report;
-  return one.text == other.text;
+bool shows_failure(const FailureSignature& seen, const FailureSignature& sought) {
+  if (!seen.findings.empty() && !sought.findings.empty()) {
+    const FindingId& main = sought.findings.front();
+    return std::ranges::any_of(seen.findings, [&](const FindingId& id) {
+      return id.kind == main.kind && id.place == main.place && (id.what == main.what || main.what.empty());
+    });
+  }
+  if (seen.failure != sought.failure) return false;
+  if (!seen.report.empty() || !sought.report.empty()) return seen.report == sought.report;
+  return seen.text == sought.text;
 }
 
 std::string words(const FailureSignature& signature) {
@@ -58,10 +61,12 @@ std::string words(const FailureSignature& signature) {
 
 void to_json(nlohmann::json& out, const FailureSignature& signature) {
   out = {{"class", signature.failure}, {"text", signature.text}, {"report", signature.report}};
+  if (!signature.findings.empty()) out["findings"] = signature.findings;
 }
 
 void from_json(const nlohmann::json& in, FailureSignature& signature) {
-  signature = {in.at("class").get<std::string>(), in.value("text", ""), in.value("report", "")};
+  signature = {in.at("class").get<std::string>(), in.value("text", ""), in.value("report", ""),
+               in.value("findings", std::vector<FindingId>{})};
 }
 
 std::string ReportFingerprint::trace() const {

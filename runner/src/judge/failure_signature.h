@@ -4,28 +4,26 @@
 #include <string>
 #include <vector>
 
-#include "judge/result.h"
+#include "judge/finding_id.h"
 
 namespace o2lab {
 
-/// Identifies a failure, to recognise it in other runs: its class, plus the title of the kernel report that
-/// failed the case; without a report, the source location; without a location, the first line of the message
-/// with numbers masked. A source location is comparable only while the source of the case is unchanged.
+/// A failure as bundles and bisections store it, to recognise it in other runs. A source location is
+/// comparable only while the source of the case is unchanged.
 struct FailureSignature {
   std::string failure;  ///< name_of(FailureClass)
-  std::string text;     ///< source location or masked line; empty without a message
-  std::string report;   ///< title of the kernel report; empty unless one failed the case
+  std::string text;     ///< source location or masked line of the first message; empty without a message
+  std::string report;   ///< title of the first kernel report; empty unless one failed the case
+  /// All findings, the main one first: a kernel report if there is one. Empty in files of earlier releases.
+  std::vector<FindingId> findings = {};
   bool operator==(const FailureSignature&) const = default;
 };
 
-/// The first line of `text`, with times, addresses and large numbers replaced by "#" and without "; last
-/// seen…" of a timed-out wait. Small numbers such as node numbers stay.
-std::string mask_numbers(const std::string& text);
-
 FailureSignature signature_of(const CaseResult& result);
-/// True if the classes are equal and so are the kernel reports or, if neither has one, the locations or
-/// lines.
-bool is_same_failure(const FailureSignature& one, const FailureSignature& other);
+
+/// True if `seen` includes the main finding of `sought`; a main finding without `what` stands for every
+/// finding at its place. Signatures without findings are compared by class, and by report or text.
+bool shows_failure(const FailureSignature& seen, const FailureSignature& sought);
 
 /// "KERNEL: WARNING in o2net_process_message".
 std::string words(const FailureSignature& signature);

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "judge/results_for_test.h"
+
 namespace o2lab {
 namespace failure_signature_test {
 
@@ -18,7 +20,7 @@ CaseResult failed(FailureClass failure, const std::string& text, const std::stri
 }
 
 bool same(const CaseResult& one, const CaseResult& other) {
-  return is_same_failure(signature_of(one), signature_of(other));
+  return shows_failure(signature_of(one), signature_of(other));
 }
 
 TEST(FailureSignature, IgnoresNumbersAndLastSeenState) {
@@ -42,7 +44,10 @@ TEST(FailureSignature, ScriptIsTheSameWhereverItLies) {
 TEST(FailureSignature, DiffersByNodeClassAndReport) {
   EXPECT_FALSE(same(failed(FailureClass::timeout, "waited 75 s for the end of node2"),
                     failed(FailureClass::timeout, "waited 75 s for the end of node3")));
-  EXPECT_FALSE(same(failed(FailureClass::timeout, "x"), failed(FailureClass::expectation, "x")));
+  const auto of_class = [](FailureClass failure) {
+    return recorded("A.a", [&](CaseRecord& record) { record.fail(failure, "x"); });
+  };
+  EXPECT_FALSE(same(of_class(FailureClass::timeout), of_class(FailureClass::expectation)));
   EXPECT_FALSE(same(failed(FailureClass::kernel, "node 1: WARNING in a", "WARNING in a"),
                     failed(FailureClass::kernel, "node 1: WARNING in b", "WARNING in b")));
   EXPECT_FALSE(same(failed(FailureClass::kernel, "node 1: WARNING in a", "WARNING in a"),
@@ -74,6 +79,21 @@ TEST(FailureSignature, ExpectationsAreIdentifiedByLocation) {
                     at("Expected equality of these values:\n  b\n  1", 130)));
   EXPECT_TRUE(
       same(at("Expected: (a) != (b), actual: 3 vs 3", 120), at("Expected: (a) != (b), actual: 4 vs 4", 120)));
+}
+
+TEST(FailureSignature, AFindingIsFoundBehindAnother) {
+  const CaseResult both = recorded("A.a", [](CaseRecord& record) {
+    record_warning(record);
+    record_kasan(record);
+  });
+  EXPECT_TRUE(same(both, recorded("A.a", record_kasan)));
+  EXPECT_FALSE(same(recorded("A.a", record_warning), recorded("A.a", record_kasan)));
+}
+
+TEST(FailureSignature, OneOfAnEarlierReleaseIsComparedByItsText) {
+  const auto stored = R"({"class": "TIMEOUT", "text": "waited # s for node2 to mount", "report": ""})"_json;
+  EXPECT_TRUE(shows_failure(signature_of(recorded("A.a", record_timeout)), stored.get<FailureSignature>()));
+  EXPECT_FALSE(shows_failure(signature_of(recorded("A.a", record_kasan)), stored.get<FailureSignature>()));
 }
 
 TEST(FailureSignature, SurvivesJson) {

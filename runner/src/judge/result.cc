@@ -70,6 +70,10 @@ const char* name_of(FindingKind kind) {
   return "note";
 }
 
+std::string step_suffix(const std::string& step) {
+  return step.empty() ? "" : fmt::format(" (while: {})", step);
+}
+
 std::string Finding::place() const {
   if (file.empty()) return "";
   return line > 0 ? fmt::format("{}:{}", file, line) : file;

@@ -41,6 +41,11 @@ enum class FindingKind {
 };
 
 const char* name_of(FindingKind kind);
+/// Throws std::invalid_argument for an unknown name.
+FindingKind finding_kind_named(const std::string& name);
+
+/// What the text of a finding ends with if it happened during this step; empty without a step.
+std::string step_suffix(const std::string& step);
 
 /// A problem with a case, or a remark. Reports use its fields; `text` is for people.
 struct Finding {
@@ -131,7 +136,8 @@ struct CaseResult {
   TimePoint ended;
   Duration host_time{};  ///< duration on the host's clock, with earlier attempts; zero if unknown
   int attempts = 1;
-  std::vector<std::string> retry_reasons;  ///< why earlier attempts were discarded (INFRA only)
+  std::vector<std::string> retry_reasons;      ///< why earlier attempts were discarded
+  std::vector<Finding> retried_findings = {};  ///< the findings of those attempts
   std::vector<Interval> intervals;
   std::vector<CaseKernelReport> kernel_reports;  ///< oldest first
   std::vector<AuditResult> audits;               ///< in the order they ran

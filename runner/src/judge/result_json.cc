@@ -31,6 +31,13 @@ std::optional<Duration> duration_or_none(const json& in, const char* key) {
 
 }  // namespace
 
+FindingKind finding_kind_named(const std::string& name) {
+  using Kind = FindingKind;
+  return value_of(name, {Kind::note, Kind::check, Kind::timeout, Kind::interval, Kind::kernel_report,
+                         Kind::missing_report, Kind::death, Kind::missing_death, Kind::audit,
+                         Kind::missing_finding, Kind::lab});
+}
+
 void to_json(json& out, const Finding& f) {
   out = {{"text", f.text}, {"file", f.file}, {"line", f.line}};
   if (f.kind != FindingKind::note) out["kind"] = name_of(f.kind);
@@ -42,14 +49,10 @@ void to_json(json& out, const Finding& f) {
     if (!value->empty()) out[key] = *value;
 }
 void from_json(const json& in, Finding& f) {
-  using Kind = FindingKind;
   f.text = in.at("text");
   f.file = in.value("file", "");
   f.line = in.value("line", 0);
-  f.kind = value_of(
-      in.value("kind", name_of(Kind::note)),
-      {Kind::note, Kind::check, Kind::timeout, Kind::interval, Kind::kernel_report, Kind::missing_report,
-       Kind::death, Kind::missing_death, Kind::audit, Kind::missing_finding, Kind::lab});
+  f.kind = finding_kind_named(in.value("kind", name_of(FindingKind::note)));
   f.nodes = in.value("nodes", std::vector<int>{});
   if (const auto at = in.find("ns"); at != in.end()) f.at = from_ns(*at);
   f.expected = in.value("expected", "");
@@ -159,6 +162,7 @@ void to_json(json& out, const CaseResult& c) {
          {"dir", c.dir},
          {"artefacts", c.artefacts},
          {"console_tail", c.console_tail}};
+  if (!c.retried_findings.empty()) out["retried_findings"] = c.retried_findings;
   if (!c.facts.empty()) out["facts"] = c.facts;
   if (c.cluster) out["cluster"] = *c.cluster;
   if (c.host_time != Duration::zero()) out["host_time_ns"] = c.host_time.count();
@@ -192,6 +196,7 @@ void from_json(const json& in, CaseResult& c) {
   c.host_time = Duration(in.value("host_time_ns", int64_t{0}));
   c.attempts = in.value("attempts", 1);
   c.retry_reasons = in.value("retry_reasons", std::vector<std::string>{});
+  c.retried_findings = in.value("retried_findings", std::vector<Finding>{});
   c.intervals = in.at("intervals").get<std::vector<Interval>>();
   c.kernel_reports = in.at("kernel_reports").get<std::vector<CaseKernelReport>>();
   c.audits = in.value("audits", std::vector<AuditResult>{});

@@ -15,24 +15,28 @@ namespace {
 /// Of a kernel of the flavour lab: README.md, "Figures and limits".
 constexpr unsigned kWholeKernelCpuMinutes = 24;
 
+constexpr const char* kNoProbes =
+    "It is unknown whether a case ran the change: macros, types, init code and vmlinux take no probes.";
+
 std::string so_many(size_t count, const char* thing) {
   return fmt::format("{} {}{}", count, thing, count == 1 ? "" : "s");
 }
 
-std::string words_of_failure(const CaseResult& result) {
-  for (const Finding& finding : result.messages)
-    if (finding.kind == FindingKind::kernel_report && !finding.seen.empty()) return finding.seen;
-  return result.messages.empty() ? result.reason() : result.messages.front().text;
+std::string duration_text(double hours) {
+  if (hours < 1) return so_many(static_cast<size_t>(std::max(1.0, std::ceil(60 * hours))), "minute");
+  return fmt::format("{:.1f} hours", std::ceil(10 * hours) / 10);
 }
 
 /// Writes the answer with at most `room` entries in each list; with 0, without what is not needed.
 class AnswerWriter {
  public:
   AnswerWriter(const PatchAnswer& answer, size_t room)
-      : answer_(answer), found_(answer.findings), verdict_(verdict_on(answer)), room_(room) {}
+      : answer_(answer), found_(answer.findings), verdict_(verdict_on_parts(answer)), room_(room) {}
 
   std::vector<std::string> lines() {
+    reservations();
     verdict();
+    new_findings();
     other_differences();
     if (!answer_.version.empty() && !found_.compared.empty()) changed_lines();
     list("New from the compiler:", answer_.warnings);
@@ -87,6 +91,15 @@ class AnswerWriter {
     return told_ = at == found_.differences.end() ? nullptr : &*at;
   }
 
+  void reservations() {
+    if (answer_.interrupted) out_.say("Interrupted. This is what was known by then.");
+    if (verdict_on(answer_) != verdict_)
+      out_.say(fmt::format("Inconclusive: the series lacks part {}. For the other parts:",
+                           answer_.posting.missing),
+               2);
+    out_.gap();
+  }
+
   void verdict() {
     const PatchFit& fit = answer_.fit;
     switch (verdict_) {
@@ -95,12 +108,9 @@ class AnswerWriter {
       case PatchVerdict::mends:
         return sure_difference(*first(false, Difference::State::sure));
       case PatchVerdict::cannot_tell:
-        return cannot_tell();
+        return inconclusive();
       case PatchVerdict::no_difference:
-        return out_.say(fmt::format("No difference in {}{}.", so_many(found_.compared.size(), "case"),
-                                    probes_tell() ? ""
-                                                  : ", but probes cannot tell which lines ran: the change is "
-                                                    "no statement in a module of the cluster"));
+        return no_difference();
       case PatchVerdict::not_run:
         return out_.say(fmt::format(
             "No case ran a line that {} changes{}. So this shows only that it compiles, and that {} "
@@ -126,10 +136,10 @@ class AnswerWriter {
         out_.say("It does not compile:");
         return quote(answer_.compile_error);
       case PatchVerdict::needs_whole_kernel:
-        out_.say(fmt::format(
-            "Cannot tell yet: it needs a whole kernel. The first takes about {} minutes to compile "
-            "on this host; --whole does that. It changes:",
-            (kWholeKernelCpuMinutes + answer_.cpus - 1) / answer_.cpus));
+        out_.say(
+            fmt::format("Inconclusive: it needs a whole kernel. The first takes about {} minutes to compile "
+                        "on this host; --whole does that. It changes:",
+                        (kWholeKernelCpuMinutes + answer_.cpus - 1) / answer_.cpus));
         return list("", fit.outside);
       case PatchVerdict::held_back:
         return out_.say(
@@ -144,63 +154,120 @@ class AnswerWriter {
 
   std::string unjudged_words() const {
     const CaseResult& one = *std::ranges::max_element(found_.unjudged, {}, &CaseResult::verdict);
-    return one.full_name() + ": " + words_of_failure(one);
+    return one.full_name() + ": " + main_failure_of(one);
   }
 
   void sure_difference(const Difference& one) {
     const std::string more =
         one.alike.empty() ? "" : fmt::format(", and {} more that failed in the same way", one.alike.size());
-    out_.say(fmt::format("It {} {}{}{}", one.worse ? "breaks" : "mends", one.failure.full_name(), more,
+    out_.say(fmt::format("It {} {}{}{}", one.worse ? "breaks" : "fixes", one.failure.full_name(), more,
                          one.worse ? ":" : fmt::format(". Without {}:", it())));
-    quote(words_of_failure(one.failure));
+    quote(summary_of(one.finding));
     if (found_.first_blamed > 0)
       out_.say(found_.first_blamed == found_.last_blamed
                    ? patch_named(found_.first_blamed) + " brings it."
                    : fmt::format("One of patches {} to {} brings it; the steps between do not compile.",
                                  found_.first_blamed, found_.last_blamed),
                3);
-    out_.say(
-        fmt::format("Repeated, it failed {} of {} times with {}, {} of {} without{}.{}", one.with.failed,
-                    one.with.ran, it(), one.without.failed, one.without.ran,
-                    one.fails_otherwise ? " (where it fails in another way)" : "",
-                    answer_.way.empty()
-                        ? ""
-                        : " To see it, on " + so_many(static_cast<size_t>(one.failure.nodes), "node") + ":"));
+    const auto& [without, with] = one.tally.paired;
+    out_.say(fmt::format(
+        "Repeated, it failed {} of {} times with {}, {} of {} without{}.{}", with.failed, with.ran, it(),
+        without.failed, without.ran, one.fails_otherwise ? " (where it fails in another way)" : "",
+        answer_.way.empty()
+            ? ""
+            : " To see it, on " + so_many(static_cast<size_t>(one.failure.nodes), "node") + ":"));
     out_.gap();
     for (const std::string& step : answer_.way) out_.command(step, "  ");
     out_.gap();
   }
 
-  void cannot_tell() {
-    const Difference* one = first(true, Difference::State::unsure);
-    if (one == nullptr && found_.unjudged.empty())
-      return out_.say(found_.unreached.empty()
-                          ? "Cannot tell yet: too few cases have run with and without it."
-                          : "Cannot tell yet: without it, the suite ends before a test that fails.");
-    if (one == nullptr) {
-      out_.say("Cannot tell yet: a case was skipped on one side only:");
+  void no_difference() {
+    const bool has_remarks = std::ranges::count(found_.one_sided, kWithPatch, &OneSidedFinding::side) > 0;
+    out_.say(fmt::format("No difference in {}{}. {}", so_many(found_.compared.size(), "case"),
+                         has_remarks ? ", apart from what is probably chance" : "",
+                         probes_tell() ? "" : kNoProbes));
+  }
+
+  void inconclusive() {
+    using State = Difference::State;
+    for (const State state : {State::unsure, State::unrepeated})
+      if (const Difference* one = first(true, state)) return unsure_difference(*one);
+    if (const Difference* one = first(true, State::not_reached)) return changed_failure(*one);
+    if (!found_.unjudged.empty()) {
+      out_.say("Inconclusive: a case was skipped on one side only:");
       return quote(unjudged_words());
     }
-    out_.say(fmt::format(
-        "Cannot tell yet: {} failed {} of {} times with {}, {} of {} without:", one->failure.full_name(),
-        one->with.failed + 1, one->with.ran + 1, it(), one->without.failed, one->without.ran + 1));
-    quote(words_of_failure(one->failure));
-    out_.say(fmt::format("To be sure would take about {:.1f} hours on this host: --pairs {}.",
-                         std::ceil(10 * hours_to_tell(*one, answer_.labs)) / 10, one->pairs_needed));
+    if (!found_.unreached.empty())
+      return out_.say("Inconclusive: without it, the suite ends before a test that fails.");
+    if (found_.failure_if_none_passed.empty() || found_.not_run > 0)
+      return out_.say("Inconclusive: too few cases have run with and without it.");
+    out_.say(fmt::format("Inconclusive: no case passed, with {} or without:", it()));
+    quote(found_.failure_if_none_passed);
+  }
+
+  void unsure_difference(const Difference& one) {
+    const auto& [without, with] = one.tally.all;
+    if (with.failed == 0)
+      out_.say(fmt::format("Inconclusive: {} showed this in {} with {}, and never without:",
+                           one.failure.full_name(), one.tally.count_text(kWithPatch), it()));
+    else
+      out_.say(fmt::format(
+          "Inconclusive: {} failed {}{} of {} times with {}, {} of {} without:", one.failure.full_name(),
+          one.tally.id ? "like this " : "", with.failed, with.ran, it(), without.failed, without.ran));
+    quote(summary_of(one.finding));
+    const std::string time = duration_text(hours_to_tell(one, answer_.labs));
+    if (one.given_up)
+      out_.say("Its repetitions gave no verdict.");
+    else if (one.cut_short)
+      out_.say(fmt::format("To be sure would have taken about {} more, {} on this host.",
+                           so_many(static_cast<size_t>(one.pairs_needed - one.pairs_done()), "pair"), time));
+    else
+      out_.say(
+          fmt::format("To be sure would take about {} on this host: --pairs {}.", time, one.pairs_needed));
+  }
+
+  void changed_failure(const Difference& one) {
+    out_.say(
+        fmt::format("Inconclusive: {} fails later or differently with {}:", one.failure.full_name(), it()));
+    quote(summary_of(one.finding));
+    out_.say("The base may have this fault too, hidden by its own failure:");
+    quote(one.base_failure);
+  }
+
+  /// Lists each finding that was seen only with the patches once, the most severe first.
+  void new_findings() {
+    std::vector<const OneSidedFinding*> all;
+    for (const OneSidedFinding& one : found_.one_sided)
+      if (one.side == kWithPatch &&
+          (told_ == nullptr || !told_->worse || one.tally.id != id_of(told_->finding)))
+        all.push_back(&one);
+    std::ranges::stable_sort(
+        all, {}, [](const OneSidedFinding* one) { return -severity_of(one->tally.example.kind); });
+    std::vector<std::string> entries;
+    for (auto one = all.begin(); one != all.end(); ++one) {
+      const auto is_same = [&](const OneSidedFinding* other) { return other->tally.id == (*one)->tally.id; };
+      if (std::any_of(all.begin(), one, is_same)) continue;
+      const auto more = std::count_if(one + 1, all.end(), is_same);
+      entries.push_back(fmt::format("{} ({}){}: {}", (*one)->test, (*one)->tally.count_text(kWithPatch),
+                                    more > 0 ? fmt::format(" and {} more", more) : "",
+                                    summary_of((*one)->tally.example)));
+    }
+    list(fmt::format("{} only with {}:", told_ != nullptr && told_->worse ? "Also seen" : "Seen", it()),
+         entries);
   }
 
   void other_differences() {
+    using State = Difference::State;
     std::vector<std::string> entries;
     for (const bool worse : {true, false})
       for (const Difference& one : found_.differences) {
-        const bool sure = one.state == Difference::State::sure;
-        if (&one == told_ || one.worse != worse || one.state == Difference::State::chance ||
-            (!worse && !sure))
-          continue;
+        const bool sure = one.state == State::sure;
+        if (&one == told_ || one.worse != worse || one.state == State::chance || (!worse && !sure)) continue;
         entries.push_back(fmt::format("{} {}",
-                                      !worse ? "mended:"
-                                      : sure ? "broken:"
-                                             : "failed, not sure:",
+                                      !worse                            ? "fixed:"
+                                      : sure                            ? "broken:"
+                                      : one.state == State::not_reached ? "fails differently:"
+                                                                        : "failed, not sure:",
                                       one.failure.full_name()));
       }
     for (const std::string& test : found_.unreached)
@@ -237,8 +304,7 @@ class AnswerWriter {
     if (verdict_ == PatchVerdict::breaks) return;
     out_.gap();
     if (!probes_tell() && verdict_ == PatchVerdict::no_difference) return;
-    if (!probes_tell())
-      return out_.say("Probes cannot tell whether a case ran the change: it is no statement in a module.");
+    if (!probes_tell()) return out_.say(kNoProbes);
     const std::string rest = unknown == 0 ? "" : fmt::format(" Probes cannot tell of {}.", unknown);
     if (verdict_ == PatchVerdict::not_run) return list("", missed_ranges());
     const std::string count =
@@ -266,7 +332,8 @@ class AnswerWriter {
     out_.say(fmt::format("{}: {}", count == 1 ? "Patch" : fmt::format("Series of {}", count), posting.title),
              room_ > 0 ? 2 : 1);
     std::string text;
-    if (!posting.missing.empty()) text += fmt::format(" Missing: part {}.", posting.missing);
+    if (!posting.missing.empty() && verdict_on(answer_) == verdict_)
+      text += fmt::format(" Missing: part {}.", posting.missing);
     if (!posting.older_versions.empty())
       text += fmt::format(" This is v{}; v{} left out.", posting.version,
                           fmt::join(posting.older_versions, ", v"));
@@ -277,9 +344,9 @@ class AnswerWriter {
   }
 
   void about_base() {
-    std::string text =
-        "Base: " + (answer_.version.empty() ? answer_.base
-                                            : fmt::format("Linux {} ({})", answer_.version, answer_.base));
+    std::string text = "Base: " + (answer_.base_description.empty()
+                                       ? answer_.base
+                                       : fmt::format("{} ({})", answer_.base_description, answer_.base));
     if (!found_.compared.empty())
       text += fmt::format(
           "; {} on {}{}", so_many(found_.compared.size(), "case"),

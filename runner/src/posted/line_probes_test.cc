@@ -65,6 +65,19 @@ TEST(LineProbes, PlacesComeFromTheLineTable) {
   EXPECT_FALSE((places[{"fs/x/a.c", 9}].contains("my_x:twice+0")));
 }
 
+TEST(LineProbes, InitCodeGetsNoProbe) {
+  const TemporaryDir dir(fs::temp_directory_path());
+  write_file(dir.path() / "a.c",
+             "__attribute__((section(\".init.text\"))) int start(int x) { return x + 1; }\nint work(int x) { "
+             "return x + 2; }\n");
+  const RunOutput gcc = run_program({"gcc", "-O2", "-g", "-c", dir.path() / "a.c", "-o", dir.path() / "x.ko"},
+                                    Deadline::of_host(60s));
+  ASSERT_TRUE(gcc.status.ok()) << gcc.out;
+  LinePlaces places = places_of(dir.path(), {{"a.c", 1}, {"a.c", 2}});
+  EXPECT_EQ((places[{"a.c", 1}]), std::set<std::string>{""});
+  EXPECT_TRUE((places[{"a.c", 2}].contains("x:work+0")));
+}
+
 LineProbes probes_of_twice() {
   return {changed("@@ -1 +1 @@\n@@ -8 +8,3 @@\n@@ -13 +13 @@\n"),
           {{{"fs/x/a.c", 5}, {"x:twice+0"}},
@@ -108,7 +121,7 @@ TEST(PatchMemory, CasesThatRanTheFunctionComeFirst) {
             (std::vector<std::string>{"Of.Function", "Of.File", "Heart.Named", "Far.Short", "Far.Long"}));
 }
 
-TEST(PatchMemory, AFailureIsKeptWhenItHasComeTwice) {
+TEST(PatchMemory, OnlyAPassIsKept) {
   const TemporaryDir dir(fs::temp_directory_path());
   const PatchMemory memory(dir.path());
   CaseResult result;
@@ -116,10 +129,10 @@ TEST(PatchMemory, AFailureIsKeptWhenItHasComeTwice) {
   EXPECT_TRUE(memory.without_patch("key"));
   EXPECT_FALSE(memory.without_patch("other kernel"));
   result.verdict = Verdict::fail;
-  memory.keep_without_patch("key", {result});
-  EXPECT_FALSE(memory.without_patch("key"));
-  memory.keep_without_patch("key", {result});
-  EXPECT_EQ(memory.without_patch("key").value().at(0).verdict, Verdict::fail);
+  for (int times = 0; times < 3; ++times) {
+    memory.keep_without_patch("key", {result});
+    EXPECT_FALSE(memory.without_patch("key"));
+  }
 }
 
 }  // namespace o2lab::line_probes_test

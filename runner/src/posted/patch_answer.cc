@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "run/ask.h"
+
 namespace o2lab {
 
 namespace {
@@ -27,16 +29,31 @@ constexpr std::array<PatchVerdictRow, 13> kPatchVerdicts{{{"no_difference", 0},
                                                           {"needs_whole_kernel", 4},
                                                           {"held_back", 4}}};
 
+nlohmann::json rate_json(const FailureRate& rate) {
+  return {{"ran", rate.ran}, {"failed", rate.failed}};
+}
+
+nlohmann::json one_sided_json(const PatchFindings& found, size_t side) {
+  nlohmann::json out = nlohmann::json::array();
+  for (const OneSidedFinding& one : found.one_sided) {
+    if (one.side != side) continue;
+    out.push_back(tally_json(one.tally, {"without", "with"}));
+    out.back()["case"] = one.test;
+  }
+  return out;
+}
+
 nlohmann::json difference_json(const Difference& one, int labs) {
-  constexpr std::array kStates{"sure", "unsure", "unrepeated", "chance"};
+  constexpr std::array kStates{"sure", "unsure", "unrepeated", "chance", "not_reached"};
   nlohmann::json out{{"case", one.failure.full_name()},
                      {"fails", one.worse ? "with" : "without"},
                      {"state", kStates.at(static_cast<size_t>(one.state))},
                      {"reason", one.failure.reason()},
+                     {"finding", summary_of(one.finding)},
                      {"alike", one.alike},
-                     {"with", {{"ran", one.with.ran}, {"failed", one.with.failed}}},
-                     {"without", {{"ran", one.without.ran}, {"failed", one.without.failed}}},
-                     {"confidence", one.confidence}};
+                     {"with", rate_json(one.tally.paired[kWithPatch])},
+                     {"without", rate_json(one.tally.paired[kWithoutPatch])},
+                     {"confidence", one.tally.confidence}};
   if (one.state == Difference::State::unsure)
     out["needs"] = {{"pairs", one.pairs_needed}, {"hours", hours_to_tell(one, labs)}};
   return out;
@@ -53,6 +70,12 @@ int exit_code(PatchVerdict verdict) {
 }
 
 PatchVerdict verdict_on(const PatchAnswer& answer) {
+  const PatchVerdict verdict = verdict_on_parts(answer);
+  const bool is_final = exit_code(verdict) <= 1;
+  return is_final && !answer.posting.missing.empty() ? PatchVerdict::cannot_tell : verdict;
+}
+
+PatchVerdict verdict_on_parts(const PatchAnswer& answer) {
   using enum PatchVerdict;
   using State = Difference::State;
   const std::string& fit = answer.fit.outcome;
@@ -71,7 +94,8 @@ PatchVerdict verdict_on(const PatchAnswer& answer) {
   if (has(true, State::sure)) return breaks;
   if (!answer.stopped.empty() || std::ranges::count(found.unjudged, Verdict::error, &CaseResult::verdict) > 0)
     return host_failed;
-  if (has(true, State::unsure) || has(true, State::unrepeated) || !found.unjudged.empty() ||
+  if (has(true, State::unsure) || has(true, State::unrepeated) || has(true, State::not_reached) ||
+      answer.interrupted || !found.failure_if_none_passed.empty() || !found.unjudged.empty() ||
       found.compared.empty() || found.not_run > 0)
     return cannot_tell;
   if (has(false, State::sure)) return mends;
@@ -88,8 +112,9 @@ size_t count_cases_left_out(const PatchAnswer& answer) {
 }
 
 double hours_to_tell(const Difference& difference, int labs) {
-  return 2 * static_cast<double>(difference.pairs_needed) * to_seconds(difference.failure.waited()) / labs /
-         3600;
+  const int64_t done = difference.cut_short ? difference.pairs_done() : 0;
+  return 2 * static_cast<double>(difference.pairs_needed - done) * to_seconds(difference.failure.waited()) /
+         labs / 3600;
 }
 
 nlohmann::json answer_json(const PatchAnswer& answer) {
@@ -108,8 +133,10 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
                      {"cases", run.cases}});
   for (size_t patch = found.first_blamed; patch > 0 && patch <= found.last_blamed; ++patch)
     blamed.push_back(patch);
-  return {{"verdict", name_of(verdict_on(answer))},
-          {"exit", exit_code(verdict_on(answer))},
+  return {{"schema", kTrySchema},
+          {"verdict", name_of(verdict_on(answer))},
+          {"exit", answer.interrupted ? kInterrupted : exit_code(verdict_on(answer))},
+          {"interrupted", answer.interrupted},
           {"text", answer_text(answer)},
           {"posting",
            {{"title", posting.title},
@@ -118,7 +145,8 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
             {"older_versions", posting.older_versions},
             {"missing", posting.missing},
             {"patches", posting.titles}}},
-          {"base", {{"name", answer.base}, {"version", answer.version}}},
+          {"base",
+           {{"name", answer.base}, {"version", answer.version}, {"description", answer.base_description}}},
           {"fit", answer.fit},
           {"compile_error", answer.compile_error},
           {"warnings", answer.warnings},
@@ -134,6 +162,8 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
             {"why", answer.cases_left_out},
             {"files", answer.fit.left_out.size()}}},
           {"differences", differences},
+          {"seen_only_with", one_sided_json(found, kWithPatch)},
+          {"seen_only_without", one_sided_json(found, kWithoutPatch)},
           {"blamed_patches", blamed},
           {"lines", lines},
           {"repeat", answer.repeat}};

@@ -15,8 +15,9 @@ namespace o2lab {
 /// All that `o2lab try` has found out about a posting.
 struct PatchAnswer {
   Posting posting;
-  std::string base;     ///< as the user named it; once it is built, with the flavour that runs
-  std::string version;  ///< of Linux; empty if no kernel was built
+  std::string base;              ///< as the user named it; once it is built, with the flavour that runs
+  std::string version;           ///< of Linux; empty if no kernel was built
+  std::string base_description;  ///< "Debian 6.12.122, unpatched"; empty if no kernel was built
   PatchFit fit;
   std::string held_back;  ///< a file of the build that it changes, which --watch does not run unattended
   std::string compile_error;
@@ -28,8 +29,9 @@ struct PatchAnswer {
   std::vector<LineRun> lines;
   std::vector<std::string> way;  ///< commands that show the first difference
   std::string stopped;           ///< why the host could not go on; empty if it could
-  std::string repeat;            ///< command
-  int labs = 1;                  ///< cases at a time
+  bool interrupted = false;
+  std::string repeat;  ///< command
+  int labs = 1;        ///< cases at a time
   unsigned cpus = 1;
 };
 
@@ -49,13 +51,19 @@ enum class PatchVerdict {
   held_back,
 };
 
+/// Version of try.json; increase it if older readers would misread the file.
+inline constexpr int kTrySchema = 1;
+
 PatchVerdict verdict_on(const PatchAnswer& answer);
+/// The verdict on the patches that were tried, even if other parts of their series are missing.
+PatchVerdict verdict_on_parts(const PatchAnswer& answer);
 const char* name_of(PatchVerdict verdict);
 /// 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4
-/// cannot tell yet.
+/// inconclusive.
 int exit_code(PatchVerdict verdict);
 size_t count_cases_left_out(const PatchAnswer& answer);
-/// How long the repetitions for an unsure difference would take on this host.
+/// How long the pairs that an unsure difference needs would take on this host. If the run was cut short, only
+/// those that are left count.
 double hours_to_tell(const Difference& difference, int labs);
 
 /// Plain text for a mail, the verdict first.

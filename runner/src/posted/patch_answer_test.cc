@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "base/process.h"
+#include "base/shell_words.h"
 #include "base/valid_text.h"
 #include "posted/mail_text.h"
 
@@ -18,6 +19,7 @@ PatchAnswer tried() {
   out.posting.titles = {out.posting.title};
   out.base = "stock@none";
   out.version = "6.12.122";
+  out.base_description = "Debian 6.12.122, unpatched";
   out.findings.compared = {"A.a", "B.b"};
   out.findings.least_nodes = 1;
   out.findings.most_nodes = 3;
@@ -37,8 +39,9 @@ Difference differs(Difference::State state, int64_t failed) {
        .kind = FindingKind::kernel_report,
        .seen = "OCFS2: ERROR (device sda): ocfs2_block_group_clear_bits: Group descriptor # 32 has "
                "bit count 32256 but claims 33222 are freed."}};
-  out.with = {5, failed};
-  out.without = {5, 0};
+  out.finding = out.failure.messages.front();
+  out.tally.paired = {FailureRate{5, 0}, FailureRate{5, failed}};
+  out.tally.all = {FailureRate{6, 0}, FailureRate{6, failed + 1}};
   return out;
 }
 
@@ -80,8 +83,8 @@ it, on 1 node:
 Series of 2: ocfs2: free the rest
 This is v3; v1, v2 left out. It applies 2 lines off. It was made for
 another localalloc.c (5df34561c551).
-Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes; 40 more not
-run.
+Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes;
+40 more not run.
 To repeat: o2lab try rest.mbx
 )");
 }
@@ -98,7 +101,7 @@ compiles, and that 2 cases end as without it.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
 To repeat: o2lab try rest.mbx
 )");
 }
@@ -107,7 +110,6 @@ TEST(PatchAnswer, NoDifference) {
   PatchAnswer answer = tried();
   answer.lines = {line(1, {}), line(2, {"A.a"}), line(3, {}), line(4, {})};
   answer.lines[3].measured = false;
-  answer.posting.missing = "2 of 2";
   answer.warnings = {"fs/ocfs2/move_extents.c:4:6: warning: unused variable 'i'"};
   expect_answer(answer, 0, R"(
 No difference in 2 cases.
@@ -121,8 +123,8 @@ New from the compiler:
   fs/ocfs2/move_extents.c:4:6: warning: unused variable 'i'
 
 Patch: ocfs2: free the rest
-Missing: part 2 of 2. It applies exactly.
-Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes.
+It applies exactly.
+Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
 To repeat: o2lab try rest.mbx
 )");
   EXPECT_TRUE(answer_json(answer).at("lines").at(3).at("ran").is_null());
@@ -133,12 +135,12 @@ TEST(PatchAnswer, CodeThatProbesCannotSeeIsInTheFirstLine) {
   answer.lines = {line(1, {})};
   answer.lines[0].measured = false;
   expect_answer(answer, 0, R"(
-No difference in 2 cases, but probes cannot tell which lines ran: the
-change is no statement in a module of the cluster.
+No difference in 2 cases. It is unknown whether a case ran the change:
+macros, types, init code and vmlinux take no probes.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
 To repeat: o2lab try rest.mbx
 )");
 }
@@ -165,7 +167,7 @@ Cases ran 1 of 1 changed line of code.
 
 Patch: ocfs2: free the rest
 It applies exactly.
-Base: Linux 6.12.122 (stock@none); 2 cases on 1 to 3 nodes.
+Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
 Left out: 7 cases that the base cannot run, 1 file outside the build.
 --selection all has 31 further cases about this stack.
 To repeat: o2lab try rest.mbx
@@ -176,21 +178,35 @@ To repeat: o2lab try rest.mbx
   EXPECT_EQ(json.at("cases").at("further_in_selection_all"), 31);
 }
 
-TEST(PatchAnswer, CannotTellYet) {
+TEST(PatchAnswer, Inconclusive) {
   PatchAnswer answer = tried();
   answer.findings.differences = {differs(Difference::State::unsure, 0)};
   answer.findings.differences[0].pairs_needed = 40;
   const std::string text = answer_text(answer);
-  EXPECT_TRUE(text.starts_with(
-      "Cannot tell yet: Space.Umount failed 1 of 6 times with the patch, 0 of 6\nwithout:\n"))
+  EXPECT_TRUE(
+      text.starts_with("Inconclusive: Space.Umount failed 1 of 6 times with the patch, 0 of 6\nwithout:\n"))
       << text;
   EXPECT_NE(text.find("about 2.0 hours on this host: --pairs 40."), std::string::npos) << text;
   EXPECT_EQ(exit_code(verdict_on(answer)), 4);
 }
 
+TEST(PatchAnswer, ASeriesWithMissingPartsIsInconclusive) {
+  PatchAnswer answer = tried();
+  answer.posting.missing = "2 of 2";
+  EXPECT_TRUE(answer_text(answer).starts_with(
+      "Inconclusive: the series lacks part 2 of 2. For the other parts:\n\nNo difference"));
+  EXPECT_EQ(answer_json(answer).at("exit"), 4);
+  answer.findings.differences = {differs(Difference::State::sure, 5)};
+  EXPECT_EQ(answer_json(answer).at("exit"), 4);
+  answer.compile_error = "a.c:1: error";
+  EXPECT_EQ(answer_json(answer).at("exit"), 2);
+  EXPECT_EQ(answer_json(answer).at("schema"), 1);
+}
+
 TEST(PatchAnswer, DoesNotApply) {
   PatchAnswer answer = tried();
   answer.version.clear();
+  answer.base_description.clear();
   answer.findings = {};
   answer.posting.titles = {"Revert \"ocfs2: a\"", "ocfs2: a"};
   answer.fit.outcome = "fails";
@@ -220,9 +236,11 @@ TEST(PatchAnswer, NothingMakesItTooLong) {
     answer.way = answer.fit.left_out = {wide, wide, wide};
     answer.cases_left_out = {{wide, 1000}};
     answer.further_cases = 1000;
+    answer.interrupted = true;
+    for (int i = 0; i < 30; ++i)
+      answer.findings.one_sided.push_back({wide, kWithPatch, {FindingId{.what = std::to_string(i)}, {wide}}});
     answer.findings.differences.assign(30, differs(state, 5));
-    answer.findings.differences[0].failure.name = answer.findings.differences[0].failure.messages[0].seen =
-        wide;
+    answer.findings.differences[0].failure.name = answer.findings.differences[0].finding.seen = wide;
     answer.findings.first_blamed = answer.findings.last_blamed = 30;
     for (int i = 0; i < 100; ++i) answer.lines.push_back(line(i, std::vector<std::string>(i % 2, "A.a")));
     const std::string text = answer_text(answer);
@@ -243,6 +261,18 @@ TEST(MailText, ABrokenCommandMeansTheSame) {
   EXPECT_EQ(
       run_program({"sh", "-c", fmt::format("{}", fmt::join(text.lines(), "\n"))}, Deadline::of_host(30s)).out,
       "one two three four " + word + " end\n");
+}
+
+TEST(MailText, AQuotedWordIsBrokenOutsideItsQuotes) {
+  const std::vector<std::string> words{"[PATCH v2] ocfs2: it's a  \\fix.eml", "two words", "$HOME"};
+  for (size_t columns = 12; columns < 72; ++columns) {
+    MailText text(columns);
+    text.command("printf %s/ " + shell_line(words), "  ", 99);
+    const std::string command = fmt::format("{}", fmt::join(text.lines(), "\n"));
+    EXPECT_EQ(run_program({"sh", "-c", command}, Deadline::of_host(30s)).out,
+              fmt::format("{}/", fmt::join(words, "/")))
+        << command;
+  }
 }
 
 }  // namespace o2lab::patch_answer_test

@@ -33,26 +33,24 @@ fs::path kept_result_file(const fs::path& dir, const std::string& key) {
   return dir / "without" / (sha256_of(key).substr(0, 24) + ".json");
 }
 
-bool any_fails(const TrialResults& results) {
-  return std::ranges::any_of(results, &CaseResult::counts_as_failure);
+bool all_passed(const TrialResults& results) {
+  return !results.empty() && results.front().verdict == Verdict::pass &&
+         results.front().retried_findings.empty();
 }
 
 }  // namespace
 
 std::optional<TrialResults> PatchMemory::without_patch(const std::string& key) const {
-  const auto last = kept_or_empty<std::vector<TrialResults>>(kept_result_file(dir_, key));
-  if (last.empty() || last.back().empty()) return std::nullopt;
-  if (any_fails(last.back()) && (last.size() < 2 || !any_fails(last.front()))) return std::nullopt;
-  return last.back();
+  // Earlier releases kept two results, and failures too.
+  const auto kept = kept_or_empty<std::vector<TrialResults>>(kept_result_file(dir_, key));
+  if (kept.empty() || !all_passed(kept.back())) return std::nullopt;
+  return kept.back();
 }
 
 void PatchMemory::keep_without_patch(const std::string& key, const TrialResults& results) const {
   if (!results.front().has_verdict()) return;
-  const fs::path file = kept_result_file(dir_, key);
-  auto last = kept_or_empty<std::vector<TrialResults>>(file);
-  if (last.size() > 1) last.erase(last.begin(), last.end() - 1);
-  last.push_back(results);
-  keep_in(file, last);
+  keep_in(kept_result_file(dir_, key),
+          all_passed(results) ? std::vector<TrialResults>(1, results) : std::vector<TrialResults>());
 }
 
 void PatchMemory::keep_callers(const std::vector<LineRun>& runs) const {

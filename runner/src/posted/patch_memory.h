@@ -15,8 +15,8 @@ class PatchMemory {
  public:
   explicit PatchMemory(fs::path dir) : dir_(std::move(dir)) {}
 
-  /// `key`: all that the result depends on: kernel, image, case. A failure is handed out only once it has
-  /// come twice in a row: one by chance would hide that a later patch breaks the case.
+  /// `key`: all that the result depends on: kernel, image, case. Only a pass is kept, until the case fails: a
+  /// cached failure would hide that a later patch breaks the case in the same way.
   std::optional<TrialResults> without_patch(const std::string& key) const;
   void keep_without_patch(const std::string& key, const TrialResults& results) const;
 

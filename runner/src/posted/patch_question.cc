@@ -45,17 +45,19 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
 }
 
 PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds,
-                             PatchAnswer& answer)
+                             PatchAnswer& answer, const StopFd& stop)
     : options_(options),
       run_(run),
       builds_(builds),
       answer_(answer),
+      stop_(stop),
       memory_(cache_dir() / "try"),
       lines_(builds.lines()),
       probes_(lines_,
               places_of(load_kernel(run.repository, builds.kernel(options.trials.patches)).dir / "modules",
                         LineProbes::wanted(lines_))),
       trials_(options.trials, memory_.right_cases_first(candidates_of(options), lines_)),
+      progress_(trials_, options.trials.patches, candidates_of(options), answer.labs),
       fits_(fits_this_host(by_flavour(run))) {
   if (probes_.empty()) return;
   const std::string& patched = builds.kernel(options.trials.patches);
@@ -84,8 +86,8 @@ void PatchQuestion::begin(Labs& labs) {
     trials_.know_without(one->full_name(), *results);
     ++kept;
   }
-  fmt::print(stderr, "o2lab: {}, {}; cases: {}, known without the patch: {}\n", run_dir_.native(), run.accel,
-             options_.cases.size(), kept);
+  fmt::print(stderr, "o2lab: {}, base {}, {}; cases: {}, known to pass without the patch: {}\n",
+             run_dir_.native(), answer_.base_description, run.accel, options_.cases.size(), kept);
 }
 
 std::optional<Trial> PatchQuestion::next(const Trial*) {
@@ -109,7 +111,8 @@ std::optional<Trial> PatchQuestion::next(const Trial*) {
                  .kernel = kernel,
                  .boots = !looks,
                  .known_red = trial->patches == 0 || trial->repetition != 1,
-                 .side = static_cast<int>(begun_.size() - 1)};
+                 .side = static_cast<int>(begun_.size() - 1),
+                 .label = progress_.label(*trial)};
   }
   return std::nullopt;
 }
@@ -118,17 +121,14 @@ void PatchQuestion::take(const Trial& trial, CaseResult& result) {
   const PatchTrial& ours = begun_.at(static_cast<size_t>(trial.side));
   running_.erase(std::ranges::find(running_, &case_named(trial.test)));
   result.flavour = trial.kernel;  // also if the lab died
+  if (stop_.raised() && !result.has_verdict()) return;
   RunResult alone;
   alone.cases = {result};
   const TrialResults results = with_tests(alone, run_dir_).cases;
   trials_.take(ours, results);
   if (trial.kernel == probed_) probes_.add_case_dir(trial.test, run_dir_ / result.folder());
   if (ours.patches == 0 && !options_.is_suite) memory_.keep_without_patch(keys_.at(trial.test), results);
-  const std::string side = ours.patches == 0                         ? "without"
-                           : ours.patches == options_.trials.patches ? "with"
-                                                                     : fmt::format("up to {}", ours.patches);
-  fmt::print(stderr, "{:<8} {:<5} {:>8}  {}{}\n", side, name_of(result.verdict), human(result.waited()),
-             trial.test, result.verdict == Verdict::pass ? "" : ": " + one_line(result.reason(), 120));
+  fmt::print(stderr, "{}", progress_.lines_after(ours, result));
 }
 
 /// The steps of a short script; otherwise how to try the patch on this case alone.
@@ -151,7 +151,8 @@ std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
 Question::Answer PatchQuestion::answer(Labs& labs) {
   answer_.findings = trials_.findings();
   answer_.lines = probes_.runs();
-  answer_.stopped = labs.broken();
+  answer_.interrupted = labs.interrupted();
+  if (!answer_.interrupted) answer_.stopped = labs.broken();
   memory_.keep_callers(answer_.lines);
   for (const bool worse : {false, true})
     for (const Difference& one : answer_.findings.differences)

@@ -8,6 +8,7 @@
 #include "caseapi/case_spec.h"
 #include "posted/patch_answer.h"
 #include "posted/patch_memory.h"
+#include "posted/patch_progress.h"
 #include "run/question.h"
 #include "run/run_options.h"
 
@@ -28,7 +29,8 @@ class PatchQuestion : public Question {
     std::vector<std::string> words_to_try_case = {};  ///< see the function of that name
   };
   /// The kernels without and with all patches must compile.
-  PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer);
+  PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer,
+                const StopFd& stop);
 
   void begin(Labs& labs) override;
   std::optional<Trial> next(const Trial*) override;
@@ -43,10 +45,12 @@ class PatchQuestion : public Question {
   const RunOptions& run_;
   PatchBuilds& builds_;
   PatchAnswer& answer_;
+  const StopFd& stop_;
   const PatchMemory memory_;
   const std::vector<ChangedLine> lines_;
   LineProbes probes_;
   PatchTrials trials_;
+  PatchProgress progress_;
   const std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_;
   std::vector<const RegisteredCase*> running_;
   std::string probed_;                       ///< name of the kernel with probes; empty if no line takes one

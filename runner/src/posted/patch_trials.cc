@@ -2,7 +2,6 @@
 #include "posted/patch_trials.h"
 
 #include <algorithm>
-#include <map>
 
 #include "run/suite_case.h"
 
@@ -10,34 +9,11 @@ namespace o2lab {
 
 namespace {
 
-constexpr double kSureOfPatch = 0.95;
-
-const CaseResult* named_in(const TrialResults& results, const std::string& name) {
-  const auto at = std::ranges::find(results, name, &CaseResult::full_name);
-  return at == results.end() ? nullptr : &*at;
-}
-
-/// Tests are compared one by one, so a suite itself fails only by what they do not tell.
-TrialResults without_count_of_tests(TrialResults results) {
-  CaseResult& suite = results.front();
-  if (results.size() > 1 && std::erase_if(suite.messages, is_count_of_failed_tests) > 0 &&
-      suite.counts_as_failure() &&
-      std::ranges::all_of(suite.messages, [](const Finding& one) { return one.kind == FindingKind::note; })) {
-    suite.verdict = Verdict::pass;
-    suite.failure = FailureClass::none;
-  }
-  return results;
-}
-
-/// False if the lab failed, or the suite itself did before it came to this test.
-bool tells_of(const TrialResults& results, const CaseResult& test) {
-  if (!results.front().has_verdict()) return false;
-  const CaseResult* same = named_in(results, test.full_name());
-  return !results.front().counts_as_failure() || (same != nullptr && same->has_verdict());
-}
-
-/// The pairs after which a failure that comes at this rate on one side only is sure.
-int64_t pairs_to_tell(double rate) {
+/// The number of pairs after which the difference is sure, if its rates stay as they are.
+int64_t pairs_to_decide(const Difference& difference) {
+  const FailureRate& here = difference.tally.all.at(difference.side());
+  const FailureRate& there = difference.tally.all.at(1 - difference.side());
+  const double rate = std::max(here.share() - there.share(), 1 / static_cast<double>(here.ran + 1));
   RatesDiffer evidence;
   int64_t pairs = 0;
   for (double due = 0; evidence.confidence() < kSureOfPatch && pairs < 100000; ++pairs) {
@@ -49,7 +25,19 @@ int64_t pairs_to_tell(double rate) {
   return pairs;
 }
 
+/// A suite counts by its tests, if it has any.
+bool any_passed(const TrialResults& results) {
+  return std::any_of(results.begin() + (results.size() > 1 ? 1 : 0), results.end(),
+                     [](const CaseResult& one) { return one.verdict == Verdict::pass; });
+}
+
 }  // namespace
+
+const TrialResults* PatchTrials::Case::first_run(size_t side) const {
+  const auto at =
+      std::ranges::find_if(runs, [&](const PatchRun& run) { return run.side == side && !run.pair; });
+  return at == runs.end() ? nullptr : &at->results;
+}
 
 PatchTrials::PatchTrials(const Options& options, const std::vector<std::string>& cases) : options_(options) {
   for (const std::string& name : cases) cases_.push_back({.name = name});
@@ -59,92 +47,46 @@ PatchTrials::Case& PatchTrials::case_of(const std::string& test) {
   return *std::ranges::find(cases_, test, &Case::name);
 }
 
+const PatchTrials::Case& PatchTrials::case_of(const std::string& test) const {
+  return *std::ranges::find(cases_, test, &Case::name);
+}
+
 void PatchTrials::know_without(const std::string& test, const TrialResults& results) {
   Case& one = case_of(test);
-  one.begun[0] = true;
-  one.looks[0] = results;
+  one.begun[kWithoutPatch] = one.cached = true;
+  one.runs.push_back({kWithoutPatch, std::nullopt, results});
 }
 
-void PatchTrials::compare_looks(const Case& one) {
-  if (!one.looks[0].front().has_verdict() || !one.looks[1].front().has_verdict()) return;
-  for (const bool worse : {true, false}) {
-    std::map<std::string, const CaseResult*> others;
-    for (const CaseResult& result : one.looks[worse ? 0 : 1]) others[result.full_name()] = &result;
-    for (const CaseResult& result : one.looks[worse ? 1 : 0]) {
-      if (!result.counts_as_failure() || !tells_of(one.looks[worse ? 0 : 1], result)) continue;
-      const FailureSignature signature = signature_of(result);
-      const CaseResult* other = others[result.full_name()];
-      const bool both = other != nullptr && other->counts_as_failure();
-      // A failure that the base has must not hide another one.
-      if (both && (!worse || is_same_failure(signature, signature_of(*other)))) continue;
-      // A test that no longer runs is not mended.
-      if (!worse && (other == nullptr || other->verdict != Verdict::pass)) continue;
-      Difference found;
-      found.worse = worse;
-      found.fails_otherwise = both;
-      found.test = one.name;
-      found.failure = result;
-      suspects_.push_back({found, static_cast<size_t>(&one - cases_.data()), signature,
-                           KernelComparison({.a = "without",
-                                             .b = "with",
-                                             .until_confident = true,
-                                             .confidence = kSureOfPatch,
-                                             .within = 0})});
+unsigned PatchTrials::pair_limit(const Difference& difference) const {
+  return difference.came_again ? options_.most_pairs : (options_.most_pairs + 3) / 4;
+}
+
+const Difference* PatchTrials::stand_in(const Difference& difference) const {
+  if (difference.state != Difference::State::unrepeated || difference.own.empty()) return nullptr;
+  for (const Case& one : cases_)
+    for (const Difference& other : one.found.differences) {
+      if (one.repeats == 0 || one.name == difference.test || other.worse != difference.worse ||
+          !std::ranges::includes(other.own, difference.own) ||
+          (other.tally.id && !difference.own.contains(*other.tally.id)))
+        continue;
+      const bool goes_on = other.is_open() && !other.given_up && other.pairs_done() < pair_limit(other) &&
+                           (running_ > 0 || one.repeats < 2 * pair_limit(other));
+      if (other.state == Difference::State::sure || goes_on) return &other;
     }
-  }
-}
-
-bool PatchTrials::shows(const Suspect& suspect, const TrialResults& results) {
-  const CaseResult* result = named_in(results, suspect.found.failure.full_name());
-  return result != nullptr && result->counts_as_failure() &&
-         (!suspect.found.fails_otherwise || is_same_failure(signature_of(*result), suspect.signature));
-}
-
-bool PatchTrials::shows_same(const Suspect& suspect, const TrialResults& results) {
-  return shows(suspect, results) &&
-         is_same_failure(signature_of(*named_in(results, suspect.found.failure.full_name())),
-                         suspect.signature);
-}
-
-unsigned PatchTrials::pair_limit(const Suspect& suspect) const {
-  const bool came_again = suspect.found.with.failed + suspect.found.without.failed > 0;
-  return came_again ? options_.most_pairs : (options_.most_pairs + 3) / 4;
-}
-
-Difference::State PatchTrials::state_of(const Suspect& suspect) const {
-  const Difference& found = suspect.found;
-  const FailureRate& here = found.worse ? found.with : found.without;
-  const FailureRate& there = found.worse ? found.without : found.with;
-  if (suspect.comparison.differ())
-    return here.share() > there.share() ? Difference::State::sure : Difference::State::chance;
-  // Only whole pairs: the two sides of one end at different times.
-  if (here.ran == there.ran && here.ran >= 3 && suspect.on_other_side && there.failed >= here.failed)
-    return Difference::State::chance;
-  return here.ran + there.ran == 0 && cases_[suspect.of_case].repeats == 0 ? Difference::State::unrepeated
-                                                                           : Difference::State::unsure;
-}
-
-const PatchTrials::Suspect* PatchTrials::stand_in(const Suspect& suspect) const {
-  for (const Suspect& other : suspects_) {
-    if (&other == &suspect) break;
-    if (other.found.worse != suspect.found.worse || !is_same_failure(other.signature, suspect.signature))
-      continue;
-    const Difference::State state = state_of(other);
-    const bool goes_on = state != Difference::State::chance && !other.comparison.answered() &&
-                         std::min(other.found.with.ran, other.found.without.ran) < pair_limit(other) &&
-                         (running_ > 0 || cases_[other.of_case].repeats < 2 * pair_limit(other));
-    if (state == Difference::State::sure || goes_on) return &other;
-  }
   return nullptr;
 }
 
+bool PatchTrials::needs_pairs(const Difference& difference) const {
+  return difference.is_open() && !difference.given_up &&
+         case_of(difference.test).repeats < 2 * pair_limit(difference) && stand_in(difference) == nullptr;
+}
+
 std::optional<PatchTrial> PatchTrials::choose_repeat(bool worse) const {
-  for (const Suspect& suspect : suspects_) {
-    const Case& one = cases_[suspect.of_case];
-    if (suspect.found.worse != worse || suspect.comparison.answered()) continue;
-    const bool open = state_of(suspect) != Difference::State::chance &&
-                      one.repeats < 2 * pair_limit(suspect) && stand_in(suspect) == nullptr;
-    if (!open && one.repeats % 2 == 0) continue;
+  for (const Case& one : cases_) {
+    const bool needed = std::ranges::any_of(one.found.differences, [&](const Difference& difference) {
+      return difference.worse == worse && needs_pairs(difference);
+    });
+    if (!needed && one.repeats % 2 == 0) continue;
     const unsigned pair = one.repeats / 2;
     return PatchTrial{one.name, PatchTrial::Step::repeat,
                       kernel_for_trial(options_.seed, pair, one.repeats % 2) * options_.patches, pair + 1};
@@ -154,25 +96,24 @@ std::optional<PatchTrial> PatchTrials::choose_repeat(bool worse) const {
 
 std::optional<PatchTrial> PatchTrials::choose_look() const {
   for (const Case& one : cases_)
-    if (!one.begun[1]) return PatchTrial{one.name, PatchTrial::Step::look, options_.patches, 0};
+    if (!one.begun[kWithPatch]) return PatchTrial{one.name, PatchTrial::Step::look, options_.patches, 0};
   return std::nullopt;
 }
 
 std::optional<PatchTrial> PatchTrials::choose_search() const {
-  if (!search_ || searches_ >= 4 * options_.most_pairs) return std::nullopt;
+  if (!search_ || !broken_ || searches_ >= 4 * options_.most_pairs) return std::nullopt;
   const std::optional<size_t> step = search_->next();
   if (!step) return std::nullopt;
-  return PatchTrial{broken_->found.test, PatchTrial::Step::search, *step,
-                    options_.most_pairs + 1 + searches_};
+  return PatchTrial{broken_->test, PatchTrial::Step::search, *step, options_.most_pairs + 1 + searches_};
 }
 
 std::optional<PatchTrial> PatchTrials::choose() const {
   // A run without its other side would be lost.
-  const auto half =
-      std::ranges::find_if(cases_, [](const Case& one) { return one.begun[1] && !one.begun[0]; });
+  const auto half = std::ranges::find_if(
+      cases_, [](const Case& one) { return one.begun[kWithPatch] && !one.begun[kWithoutPatch]; });
   if (half != cases_.end()) return PatchTrial{half->name, PatchTrial::Step::look, 0, 0};
   if (auto trial = choose_search()) return trial;
-  if (broken_ != nullptr && !options_.keep_going) return std::nullopt;
+  if (broken_ && !options_.keep_going) return std::nullopt;
   if (auto trial = choose_repeat(true)) return trial;
   if (auto trial = choose_look()) return trial;
   return choose_repeat(false);
@@ -182,7 +123,8 @@ std::optional<PatchTrial> PatchTrials::next(const std::function<bool(const std::
   std::optional<PatchTrial> trial = choose();
   if (!trial || (fits && !fits(trial->test))) return std::nullopt;
   Case& one = case_of(trial->test);
-  if (trial->step == PatchTrial::Step::look) one.begun.at(trial->patches == 0 ? 0 : 1) = true;
+  if (trial->step == PatchTrial::Step::look)
+    one.begun.at(trial->patches == 0 ? kWithoutPatch : kWithPatch) = true;
   if (trial->step == PatchTrial::Step::repeat) ++one.repeats;
   if (trial->step == PatchTrial::Step::search) ++searches_;
   ++running_;
@@ -191,112 +133,154 @@ std::optional<PatchTrial> PatchTrials::next(const std::function<bool(const std::
 
 void PatchTrials::cannot_build(const PatchTrial& trial) {
   --running_;
-  search_->cannot_tell(trial.patches);
+  if (search_) search_->cannot_tell(trial.patches);
 }
 
 void PatchTrials::take(const PatchTrial& trial, const TrialResults& as_run) {
-  const TrialResults results = without_count_of_tests(as_run);
   --running_;
-  Case& one = case_of(trial.test);
-  const size_t side = trial.patches == 0 ? 0 : 1;
-  if (trial.step == PatchTrial::Step::look) {
-    one.looks.at(side) = results;
-    if (!one.looks.at(1 - side).empty()) compare_looks(one);
-  } else if (trial.step == PatchTrial::Step::search) {
-    // Another failure says nothing about the patch that brings this one.
-    const bool fails = shows(*broken_, results);
-    if (tells_of(results, broken_->found.failure) && fails == shows_same(*broken_, results))
-      search_->add_trial(trial.patches, fails);
-  } else {
-    for (Suspect& suspect : suspects_) {
-      if (suspect.found.test != trial.test) continue;
-      CaseResult seen;
-      seen.verdict = !tells_of(results, suspect.found.failure) ? Verdict::error
-                     : shows(suspect, results)                 ? Verdict::fail
-                                                               : Verdict::pass;
-      if (side == (suspect.found.worse ? 0U : 1U) && shows_same(suspect, results))
-        suspect.on_other_side = true;
-      // The first look is no part of it: the case was chosen for what that showed.
-      suspect.comparison.add(trial.repetition - 1, side, seen);
-      (side == 1 ? suspect.found.with : suspect.found.without).add(seen);
-    }
-    begin_search_if_sure();
+  PatchRun run{trial.patches == 0 ? kWithoutPatch : kWithPatch, std::nullopt, without_count_of_tests(as_run)};
+  if (trial.step == PatchTrial::Step::search) {
+    take_search(trial, run.results);
+    return search_runs_.push_back(std::move(run));
   }
+  if (trial.step == PatchTrial::Step::repeat) run.pair = trial.repetition - 1;
+  Case& one = case_of(trial.test);
+  one.runs.push_back(std::move(run));
+  one.found = differences_in(one.name, one.runs);
+  begin_search_if_sure(one);
 }
 
-void PatchTrials::begin_search_if_sure() {
-  if (broken_ != nullptr) return;
-  const auto sure = std::ranges::find_if(suspects_, [this](const Suspect& suspect) {
-    return suspect.found.worse && state_of(suspect) == Difference::State::sure;
+void PatchTrials::take_search(const PatchTrial& trial, const TrialResults& results) {
+  if (!search_ || !broken_ || !has_verdict_on(results, broken_->failure.full_name())) return;
+  const CaseResult* result = result_named(results, broken_->failure.full_name());
+  std::set<FindingId> ids;
+  if (result != nullptr)
+    for (const Finding& finding : failures_of(*result)) ids.insert(id_of(finding));
+  const std::optional<FindingId>& sought = broken_->tally.id;
+  if (sought ? ids.contains(*sought) : !ids.empty()) return search_->add_trial(trial.patches, true);
+  // Any other failure may have ended the case before the one that is sought.
+  if (std::ranges::includes(broken_->shared, ids) || broken_->fails_otherwise)
+    search_->add_trial(trial.patches, false);
+}
+
+void PatchTrials::begin_search_if_sure(const Case& one) {
+  const auto sure = std::ranges::find_if(one.found.differences, [](const Difference& difference) {
+    return difference.worse && difference.state == Difference::State::sure;
   });
-  if (sure == suspects_.end()) return;
-  broken_ = &*sure;
+  if (broken_ || sure == one.found.differences.end()) return;
+  broken_ = *sure;
   if (options_.patches == 1) return;
-  const Difference& found = sure->found;
+  const std::array<FailureRate, 2>& rates = sure->tally.paired;
   search_.emplace(NoisyBisect::Options{.last = options_.patches,
                                        .confidence = kSureOfPatch,
-                                       .background = std::min(found.without.share(), 0.4)});
-  for (const auto& [step, rate] :
-       {std::pair(size_t{0}, found.without), std::pair(options_.patches, found.with)})
-    for (int64_t i = 0; i < rate.ran; ++i) search_->add_trial(step, i < rate.failed);
+                                       .background = std::min(rates[kWithoutPatch].share(), 0.4)});
+  for (const size_t side : {kWithoutPatch, kWithPatch})
+    for (int64_t i = 0; i < rates.at(side).ran; ++i)
+      search_->add_trial(side * options_.patches, i < rates.at(side).failed);
+}
+
+std::vector<Difference> PatchTrials::preliminary(const std::string& test) const {
+  std::vector<Difference> out;
+  for (const Difference& one : case_of(test).found.differences)
+    if (one.worse && one.is_open() && one.tally.only_on(kWithPatch) && one.tally.all[kWithPatch].share() == 1)
+      out.push_back(one);
+  return out;
+}
+
+unsigned PatchTrials::planned_pairs(const std::string& test) const {
+  const Case& one = case_of(test);
+  int64_t pairs = (one.repeats + 1) / 2;
+  if (broken_ && !options_.keep_going) return static_cast<unsigned>(pairs);
+  for (const Difference& difference : one.found.differences)
+    if (needs_pairs(difference))
+      pairs = std::max(pairs, std::clamp<int64_t>(pairs_to_decide(difference), difference.pairs_done() + 1,
+                                                  pair_limit(difference)));
+  return static_cast<unsigned>(pairs);
+}
+
+std::map<std::string, unsigned> PatchTrials::trials_left() const {
+  std::map<std::string, unsigned> out;
+  for (const Case& one : cases_) {
+    if (!one.begun[kWithPatch] && broken_ && !options_.keep_going) continue;
+    out[one.name] = 2 + 2 * planned_pairs(one.name) - static_cast<unsigned>(one.runs.size());
+  }
+  return out;
+}
+
+void PatchTrials::add_case(const Case& one, PatchFindings& out) const {
+  const TrialResults* before = one.first_run(kWithoutPatch);
+  const TrialResults* after = one.first_run(kWithPatch);
+  if (before == nullptr || after == nullptr) {
+    ++out.not_run;
+    return;
+  }
+  const CaseResult& without = before->front();
+  const CaseResult& with = after->front();
+  if (without.verdict == Verdict::skip && with.verdict == Verdict::skip) return;
+  if (!without.has_verdict() || !with.has_verdict())
+    return out.unjudged.push_back(with.has_verdict() ? without : with);
+  // A suite that skips what the patch has broken must not pass for it.
+  for (const CaseResult& test : *before) {
+    const CaseResult* again = result_named(*after, test.full_name());
+    if (test.verdict != Verdict::pass || (again != nullptr && again->has_verdict())) continue;
+    CaseResult& lost = out.unjudged.emplace_back(again != nullptr ? *again : test);
+    lost.verdict = Verdict::skip;
+    if (again == nullptr) lost.messages = {{"the suite no longer reports it"}};
+  }
+  for (const CaseResult& test : *after)
+    if (test.counts_as_failure() && !has_verdict_on(*before, test.full_name()))
+      out.unreached.push_back(test.full_name());
+  out.least_nodes = out.compared.empty() ? with.nodes : std::min(out.least_nodes, with.nodes);
+  out.most_nodes = std::max(out.most_nodes, with.nodes);
+  out.compared.push_back(one.name);
+  const auto failure = std::ranges::find_if(*after, &CaseResult::counts_as_failure);
+  if (failure == after->end()) return;
+  if (std::ranges::any_of(*before, &CaseResult::counts_as_failure)) out.fail_alike.push_back(one.name);
+  if (out.failure_if_none_passed.empty())
+    out.failure_if_none_passed = failure->full_name() + ": " + main_failure_of(*failure);
+}
+
+void PatchTrials::add_differences(PatchFindings& out) const {
+  std::multimap<const Difference*, std::string> alike;
+  std::vector<const Difference*> listed;
+  for (const Case& one : cases_)
+    for (const Difference& difference : one.found.differences)
+      if (const Difference* other = stand_in(difference))
+        alike.emplace(other, difference.failure.full_name());
+      else
+        listed.push_back(&difference);
+  std::stable_partition(listed.begin(), listed.end(), [this](const Difference* one) {
+    return broken_ && one->worse && one->failure.full_name() == broken_->failure.full_name();
+  });
+  for (const Difference* difference : listed) {
+    Difference& found = out.differences.emplace_back(*difference);
+    for (auto [at, end] = alike.equal_range(difference); at != end; ++at) found.alike.push_back(at->second);
+    if (!found.is_open()) continue;
+    const size_t repetitions = case_of(found.test).runs.size() - 2;
+    found.cut_short = !found.given_up && repetitions < 2 * size_t{pair_limit(found)};
+    found.pairs_needed = std::max(
+        pairs_to_decide(found), found.cut_short ? found.pairs_done() + 1 : 2 * int64_t{options_.most_pairs});
+  }
 }
 
 PatchFindings PatchTrials::findings() const {
   PatchFindings out;
+  bool passed = false;
   for (const Case& one : cases_) {
-    if (one.looks[0].empty() || one.looks[1].empty()) {
-      ++out.not_run;
-      continue;
+    add_case(one, out);
+    // A cached pass says nothing about this run.
+    passed = passed || std::any_of(one.runs.begin() + (one.cached ? 1 : 0), one.runs.end(),
+                                   [](const PatchRun& run) { return any_passed(run.results); });
+    std::vector<OneSidedFinding> one_sided = one.found.one_sided;
+    if (broken_ && broken_->test == one.name && !search_runs_.empty()) {
+      std::vector<PatchRun> runs = one.runs;
+      runs.insert(runs.end(), search_runs_.begin(), search_runs_.end());
+      one_sided = differences_in(one.name, runs).one_sided;
     }
-    const CaseResult& without = one.looks[0].front();
-    const CaseResult& with = one.looks[1].front();
-    if (without.verdict == Verdict::skip && with.verdict == Verdict::skip) continue;
-    if (!without.has_verdict() || !with.has_verdict()) {
-      out.unjudged.push_back(with.has_verdict() ? without : with);
-      continue;
-    }
-    // A suite that skips what the patch has broken must not pass for it.
-    for (const CaseResult& before : one.looks[0]) {
-      const CaseResult* after = named_in(one.looks[1], before.full_name());
-      if (before.verdict != Verdict::pass || (after != nullptr && after->has_verdict())) continue;
-      CaseResult& lost = out.unjudged.emplace_back(after != nullptr ? *after : before);
-      lost.verdict = Verdict::skip;
-      if (after == nullptr) lost.messages = {{"the suite no longer reports it"}};
-    }
-    for (const CaseResult& after : one.looks[1])
-      if (after.counts_as_failure() && !tells_of(one.looks[0], after))
-        out.unreached.push_back(after.full_name());
-    out.least_nodes = out.compared.empty() ? with.nodes : std::min(out.least_nodes, with.nodes);
-    out.most_nodes = std::max(out.most_nodes, with.nodes);
-    out.compared.push_back(one.name);
-    if (std::ranges::all_of(one.looks, [](const TrialResults& look) {
-          return std::ranges::any_of(look, &CaseResult::counts_as_failure);
-        }))
-      out.fail_alike.push_back(one.name);
+    out.one_sided.insert(out.one_sided.end(), one_sided.begin(), one_sided.end());
   }
-  std::map<const Suspect*, size_t> listed;
-  for (const Suspect& suspect : suspects_) {
-    const Difference::State state = state_of(suspect);
-    const Suspect* other = stand_in(suspect);
-    if (state == Difference::State::unrepeated && listed.contains(other)) {
-      out.differences[listed[other]].alike.push_back(suspect.found.failure.full_name());
-      continue;
-    }
-    listed[&suspect] = out.differences.size();
-    Difference& found = out.differences.emplace_back(suspect.found);
-    found.state = state;
-    found.confidence = suspect.comparison.confidence();
-    if (state != Difference::State::unsure) continue;
-    const FailureRate& here = found.worse ? found.with : found.without;
-    const FailureRate& there = found.worse ? found.without : found.with;
-    const auto runs = static_cast<double>(here.ran + 1);
-    const auto more = static_cast<double>(std::max<int64_t>(1, here.failed + 1 - there.failed));
-    found.pairs_needed = std::max<int64_t>(pairs_to_tell(more / runs), 2 * int64_t{options_.most_pairs});
-  }
-  if (listed.contains(broken_)) {
-    const auto first = out.differences.begin() + static_cast<std::ptrdiff_t>(listed[broken_]);
-    std::rotate(out.differences.begin(), first, first + 1);
-  }
+  if (passed) out.failure_if_none_passed.clear();
+  add_differences(out);
   if (const auto place = search_ ? search_->answer() : NoisyBisect::Answer{};
       place.found == NoisyBisect::Found::place) {
     out.first_blamed = place.passes + 1;

@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Decides which trial `o2lab try` runs next, and collects what the trials showed.
 #pragma once
 
 #include <array>
-#include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "judge/failure_signature.h"
-#include "trials/kernel_comparison.h"
+#include "posted/difference.h"
 #include "trials/noisy_bisect.h"
 
 namespace o2lab {
-
-/// The result of a case, followed by those of its tests if it runs a suite.
-using TrialResults = std::vector<CaseResult>;
 
 /// One run of a case on the base with the first `patches` patches.
 struct PatchTrial {
@@ -30,32 +27,16 @@ struct PatchTrial {
   unsigned repetition = 0;  ///< the same for both trials of a pair
 };
 
-/// A case or test that ended otherwise with the patches than without.
-struct Difference {
-  enum class State {
-    sure,
-    unsure,  ///< the repetitions gave no answer
-    unrepeated,
-    chance,  ///< it fails as often on the other side
-  };
-  bool worse = true;             ///< it failed with the patches; otherwise without
-  bool fails_otherwise = false;  ///< the other side failed too, in another way; only this failure counts
-  State state = State::unrepeated;
-  std::string test;                ///< the case to run
-  CaseResult failure;              ///< of the case or one of its tests, as first seen
-  std::vector<std::string> alike;  ///< others that differed by the same failure, and were not repeated
-  FailureRate with, without;       ///< in the repetitions
-  double confidence = 0;
-  int64_t pairs_needed = 0;  ///< if unsure: about so many would tell, if the rates are as they look
-};
-
 struct PatchFindings {
   std::vector<Difference> differences;
+  std::vector<OneSidedFinding> one_sided;
   std::vector<std::string> compared;    ///< cases with a verdict on both sides
   std::vector<std::string> fail_alike;  ///< those of them that failed on both
   std::vector<CaseResult> unjudged;     ///< the lab failed, or the case was skipped on one side only
   std::vector<std::string> unreached;   ///< tests that fail with the patches; without, the suite ends before
   size_t not_run = 0;                   ///< cases that were left when the answer was known
+  /// If no case or test passed on either side: the first failure. Otherwise empty.
+  std::string failure_if_none_passed;
   int least_nodes = 0, most_nodes = 0;
   /// The first sure failure comes with a patch from `first_blamed` to `last_blamed`, counted from 1; 0:
   /// unknown.
@@ -87,41 +68,46 @@ class PatchTrials {
   bool answered() const { return running_ == 0 && !choose(); }
   PatchFindings findings() const;
 
+  /// The failures of this case that came in every run with the patches and in none without, but are not sure
+  /// yet.
+  std::vector<Difference> preliminary(const std::string& test) const;
+  /// The number of pairs that this case will probably take in all, if its failure rates stay as they are.
+  unsigned planned_pairs(const std::string& test) const;
+  /// For each case, the number of its trials that have not ended and will probably run.
+  std::map<std::string, unsigned> trials_left() const;
+
  private:
   struct Case {
     std::string name;
-    std::array<bool, 2> begun{};  ///< without and with the patches
-    std::array<TrialResults, 2> looks{};
+    std::array<bool, 2> begun{};  ///< the first run, by side
+    bool cached = false;          ///< the first run without the patches is from the cache
+    std::vector<PatchRun> runs = {};
     unsigned repeats = 0;  ///< trials begun; two make a pair
-  };
-  struct Suspect {
-    Difference found;
-    size_t of_case = 0;
-    FailureSignature signature;
-    KernelComparison comparison;
-    bool on_other_side = false;  ///< the very same failure came there too
+    CaseDifferences found = {};
+    /// Null if it has not ended.
+    const TrialResults* first_run(size_t side) const;
   };
 
   Case& case_of(const std::string& test);
-  void compare_looks(const Case& one);
-  static bool shows(const Suspect& suspect, const TrialResults& results);
-  /// Whether it fails as it did at first, and not only in some way.
-  static bool shows_same(const Suspect& suspect, const TrialResults& results);
-  Difference::State state_of(const Suspect& suspect) const;
-  unsigned pair_limit(const Suspect& suspect) const;
-  /// An earlier suspect with the same failure that is sure or may become so; null if there is none.
-  const Suspect* stand_in(const Suspect& suspect) const;
+  const Case& case_of(const std::string& test) const;
+  unsigned pair_limit(const Difference& difference) const;
+  /// Another difference with the same findings that is sure or may become so; null if there is none.
+  const Difference* stand_in(const Difference& difference) const;
+  bool needs_pairs(const Difference& difference) const;
   std::optional<PatchTrial> choose() const;
   std::optional<PatchTrial> choose_repeat(bool worse) const;
   std::optional<PatchTrial> choose_look() const;
   std::optional<PatchTrial> choose_search() const;
-  void begin_search_if_sure();
+  void begin_search_if_sure(const Case& one);
+  void take_search(const PatchTrial& trial, const TrialResults& results);
+  void add_case(const Case& one, PatchFindings& out) const;
+  void add_differences(PatchFindings& out) const;
 
   const Options options_;
   std::vector<Case> cases_;
-  std::deque<Suspect> suspects_;
-  const Suspect* broken_ = nullptr;  ///< the first that surely breaks
+  std::optional<Difference> broken_;  ///< the first that surely breaks
   std::optional<NoisyBisect> search_;
+  std::vector<PatchRun> search_runs_;
   unsigned searches_ = 0;
   int running_ = 0;
 };

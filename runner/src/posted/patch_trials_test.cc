@@ -6,7 +6,7 @@
 
 #include <random>
 
-#include "posted/patch_answer.h"
+#include "posted/played_for_test.h"
 
 namespace o2lab::patch_trials_test {
 
@@ -18,40 +18,9 @@ CaseResult ended(const std::string& test, const std::string& failure) {
   if (failure.empty()) return out;
   out.verdict = failure == "error" ? Verdict::error : Verdict::fail;
   out.failure = FailureClass::expectation;
-  out.messages = {{failure}};
+  out.messages = {{failure, "", 0, failure == "error" ? FindingKind::lab : FindingKind::check}};
   return out;
 }
-
-/// Works a plan off with `labs` trials at a time, the newest ending first.
-struct Played {
-  using World = std::function<TrialResults(const PatchTrial&)>;
-  Played(PatchTrials plan_to_play, const World& world, size_t labs = 2, size_t not_compiling = 99) {
-    std::vector<PatchTrial> running;
-    for (size_t turn = 0; !plan_to_play.answered(); ++turn) {
-      while (running.size() < labs) {
-        const std::optional<PatchTrial> trial = plan_to_play.next();
-        if (!trial) break;
-        if (trial->patches == not_compiling)
-          plan_to_play.cannot_build(*trial);
-        else
-          running.push_back(*trial);
-      }
-      if (running.empty()) break;
-      const auto at = turn % 3 == 0 ? running.begin() : running.end() - 1;
-      ++runs[at->test];
-      plan_to_play.take(*at, world(*at));
-      running.erase(at);
-    }
-    EXPECT_TRUE(plan_to_play.answered());
-    answer.posting.titles = {"a patch"};
-    answer.findings = found = plan_to_play.findings();
-  }
-  PatchVerdict verdict() const { return verdict_on(answer); }
-
-  std::map<std::string, int> runs;
-  PatchFindings found;
-  PatchAnswer answer;
-};
 
 Played::World failing(const std::function<std::string(const PatchTrial&)>& how) {
   return [how](const PatchTrial& trial) { return TrialResults{ended(trial.test, how(trial))}; };
@@ -83,7 +52,7 @@ TEST(PatchTrials, ASureFailureEndsTheRun) {
                       failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
   EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
   EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 12}}));
-  EXPECT_EQ(played.found.differences.at(0).with.failed, 5);
+  EXPECT_EQ(played.found.differences.at(0).tally.paired[kWithPatch].failed, 5);
   EXPECT_EQ(played.found.not_run, 2U);
 }
 
@@ -111,7 +80,8 @@ TEST(PatchTrials, AFailureByChanceHidesNoRealOneThatLooksTheSame) {
 TEST(PatchTrials, AFailureOfTheBaseHidesNoOtherOne) {
   const Played played({{}, {"A.a"}},
                       failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : "old"; }));
-  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(played.found.differences.at(0).state, Difference::State::not_reached);
   EXPECT_TRUE(played.found.differences.at(0).fails_otherwise);
 }
 
@@ -128,7 +98,7 @@ TEST(PatchTrials, AKeptPassThatNoLongerHoldsBlamesNoPatch) {
   PatchTrials plan({}, {"A.a"});
   plan.know_without("A.a", {ended("A.a", "")});
   EXPECT_EQ(Played(plan, failing([](const PatchTrial&) { return "now"; }), 1).verdict(),
-            PatchVerdict::no_difference);
+            PatchVerdict::cannot_tell);
 }
 
 TEST(PatchTrials, MendedAndUnjudgedCases) {
@@ -156,6 +126,7 @@ TEST(PatchTrials, TestsOfASuiteAreComparedOneByOne) {
 /// A suite whose tests end so; `own`: what else fails it.
 TrialResults suite_of(const std::map<std::string, std::string>& tests, const std::string& own = "") {
   TrialResults out{ended("Suite.s", own)};
+  if (!own.empty()) out[0].messages[0].kind = FindingKind::audit;
   std::vector<std::string> failed;
   for (const auto& [name, failure] : tests) {
     out.push_back(ended("Suite.s/" + name, failure));
@@ -175,7 +146,7 @@ Played suite_played(const TrialResults& without, const TrialResults& with) {
 TEST(PatchTrials, TheCountOfFailedTestsIsNoFailureOfItsOwn) {
   const TrialResults two = suite_of({{"a", "short read"}, {"b", "old"}}),
                      one = suite_of({{"a", ""}, {"b", "old"}});
-  EXPECT_TRUE(answer_text(suite_played(two, one).answer).starts_with("It mends Suite.s/a. Without"));
+  EXPECT_TRUE(answer_text(suite_played(two, one).answer).starts_with("It fixes Suite.s/a. Without"));
   EXPECT_TRUE(
       answer_text(suite_played(one, two).answer).starts_with("It breaks Suite.s/a:\n\n  short read\n"));
   EXPECT_EQ(suite_played(one, one).found.fail_alike, std::vector<std::string>{"Suite.s"});

@@ -91,8 +91,7 @@ std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vec
   return out;
 }
 
-std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<std::string>& inputs,
-                                     const StopFd& stop) {
+PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop) {
   RunOptions run = setup.run;
   PatchBuilds builds(run.repository, setup.base, setup.whole, stop);
   PatchAnswer answer;
@@ -120,6 +119,7 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   const KernelBuild base = load_kernel(run.repository, run.flavour);
   answer.base = base_as_built(setup.base, base.info.value("flavour", "stock"));
   answer.version = base.release.substr(0, base.release.find('+'));
+  answer.base_description = describe(base);
   const CasesToTry chosen = setup.cases(run, answer.fit.paths);
   options.cases = chosen.cases;
   try {
@@ -136,8 +136,8 @@ std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<st
   answer.further_cases = chosen.further;
   // A smaller schedule of faults does not help to tell two kernels apart.
   run.shrink = 0;
-  PatchQuestion question(options, run, builds, answer);
-  if (ask(question, run, setup.limits, stop) == kInterrupted) return std::nullopt;
+  PatchQuestion question(options, run, builds, answer, stop);
+  ask(question, run, setup.limits, stop);
   return answer;
 }
 

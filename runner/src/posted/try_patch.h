@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,9 +39,8 @@ std::string base_as_built(const std::string& base, const std::string& flavour);
 /// case.
 std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs);
 
-/// Reads, applies, builds and runs a posting. `inputs`: files and folders, or - for standard input. Returns
-/// nothing if the user interrupted it. Throws an input error for what is no patch.
-std::optional<PatchAnswer> try_patch(const TrySetup& setup, const std::vector<std::string>& inputs,
-                                     const StopFd& stop);
+/// Reads, applies, builds and runs a posting. `inputs`: files and folders, or - for standard input. Throws an
+/// input error for what is no patch.
+PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop);
 
 }  // namespace o2lab

@@ -6,8 +6,9 @@ namespace o2lab {
 void shift(CaseResult& result, Duration by) {
   result.started += by;
   result.ended += by;
-  for (Finding& one : result.messages)
-    if (one.at) *one.at += by;
+  for (std::vector<Finding>* findings : {&result.messages, &result.retried_findings})
+    for (Finding& one : *findings)
+      if (one.at) *one.at += by;
   for (CaseKernelReport& one : result.kernel_reports) one.at += by;
 }
 

@@ -31,7 +31,8 @@ ExpectedFailures read(const std::string& text) {
           kToday,
           [](const std::string& flavour, const std::string& version) {
             return flavour == "lab" && version == "6.12";
-          }};
+          },
+          [](const std::string& package) { return package == "ocfs2-tools" ? "1:1.8.7-1+b1" : ""; }};
 }
 
 std::string refused(const std::string& text) {
@@ -46,7 +47,7 @@ CaseResult result(Verdict verdict, const std::string& name = "Hung") {
   out.verdict = verdict;
   if (verdict == Verdict::fail) out.failure = FailureClass::kernel;
   if (verdict == Verdict::error) out.failure = FailureClass::infra;
-  if (verdict != Verdict::pass) out.messages.push_back({"what it said", "", 0});
+  if (verdict != Verdict::pass) out.messages.push_back({"what it said", "", 0, FindingKind::check});
   return out;
 }
 
@@ -157,8 +158,9 @@ TEST(ExpectedFailures, KernelWithoutAFixMayShowItsBug) {
   bug.case_name = "Fencing.Hung";
   bug.symptom.verdict = "it s.id";
   ExpectedFailures known;
-  known.allow_bugs(
-      [&](const std::string& flavour) { return flavour == "lab" ? std::vector{bug} : std::vector<Bug>(); });
+  known.allow_bugs([&](const std::string& flavour) {
+    return ExpectedFailures::UnfixedBugs{flavour == "lab" ? std::vector{bug} : std::vector<Bug>()};
+  });
   CaseResult one = result(Verdict::fail);
   known.judge(one);
   EXPECT_EQ(one.expected, "loses a race (cases/bugs/race/bug.toml)");
@@ -175,6 +177,64 @@ TEST(ExpectedFailures, KernelWithoutAFixMayShowItsBug) {
   EXPECT_FALSE(known.as_expected(one));
   one.messages.erase(one.messages.begin());
   EXPECT_FALSE(known.as_expected(one));
+}
+
+Bug bug_with(const std::string& case_name, const std::string& verdict) {
+  Bug bug;
+  bug.id = "orphan";
+  bug.case_name = case_name;
+  bug.symptom.verdict = verdict;
+  return bug;
+}
+
+TEST(ExpectedFailures, ABugCoversItsOtherCasesAlsoBesideAnEntry) {
+  Bug bug = bug_with("Failover.Kill", "keep their space");
+  bug.other_cases = {"Fencing.H*"};
+  const auto allow = [&](ExpectedFailures known) {
+    known.allow_bugs([&](const std::string&) { return ExpectedFailures::UnfixedBugs{{bug}}; });
+    return known;
+  };
+  CaseResult one = result(Verdict::fail);
+  one.messages.push_back({"deleted files keep their space", "", 0, FindingKind::audit});
+  EXPECT_FALSE(allow({}).as_expected(one));
+  EXPECT_TRUE(
+      allow(read(kEntry + std::string("expires = 2027-01-01\nverdict = \"it s.id\"\n"))).as_expected(one));
+  one.messages.erase(one.messages.begin());
+  EXPECT_TRUE(allow({}).as_expected(one));
+}
+
+TEST(ExpectedFailures, ABugThatTheSourceMayNotHaveIsNamedAndNotExcused) {
+  ExpectedFailures known;
+  known.allow_bugs([](const std::string&) {
+    return ExpectedFailures::UnfixedBugs{.uncertain = {bug_with("Fencing.Hung", "it s.id")}};
+  });
+  CaseResult one = result(Verdict::fail);
+  known.judge(one);
+  EXPECT_TRUE(one.failed());
+  EXPECT_THAT(one.messages.back().text, HasSubstr("cases/bugs/orphan/bug.toml"));
+}
+
+TEST(ExpectedFailures, AnExemptCaseHasItsOwnVerdict) {
+  ExpectedFailures known = read(kEntry + std::string("expires = 2027-01-01\n"));
+  known.exempt([](const CaseResult&) { return true; });
+  CaseResult failed = result(Verdict::fail), passed = result(Verdict::pass);
+  known.judge(failed);
+  known.judge(passed);
+  EXPECT_TRUE(failed.failed());
+  EXPECT_THAT(failed.messages.back().text, HasSubstr("not excused"));
+  EXPECT_EQ(passed, result(Verdict::pass));
+}
+
+TEST(ExpectedFailures, PackageVersionMustMatch) {
+  const auto applies = [](const std::string& condition) {
+    return judged(kEntry + ("expires = 2027-01-01\npackage = \"" + condition + "\"\n"), result(Verdict::pass))
+        .unexpected_pass;
+  };
+  EXPECT_TRUE(applies("ocfs2-tools < 1.8.8"));
+  EXPECT_TRUE(applies("ocfs2-tools<1.8.10"));
+  EXPECT_FALSE(applies("ocfs2-tools < 1.8.7"));
+  EXPECT_FALSE(applies("absent < 9"));
+  EXPECT_THAT(refusal_of([&] { applies("ocfs2-tools"); }), HasSubstr("write \"NAME < VERSION\""));
 }
 
 TEST(ExpectedFailures, TheResultSurvivesItsJson) {

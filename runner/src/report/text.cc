@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <sstream>
 
@@ -116,6 +117,12 @@ std::string bounds_of(const Interval& i) {
   if (i.upper) return "at most " + human(*i.upper);
   if (i.lower) return "at least " + human(*i.lower);
   return "not bounded";
+}
+
+std::string roughly(Duration duration) {
+  const double s = to_seconds(duration);
+  return s < 120 ? fmt::format("{:.0f} s", std::ceil(s / 10) * 10)
+                 : fmt::format("{:.0f} min", std::round(s / 60));
 }
 
 std::string host_of(const RunResult& run) {

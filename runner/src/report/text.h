@@ -37,6 +37,9 @@ std::string tail(std::string_view text, size_t lines);
 /// ignored.
 std::string bounds_of(const Interval& interval);
 
+/// Rounds to minutes; below two minutes, rounds up to ten seconds.
+std::string roughly(Duration duration);
+
 /// Name of the host of a run; empty if unknown.
 std::string host_of(const RunResult& run);
 

@@ -168,6 +168,7 @@ CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
   if (trial.boots) swapped_.power_off();
   CaseResult result;
   std::vector<std::string> thrown_away;
+  std::vector<Finding> retried_findings;
   fs::path case_dir;
   const AtWork at_work;
   const HostClock::time_point began = HostClock::now();
@@ -177,9 +178,11 @@ CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
     result = attempt(wanted, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
     result.attempts = number;
     result.retry_reasons = thrown_away;
+    result.retried_findings = retried_findings;
     const std::string why = reason_to_retry(result, number == 1);
     if (why.empty()) break;
     thrown_away.push_back(why);
+    retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());
     swapped_.power_off();
   }
   result.host_time = HostClock::now() - began;

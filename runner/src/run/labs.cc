@@ -252,7 +252,8 @@ std::string Labs::at_work() const {
   std::string out;
   for (const auto& lab : labs_)
     if (lab->runs)
-      out += fmt::format("{}{} for {:.0f} s", out.empty() ? "" : ", ", lab->runs->test,
+      out += fmt::format("{}{}{} for {:.0f} s", out.empty() ? "" : ", ", lab->runs->test,
+                         lab->runs->label.empty() ? "" : " (" + lab->runs->label + ")",
                          to_seconds(Clock::now() - lab->since));
   if (labs_.size() == 1 && !labs_.front()->doing.empty()) out += ": " + labs_.front()->doing;
   return out;

@@ -20,7 +20,9 @@ TEST(SmallerSchedule, OnlyTheSameFailureIsStillThere) {
   const FailureSignature first = signature_of(failed("record 1234 of node2 is lost after 3.25 s"));
   EXPECT_TRUE(still_fails(failed("record 777 of node2 is lost after 0.50 s"), first));
   EXPECT_FALSE(still_fails(failed("node2 did not mount"), first));
-  EXPECT_FALSE(still_fails(failed("record 1234 of node2 is lost after 3.25 s", FailureClass::kernel), first));
+  CaseResult of_audit = failed("record 1234 of node2 is lost after 3.25 s", FailureClass::kernel);
+  of_audit.messages.front().kind = FindingKind::audit;
+  EXPECT_FALSE(still_fails(of_audit, first));
   CaseResult passed = failed("record 1234 of node2 is lost after 3.25 s");
   passed.verdict = Verdict::pass;
   EXPECT_FALSE(still_fails(passed, first));

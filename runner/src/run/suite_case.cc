@@ -187,9 +187,16 @@ void run_suite(Lab& lab) {
 
 }  // namespace
 
-bool is_count_of_failed_tests(const Finding& finding) {
+std::vector<CaseResult> without_count_of_tests(std::vector<CaseResult> results) {
   static const Pattern count("^[0-9]+ of [0-9]+ tests failed: ");
-  return count.first(finding.text).has_value();
+  const auto is_count = [](const Finding& finding) { return count.first(finding.text).has_value(); };
+  CaseResult& suite = results.front();
+  if (results.size() > 1 && std::erase_if(suite.messages, is_count) > 0 && suite.counts_as_failure() &&
+      std::ranges::all_of(suite.messages, [](const Finding& one) { return one.kind == FindingKind::note; })) {
+    suite.verdict = Verdict::pass;
+    suite.failure = FailureClass::none;
+  }
+  return results;
 }
 
 void judge_tests_by(std::function<void(CaseResult&)> judge) {

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "caseapi/case_spec.h"
 #include "judge/result.h"
@@ -28,7 +29,8 @@ std::string register_suite(SuiteProgram program, const fs::path& topology);
 /// fails as expected does not fail it.
 void judge_tests_by(std::function<void(CaseResult&)> judge);
 
-/// Whether this finding of a suite only sums up its tests: "3 of 40 tests failed: a, b, c".
-bool is_count_of_failed_tests(const Finding& finding);
+/// Takes the result of a case followed by those of its tests. Removes the finding of a suite that only sums
+/// up its tests ("3 of 40 tests failed: a, b, c"), so that the suite itself fails only by its other findings.
+std::vector<CaseResult> without_count_of_tests(std::vector<CaseResult> results);
 
 }  // namespace o2lab

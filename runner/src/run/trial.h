@@ -18,6 +18,7 @@ struct Trial {
   std::string as = {};     ///< name in the results, without the suite; empty: that of the case
   bool known_red = false;  ///< it should fail: no state is kept, no bundle
   int side = 0;            ///< for the question, which gets it back with the result
+  std::string label = {};  ///< follows the name of the case while it runs; the lab does not get it
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trial, test, repetition, kernel, prefix, boots, as, known_red, side)
 

@@ -5,8 +5,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/installed.h"
@@ -14,15 +12,14 @@
 #include "base/toml_reader.h"
 #include "base/user_text.h"
 #include "caseapi/case_spec.h"
-#include "console/kernel_report.h"
 
 namespace o2lab {
 
 namespace {
 
 std::vector<TomlSection> sections() {
-  return {{"", {"title", "source", "case", "kernels", "linux"}},
-          {"symptom", {"console", "verdict"}},
+  return {{"", {"title", "source", "case", "other_cases", "kernels", "linux"}},
+          {"symptom", {"console", "verdict", "fsck"}},
           {"bad", {"series_end", "without", "patches", "linux"}},
           {"good", {"series_end", "without", "patches", "linux"}},
           {"expect", {"rate", "one_run"}}};
@@ -73,29 +70,7 @@ void leave_out_named_fixes(Bug& bug) {
   }
 }
 
-std::optional<std::string> first_match(const std::string& text, const std::string& pattern) {
-  if (pattern.empty()) return {};
-  const Pattern wanted(pattern);
-  std::istringstream lines(text);
-  // Skip long lines: no reported symptom is that long, and std::regex would overflow the stack.
-  constexpr size_t longest = 2000;
-  for (std::string line; std::getline(lines, line);) {
-    if (!line.empty() && line.back() == '\r') line.pop_back();
-    if (line.size() <= longest && wanted.first(line)) return line;
-  }
-  return {};
-}
-
 }  // namespace
-
-std::string pattern_error(const std::string& pattern) {
-  try {
-    const Pattern tried(pattern);
-    return "";
-  } catch (const Error& error) {
-    return error.what();
-  }
-}
 
 std::string BugKernel::what() const {
   std::string out = series_end.empty()      ? "the series"
@@ -106,6 +81,12 @@ std::string BugKernel::what() const {
   if (!without.empty()) out += fmt::format(" without fix {}", fmt::join(without, " and "));
   for (const fs::path& patch : patches) out += ", " + patch.filename().native();
   return out;
+}
+
+bool Bug::can_fail(const std::string& full_name) const {
+  return full_name == case_name || std::ranges::any_of(other_cases, [&](const std::string& pattern) {
+           return pattern_matches(pattern, full_name);
+         });
 }
 
 int Bug::runs_needed() const {
@@ -129,10 +110,12 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
   bug.title = text_at(in, "title");
   in.strings("source", bug.source);
   bug.case_name = text_at(in, "case");
+  in.strings("other_cases", bug.other_cases);
   in.strings("kernels", bug.kernels);
   if (bug.kernels.empty()) in.refuse("kernels", "is empty; name a flavour, e.g. \"lab\"");
   bug.linux_version = text_at(in, "linux");
   bug.symptom = {pattern_at(in, "symptom.console"), pattern_at(in, "symptom.verdict")};
+  in.strings("symptom.fsck", bug.symptom.fsck);
   if (bug.symptom.console.empty() && bug.symptom.verdict.empty())
     in.refuse("symptom", "has neither console nor verdict: set one, to recognise the bug");
   bug.bad = kernel_at(in, "bad", dir);
@@ -145,6 +128,11 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
   if (find_case(bug.case_name) == nullptr)
     in.refuse("case", "{}: there is no such case: `make runner` after adding one, `{} list` shows them",
               bug.case_name, typed_program());
+  for (const std::string& pattern : bug.other_cases)
+    if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
+          return pattern_matches(pattern, one.full_name());
+        }))
+      in.refuse("other_cases", "{}: no case matches: `{} list` shows them", pattern, typed_program());
   // The template of `o2lab new-bug` has this word.
   if (bug.symptom.verdict == "TODO") in.refuse("symptom.verdict", "still TODO: how does the bug show?");
   return bug;
@@ -176,38 +164,6 @@ std::vector<Bug> bugs_with_a_fix(const fs::path& repository) {
     } catch (const Error&) {
       continue;  // `o2lab repro` says what is wrong with it
     }
-  }
-  return out;
-}
-
-std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
-                                      const fs::path& run_dir) {
-  if (result.verdict != Verdict::fail) return {};
-  for (const Finding& message : result.messages)
-    if (auto line = first_match(message.text + "\n" + message.legacy_text, symptom.verdict)) return line;
-  for (const CaseKernelReport& report : result.kernel_reports)
-    if (auto line = first_match(report.text, symptom.console)) return line;
-  for (const Artefact& file : result.artefacts)
-    if (file.path.ends_with(".console"))
-      if (auto line = first_match(read_file_or_empty(run_dir / file.path), symptom.console)) return line;
-  return {};
-}
-
-std::vector<Finding> findings_beside(const Symptom& symptom, const CaseResult& result) {
-  std::vector<Finding> out;
-  std::set<int> reported;  // nodes with a kernel report that shows the symptom
-  for (const Finding& finding : result.messages) {
-    bool covered = finding.kind == FindingKind::note ||
-                   first_match(finding.text + "\n" + finding.legacy_text, symptom.verdict);
-    if (finding.kind == FindingKind::kernel_report) {
-      const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
-      for (const CaseKernelReport& report : result.kernel_reports)
-        if (report.title == finding.seen && report.node == node)
-          covered = covered || first_match(report.text, symptom.console) ||
-                    (report.kind == name_of(ReportKind::panic) && reported.count(node) > 0);
-      if (covered) reported.insert(node);
-    }
-    if (!covered) out.push_back(finding);
   }
   return out;
 }

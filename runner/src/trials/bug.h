@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/fd.h"
-#include "judge/result.h"
+#include "trials/symptom.h"
 
 namespace o2lab {
 
@@ -24,24 +24,14 @@ struct BugKernel {
   std::string what() const;
 };
 
-/// How a bug shows itself in a run; at least one of the two patterns is set.
-struct Symptom {
-  /// ECMAScript regular expression for a console line of any node; empty: consoles are not searched.
-  std::string console;
-  std::string verdict;  ///< the same for a line of the case's failure messages
-  bool operator==(const Symptom&) const = default;
-};
-
-/// Returns why `pattern` is invalid ("is no regular expression: …"); empty if it is valid.
-std::string pattern_error(const std::string& pattern);
-
 /// A reported bug, as described in cases/bugs/ID/bug.toml.
 struct Bug {
   std::string id;  ///< name of its folder
   std::string title;
-  std::vector<std::string> source;   ///< where it was reported: mailing list, commit, CVE
-  std::string case_name;             ///< Suite.Name
-  std::vector<std::string> kernels;  ///< kernel flavours that show it; the first is the default
+  std::vector<std::string> source;       ///< where it was reported: mailing list, commit, CVE
+  std::string case_name;                 ///< Suite.Name
+  std::vector<std::string> other_cases;  ///< patterns for further cases that fail with its symptom
+  std::vector<std::string> kernels;      ///< kernel flavours that show it; the first is the default
   /// Newest Linux version that has it, "6.1"; empty: all versions that the series supports.
   std::string linux_version;
   Symptom symptom;
@@ -52,6 +42,8 @@ struct Bug {
   Duration one_run{};    ///< approximate duration of one run without KVM
   fs::path file;
 
+  /// True if the case with this name is `case_name` or one of `other_cases`.
+  bool can_fail(const std::string& full_name) const;
   /// Number of runs on `bad` that show the bug at least once with 99 % probability if `rate` is right; 3 to
   /// 10,000.
   int runs_needed() const;
@@ -65,14 +57,5 @@ std::vector<std::string> bug_ids(const fs::path& repository);
 Bug load_bug(const fs::path& repository, const std::string& id);
 /// The bugs that a patch of kernel-config/fixes mends, but for those whose file has a mistake.
 std::vector<Bug> bugs_with_a_fix(const fs::path& repository);
-
-/// Returns the line of a failed case that shows the symptom; nullopt if there is none. `run_dir`: run
-/// directory with the consoles.
-std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
-                                      const fs::path& run_dir);
-
-/// Returns the findings of a failed case that the symptom does not cover. It covers findings with a line that
-/// matches `verdict`, kernel reports that match `console`, the panic that such a report led to, and notes.
-std::vector<Finding> findings_beside(const Symptom& symptom, const CaseResult& result);
 
 }  // namespace o2lab

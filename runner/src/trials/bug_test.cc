@@ -5,6 +5,7 @@
 
 #include "base/refusal_for_test.h"
 #include "caseapi/case_spec.h"
+#include "judge/results_for_test.h"
 #include "trials/repro_trial.h"
 
 namespace o2lab {
@@ -66,6 +67,7 @@ TEST(Bug, KernelsMayDifferInOneFix) {
 TEST(Bug, ErrorsNameFileAndLine) {
   EXPECT_EQ(refusal("title = ", "titel = "),
             "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; known are title, source, case, "
+            "other_cases, "
             "kernels, linux, [symptom], [bad], [good], [expect]");
   EXPECT_EQ(refusal("rate = 0.25", "rate = 0"),
             "/nowhere/some-bug/bug.toml:13: expect.rate: 0 is out of range 0.0001..1");
@@ -167,11 +169,22 @@ TEST(BugTrial, AnotherFaultBesideTheSymptomIsAnotherFailure) {
                              {2, {}, "panic", "panic: Fatal exception", "Kernel panic\n"}};
   panicked.messages.push_back(panicked.messages.back());
   panicked.messages.back().text = panicked.messages.back().seen = "panic: Fatal exception";
-  EXPECT_TRUE(findings_beside(bug.symptom, panicked).empty());
+  EXPECT_TRUE(findings_beside({bug.symptom}, panicked).empty());
   panicked.kernel_reports[0].text = "another\n";
-  EXPECT_EQ(findings_beside(bug.symptom, panicked).size(), 2U);
+  EXPECT_EQ(findings_beside({bug.symptom}, panicked).size(), 2U);
   trial.take(true, with(FindingKind::check, "how the case saw it"), "/nowhere");
   EXPECT_EQ(trial.tally(true).shown, 1);
+}
+
+TEST(BugTrial, ARunThatPassedAfterTheSymptomIsNotClean) {
+  BugTrial trial(parse(kWhole), true);
+  const auto stuck = [](CaseRecord& record) { record.fail(FailureClass::timeout, "stuck for 1 s"); };
+  trial.take(false, passed_after("A.a", stuck), "/nowhere");
+  trial.take(false, passed_after("A.a", record_hung_task), "/nowhere");
+  EXPECT_EQ(trial.tally(false).clean, 0);
+  trial.take(false, passed_after("A.a", record_timeout), "/nowhere");
+  EXPECT_EQ(trial.tally(false).clean, 1);
+  EXPECT_NE(trial.verdict().find("a retried attempt had: stuck for 1 s"), std::string::npos);
 }
 
 TEST(BugTrial, GoodKernelMustNotShowTheBug) {

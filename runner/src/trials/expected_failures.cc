@@ -5,6 +5,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "base/error.h"
 #include "base/pattern.h"
@@ -30,6 +31,15 @@ std::string text_in(const toml::table& table, const char* key, const std::string
   return *value;
 }
 
+std::vector<std::string> fsck_codes_in(const toml::table& table, const std::string& place) {
+  const toml::array* codes = table["fsck"].as_array();
+  if (codes == nullptr || !codes->is_homogeneous<std::string>() || !table.contains("verdict"))
+    fail(ErrorKind::input, "{}: write fsck = [\"CODE\", ...] beside a verdict", place);
+  std::vector<std::string> out;
+  for (const toml::node& code : *codes) out.push_back(code.value_or(std::string()));
+  return out;
+}
+
 Day day_in(const toml::table& table, const char* key, const std::string& place) {
   const auto date = table[key].value_exact<toml::date>();
   if (!date) fail(ErrorKind::input, "{}: {} = YYYY-MM-DD is missing (no quotes)", place, key);
@@ -45,6 +55,32 @@ void fail_case(CaseResult& result, const std::string& text) {
   result.messages.insert(result.messages.begin(), {text, "", 0});
 }
 
+std::vector<Bug> bugs_shown(std::vector<Bug> bugs, const CaseResult& result) {
+  std::erase_if(bugs, [&](const Bug& bug) {
+    return !bug.can_fail(result.full_name()) || !symptom_in(bug.symptom, result, {});
+  });
+  return bugs;
+}
+
+std::vector<Symptom> symptoms_of(const std::vector<Bug>& bugs) {
+  std::vector<Symptom> out;
+  out.reserve(bugs.size());
+  for (const Bug& bug : bugs) out.push_back(bug.symptom);
+  return out;
+}
+
+std::string reference_to(const Bug& bug) {
+  return fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
+}
+
+/// Parses "ocfs2-tools < 1.8.8" into the name and the version.
+std::pair<std::string, std::string> package_condition(const std::string& text, const std::string& place) {
+  static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
+  const std::optional<Pattern::Match> match = condition.whole(text);
+  if (!match) fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", place, one_line(text));
+  return {match->groups[1], match->groups[2]};
+}
+
 }  // namespace
 
 ExpectedFailures::Day today() {
@@ -52,8 +88,8 @@ ExpectedFailures::Day today() {
 }
 
 ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today,
-                                   IsSince is_since)
-    : today_(today), is_since_(std::move(is_since)) {
+                                   IsSince is_since, PackageVersion package_version)
+    : today_(today), is_since_(std::move(is_since)), package_version_(std::move(package_version)) {
   toml::table root;
   try {
     root = toml::parse(read_text(file), file.native());
@@ -71,17 +107,22 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
     Entry entry;
     entry.place = fmt::format("{}:{}", file.native(), table.source().begin.line);
     for (const auto& [key, value] : table)
-      if (key != "case" && key != "kernel" && key != "since" && key != "before" && key != "verdict" &&
-          key != "reason" && key != "link" && key != "expires")
-        fail(ErrorKind::input, "{}: {}: use case, kernel, since, before, verdict, reason, link, expires",
+      if (key != "case" && key != "kernel" && key != "since" && key != "before" && key != "package" &&
+          key != "verdict" && key != "fsck" && key != "reason" && key != "link" && key != "expires")
+        fail(ErrorKind::input,
+             "{}: {}: use case, kernel, since, before, package, verdict, fsck, reason, link, expires",
              entry.place, key.str());
     entry.pattern = text_in(table, "case", entry.place);
     if (table.contains("kernel")) entry.kernel = text_in(table, "kernel", entry.place);
     if (table.contains("since")) entry.since = text_in(table, "since", entry.place);
     if (table.contains("before")) entry.before = text_in(table, "before", entry.place);
+    if (table.contains("package"))
+      std::tie(entry.package, entry.package_before) =
+          package_condition(text_in(table, "package", entry.place), entry.place);
     if (table.contains("verdict")) entry.symptom.verdict = text_in(table, "verdict", entry.place);
     if (const std::string wrong = pattern_error(entry.symptom.verdict); !wrong.empty())
       fail(ErrorKind::input, "{}: verdict {}", entry.place, wrong);
+    if (table.contains("fsck")) entry.symptom.fsck = fsck_codes_in(table, entry.place);
     entry.reason = text_in(table, "reason", entry.place);
     entry.link = text_in(table, "link", entry.place);
     entry.expires = day_in(table, "expires", entry.place);
@@ -94,12 +135,19 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
   }
 }
 
+bool ExpectedFailures::has_older_package(const Entry& entry) const {
+  const std::string version = package_version_ ? package_version_(entry.package) : "";
+  const std::string without_epoch = version.substr(version.find(':') + 1);
+  return !version.empty() && ::strverscmp(without_epoch.c_str(), entry.package_before.c_str()) < 0;
+}
+
 const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& full_name,
                                                            const std::string& flavour) const {
   const auto at = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
     return pattern_matches(entry.pattern, full_name) && (entry.kernel.empty() || entry.kernel == flavour) &&
            (entry.since.empty() || is_since_(flavour, entry.since)) &&
-           (entry.before.empty() || !is_since_(flavour, entry.before));
+           (entry.before.empty() || !is_since_(flavour, entry.before)) &&
+           (entry.package.empty() || has_older_package(entry));
   });
   return at == entries_.end() ? nullptr : &*at;
 }
@@ -109,34 +157,50 @@ bool ExpectedFailures::as_expected(CaseResult result) const {
   return result.failed_as_expected();
 }
 
-void ExpectedFailures::judge_by_bugs(CaseResult& result) const {
-  if (!unfixed_ || result.verdict != Verdict::fail) return;
-  for (const Bug& bug : unfixed_(result.flavour))
-    if (bug.case_name == result.full_name() && symptom_in(bug.symptom, result, {}) &&
-        findings_beside(bug.symptom, result).empty())
-      result.expected = fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
+void ExpectedFailures::judge_by_entry(const Entry& entry, const std::vector<Bug>& bugs,
+                                      CaseResult& result) const {
+  if (entry.expires < today_)
+    return fail_case(result, fmt::format("{}: the expected failure expired on {}: {}", entry.place,
+                                         text_of(entry.expires), entry.why()));
+  const bool passed = result.verdict == Verdict::pass;
+  if (!passed && entry.symptom != Symptom()) {
+    if (!symptom_in(entry.symptom, result, {}))
+      return fail_case(result, fmt::format("{}: failed, but no message matches {}: {}", entry.place,
+                                           entry.symptom.verdict, entry.why()));
+    std::vector<Symptom> symptoms = symptoms_of(bugs);
+    symptoms.push_back(entry.symptom);
+    if (const std::vector<Finding> others = findings_beside(symptoms, result); !others.empty())
+      return fail_case(result, fmt::format("{}: failed as known, but also by this: {} (known: {})",
+                                           entry.place, one_line(others.front().text), entry.why()));
+  }
+  result.expected = entry.why();
+  if (passed)
+    fail_case(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}", entry.place,
+                                  entry.why()));
 }
 
 void ExpectedFailures::judge(CaseResult& result) const {
   if (!result.has_verdict()) return;
-  const Entry* at = entry_for(result.full_name(), result.flavour);
-  if (at == nullptr) return judge_by_bugs(result);
-  if (at->expires < today_)
-    return fail_case(result, fmt::format("{}: the expected failure expired on {}: {}", at->place,
-                                         text_of(at->expires), at->why()));
-  const bool passed = result.verdict == Verdict::pass;
-  if (!passed && at->symptom != Symptom() && !symptom_in(at->symptom, result, {}))
-    return fail_case(result, fmt::format("{}: failed, but no message matches {}: {}", at->place,
-                                         at->symptom.verdict, at->why()));
-  const std::vector<Finding> others =
-      passed || at->symptom == Symptom() ? std::vector<Finding>() : findings_beside(at->symptom, result);
-  if (!others.empty())
-    return fail_case(result, fmt::format("{}: failed as known, but also by this: {} (known: {})", at->place,
-                                         one_line(others.front().text), at->why()));
-  result.expected = at->why();
-  if (passed)
-    fail_case(result,
-              fmt::format("{}: passed, though expected to fail: remove the entry: {}", at->place, at->why()));
+  const Entry* entry = entry_for(result.full_name(), result.flavour);
+  const UnfixedBugs unfixed =
+      unfixed_ && result.verdict == Verdict::fail ? unfixed_(result.flavour) : UnfixedBugs();
+  const std::vector<Bug> present = bugs_shown(unfixed.present, result);
+  if (is_exempt_ && is_exempt_(result)) {
+    if (result.verdict == Verdict::fail && (entry != nullptr || !present.empty()))
+      result.messages.push_back({fmt::format(
+          "not excused as a known failure, because you named the case and the kernel is your own: {}",
+          entry != nullptr ? entry->why() : reference_to(present.front()))});
+    return;
+  }
+  if (entry != nullptr) return judge_by_entry(*entry, present, result);
+  if (!present.empty() && findings_beside(symptoms_of(present), result).empty()) {
+    result.expected = reference_to(present.front());
+    return;
+  }
+  for (const Bug& bug : bugs_shown(unfixed.uncertain, result))
+    result.messages.push_back({fmt::format(
+        "not excused as a known bug, because this source has its fix or the fix does not apply to it: {}",
+        reference_to(bug))});
 }
 
 }  // namespace o2lab

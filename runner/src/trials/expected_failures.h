@@ -22,14 +22,24 @@ class ExpectedFailures {
   /// Whether the kernel of this flavour is Linux `version` or later.
   using IsSince = std::function<bool(const std::string& flavour, const std::string& version)>;
 
+  /// The version of a Debian package on the nodes; empty if they do not have it.
+  using PackageVersion = std::function<std::string(const std::string& package)>;
+
   /// Reads a file. Throws an input error with file and line if a key is missing, unknown or empty, or if an
   /// entry matches none of `cases` (full names).
-  ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today, IsSince is_since);
+  ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today, IsSince is_since,
+                   PackageVersion package_version = {});
 
-  /// Returns the bugs that the kernel of this flavour was built without the fix for.
-  using Unfixed = std::function<std::vector<Bug>(const std::string& flavour)>;
-  /// A case without an entry may then fail by the symptom of such a bug, and may pass as well.
+  /// The bugs whose fix an unpatched kernel was built without.
+  struct UnfixedBugs {
+    std::vector<Bug> present = {};    ///< the source is known to have them
+    std::vector<Bug> uncertain = {};  ///< the source has the fix, or the fix does not apply to it
+  };
+  using Unfixed = std::function<UnfixedBugs(const std::string& flavour)>;
+  /// A case may then fail with the symptoms of the bugs that are present, and may pass as well.
   void allow_bugs(Unfixed unfixed) { unfixed_ = std::move(unfixed); }
+  /// No failure is excused, and no pass is unexpected, in the results for which this holds.
+  void exempt(std::function<bool(const CaseResult&)> is_exempt) { is_exempt_ = std::move(is_exempt); }
 
   /// Applies the entries to a result. If the case failed as expected, marks it so. If it passed, failed in
   /// another way or its entry has expired, makes it a failure with a message that names the entry.
@@ -40,10 +50,11 @@ class ExpectedFailures {
  private:
   struct Entry {
     std::string pattern;
-    std::string kernel;  ///< flavour, or FLAVOUR@PART; empty: any
-    std::string since;   ///< first Linux version that it applies to; empty: any
-    std::string before;  ///< first Linux version with the fix; empty: none has it
-    Symptom symptom;     ///< uses only `verdict`; empty: any failure
+    std::string kernel;                   ///< flavour, or FLAVOUR@PART; empty: any
+    std::string since;                    ///< first Linux version that it applies to; empty: any
+    std::string before;                   ///< first Linux version with the fix; empty: none has it
+    std::string package, package_before;  ///< it applies to older versions of this package; empty: any
+    Symptom symptom;                      ///< has no `console`; empty: any failure
     std::string reason;
     std::string link;
     Day expires{};
@@ -51,11 +62,14 @@ class ExpectedFailures {
     std::string why() const { return reason + " (" + link + ")"; }
   };
   const Entry* entry_for(const std::string& full_name, const std::string& flavour) const;
-  void judge_by_bugs(CaseResult& result) const;
+  bool has_older_package(const Entry& entry) const;
+  void judge_by_entry(const Entry& entry, const std::vector<Bug>& bugs, CaseResult& result) const;
   std::vector<Entry> entries_;
   Day today_{};
   IsSince is_since_;
+  PackageVersion package_version_;
   Unfixed unfixed_;
+  std::function<bool(const CaseResult&)> is_exempt_;
 };
 
 /// The current date in UTC.

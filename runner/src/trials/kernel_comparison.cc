@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
+#include <set>
 
 namespace o2lab {
 
@@ -24,6 +25,20 @@ size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half) {
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
   x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
   return static_cast<size_t>((x ^ (x >> 31)) & 1) ^ half;
+}
+
+int exit_code_without_difference(const std::vector<CaseResult>& results) {
+  if (std::ranges::none_of(results, &CaseResult::has_verdict)) return 4;
+  std::map<std::string, std::set<std::string>> kernels_with_verdict;
+  for (const CaseResult& result : results) {
+    std::set<std::string>& kernels = kernels_with_verdict[result.full_name()];
+    if (result.has_verdict()) kernels.insert(result.flavour);
+  }
+  std::set<std::string> kernels;
+  for (const CaseResult& result : results) kernels.insert(result.flavour);
+  if (std::ranges::all_of(kernels_with_verdict, [&](const auto& one) { return one.second == kernels; }))
+    return 0;
+  return std::ranges::count(results, Verdict::error, &CaseResult::verdict) > 0 ? 3 : 4;
 }
 
 void KernelComparison::add(int64_t pair, size_t kernel, const CaseResult& result) {
@@ -83,8 +98,7 @@ std::string KernelComparison::answer() const {
     return fmt::format("on {} ({} of {})", kernel == 0 ? options_.a : options_.b, rates_[kernel].failed,
                        rates_[kernel].ran);
   };
-  if (rates_[0].ran == 0 || rates_[1].ran == 0)
-    return fmt::format("has no verdict on {}", rates_[0].ran == 0 ? options_.a : options_.b);
+  if (!has_both()) return fmt::format("has no verdict on {}", rates_[0].ran == 0 ? options_.a : options_.b);
   if (all_passed()) return fmt::format("fails neither {} nor {}", on(0), on(1));
   const size_t worse = rates_[1].share() > rates_[0].share() ? 1 : 0;
   const std::string out = fmt::format("fails {}{} {}", on(worse),

@@ -7,6 +7,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "trials/failure_rate.h"
 #include "trials/sequential.h"
@@ -16,6 +17,11 @@ namespace o2lab {
 /// Kernel (0 or 1) for the first or second trial (`half` 0 or 1) of a pair. The order is random by seed, so
 /// that neither kernel always comes first.
 size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half);
+
+/// The exit code of a comparison of two kernels that found no difference in these results: 0 if every case
+/// has a verdict on both kernels; otherwise 3 if the lab failed, and 4 if it did not or if no case has any
+/// verdict.
+int exit_code_without_difference(const std::vector<CaseResult>& results);
 
 /// Runs a case on two kernels in turn to find out whether its failure rates differ.
 class KernelComparison {
@@ -47,12 +53,11 @@ class KernelComparison {
   /// "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat 4".
   std::string answer() const;
   /// True if both kernels have verdicts, and none is a failure.
-  bool all_passed() const {
-    return rates_[0].ran > 0 && rates_[1].ran > 0 && rates_[0].failed + rates_[1].failed == 0;
-  }
+  bool all_passed() const { return has_both() && rates_[0].failed + rates_[1].failed == 0; }
   nlohmann::json json() const;
 
  private:
+  bool has_both() const { return rates_[0].ran > 0 && rates_[1].ran > 0; }
   /// Pairs that would show a difference if the rates stayed as they are; 0 if a thousand would not.
   int64_t pairs_needed() const;
 

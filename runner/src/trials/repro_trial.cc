@@ -14,28 +14,38 @@ namespace {
 /// A fault that the bug does not explain. Failed checks, timeouts and deaths are how the case notices the
 /// bug.
 std::optional<std::string> fault_beside(const Symptom& symptom, const CaseResult& result) {
-  for (const Finding& one : findings_beside(symptom, result))
+  for (const Finding& one : findings_beside({symptom}, result))
     if (one.kind == FindingKind::kernel_report || one.kind == FindingKind::audit) return one_line(one.text);
   return {};
+}
+
+bool has_kernel_report(const CaseResult& result) {
+  return std::ranges::count(result.messages, FindingKind::kernel_report, &Finding::kind) > 0;
 }
 
 }  // namespace
 
 std::string BugTally::text(Sampling sampling) const {
+  const std::string retried = first_retried.empty() ? "" : ", a retried attempt had: " + first_retried;
   if (trials() == 0)
-    return no_verdict == 0 ? "no run" : fmt::format("none of {} runs had a verdict", no_verdict);
+    return no_verdict == 0 ? "no run" : fmt::format("none of {} runs had a verdict{}", no_verdict, retried);
   const Range range = interval_of({trials(), shown}, sampling);
   std::string out = fmt::format("{} of {} runs, {:.3g} % [{:.3g} to {:.3g} %]", shown, trials(),
                                 100.0 * shown / trials(), 100 * range.low, 100 * range.high);
   if (other_failures > 0)
     out += fmt::format(", {} with another failure: {}", other_failures, first_other_failure);
   if (no_verdict > 0) out += fmt::format(", {} without a verdict", no_verdict);
-  return out;
+  return out + retried;
 }
 
 CaseResult BugTrial::take(bool bad, CaseResult result, const fs::path& run_dir) {
   BugTally& tally = bad ? bad_ : good_;
-  if (!result.has_verdict()) {
+  const std::optional<CaseResult> retried = retried_attempts_of(result);
+  if (retried && tally.first_retried.empty()) tally.first_retried = main_failure_of(*retried);
+  // A run that passed only after an attempt with the symptom neither shows the bug nor is clean.
+  if (!result.has_verdict() ||
+      (result.verdict == Verdict::pass && retried &&
+       (symptom_in(bug_.symptom, *retried, run_dir) || has_kernel_report(*retried)))) {
     ++tally.no_verdict;
     ++tally.inconclusive_in_a_row;
     return result;
@@ -114,8 +124,13 @@ std::string BugTrial::verdict() const {
 }
 
 void ReproTrial::take(const CaseResult& result) {
-  if (result.failed() && is_same_failure(signature_of(result), failure_)) {
+  if (const auto retried = retried_attempts_of(result); retried && tally_.first_retried.empty())
+    tally_.first_retried = main_failure_of(*retried);
+  if (result.failed() && shows_failure(signature_of(result), failure_)) {
     ++tally_.shown;
+    for (const Finding& finding : failures_of(result))
+      if (!failure_.findings.empty() && std::ranges::count(failure_.findings, id_of(finding)) == 0)
+        new_findings_ += "; new in this run: " + summary_of(finding);
   } else if (result.verdict == Verdict::pass) {
     ++tally_.clean;
     tally_.inconclusive_in_a_row = 0;
@@ -124,7 +139,7 @@ void ReproTrial::take(const CaseResult& result) {
     if (!result.has_verdict()) {
       if (tally_.no_verdict++ == 0) first_lab_failure_ = words(signature_of(result));
     } else if (tally_.other_failures++ == 0) {
-      tally_.first_other_failure = words(signature_of(result));
+      tally_.first_other_failure = one_line(result.reason());
     }
   }
 }
@@ -138,8 +153,8 @@ std::string ReproTrial::verdict() const {
     return fmt::format("cannot tell: {}", first_lab_failure_.empty()
                                               ? name_ + " did not run"
                                               : "the lab failed: " + first_lab_failure_);
-  return fmt::format("{}reproduced: {} failed by {}: {}", tally_.shown > 0 ? "" : "not ", name_,
-                     words(failure_), tally_.text(Sampling::outcome));
+  return fmt::format("{}reproduced: {} failed by {}: {}{}", tally_.shown > 0 ? "" : "not ", name_,
+                     words(failure_), tally_.text(Sampling::outcome), new_findings_);
 }
 
 int ReproTrial::exit_code() const {

@@ -19,6 +19,7 @@ struct BugTally {
   int inconclusive_in_a_row = 0;    ///< consecutive runs without a verdict or with another symptom
   std::string symptom_line;         ///< first line that matched the symptom
   std::string first_other_failure;  ///< reason of the first failure with another symptom
+  std::string first_retried;        ///< first finding of an attempt that was retried
   int trials() const { return shown + clean + other_failures; }
   /// "3 of 20 runs, 15 % [5.2 to 36 %]", with the interval of interval_of().
   std::string text(Sampling sampling) const;
@@ -90,6 +91,7 @@ class ReproTrial {
   FailureSignature failure_;
   BugTally tally_;
   std::string first_lab_failure_;  ///< first failure of the lab itself
+  std::string new_findings_;       ///< those that came with the failure and are not in the bundle
 };
 
 /// True if the bundle needs this file (by name) to run on `kernel`. All other files are only for people.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Chooses the failure that a bisection looks for, and says what a failed trial means for the search.
 #pragma once
 
 #include <optional>
@@ -13,10 +14,23 @@ namespace o2lab {
 /// run's own.
 FailureSignature signature_by(const Symptom& symptom, const CaseResult& result, const fs::path& run_dir);
 
-/// Chooses the failure that a bisection looks for. With a symptom, that one. Otherwise the first failure that
-/// the bad end showed NoisyBisect::failures_before_search times; until then the most frequent one, or the
-/// first. `failures`: those of the bad end, oldest first. Empty if there are none.
-std::optional<FailureSignature> sought_failure(const Symptom& symptom,
-                                               const std::vector<FailureSignature>& failures);
+struct SoughtFailure {
+  FailureSignature signature;
+  /// Findings that the good end has too, and that do not keep the sought one from being seen.
+  std::vector<FindingId> background = {};
+  bool operator==(const SoughtFailure&) const = default;
+
+  /// Whether a failed trial shows the sought failure. Empty if it failed in another way, which may have
+  /// hidden that failure.
+  std::optional<bool> is_in(const FailureSignature& seen) const;
+};
+
+/// With a symptom, returns that one. Otherwise the first finding that the bad end showed
+/// NoisyBisect::failures_before_search times; until then the most frequent one, or the first. A finding that
+/// the good end has too is chosen only if a run has no other. The failures of both ends come oldest first.
+/// Empty if the bad end has none.
+std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
+                                            const std::vector<FailureSignature>& bad_end,
+                                            const std::vector<FailureSignature>& good_end);
 
 }  // namespace o2lab

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/known_failures.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+
+namespace o2lab {
+
+namespace {
+
+std::optional<KernelBuild> kernel_if_built(const fs::path& repository, const std::string& flavour) {
+  try {
+    return load_kernel(repository, flavour);
+  } catch (const Error&) {
+    return std::nullopt;
+  }
+}
+
+std::string package_version_in(const fs::path& repository, const std::string& package) {
+  for (const char* image : {"default", "stack", "suite"}) {
+    if (!image_is_built(repository, image)) continue;
+    const nlohmann::json packages =
+        load_image(repository, image).info.value("packages", nlohmann::json::object());
+    if (packages.contains(package)) return packages.at(package);
+  }
+  return {};
+}
+
+ExpectedFailures listed_failures(const RunArguments& options) {
+  const fs::path& repository = options.run.repository;
+  const fs::path file =
+      options.expected.empty() ? repository / "cases/expected.toml" : fs::path(options.expected);
+  std::error_code error;
+  if (options.expected.empty() && !fs::exists(file, error)) return {};
+  std::vector<std::string> cases;
+  for (const RegisteredCase& one : all_cases()) cases.push_back(one.full_name());
+  return {file, cases, today(),
+          [repository](const std::string& flavour, const std::string& version) {
+            return is_since(load_kernel(repository, flavour), version);
+          },
+          [repository](const std::string& package) { return package_version_in(repository, package); }};
+}
+
+nlohmann::json source_info(const KernelBuild& kernel) {
+  return kernel.info.value("source", nlohmann::json::object());
+}
+
+bool has_bug(const KernelBuild& kernel, const Bug& bug) {
+  const nlohmann::json source = source_info(kernel);
+  const bool is_debian = source.value("kind", "") == "debian";
+  // `linux` names the newest of Debian's kernels that has the bug.
+  if (is_debian && !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
+      source.value("base", "") != bug.linux_version)
+    return false;
+  // Builds of earlier releases lack the list. All fixes were written for the recorded version.
+  if (!kernel.info.contains("missing_fixes"))
+    return is_debian && source.value("version", "") == source.value("recorded", "");
+  const auto missing = kernel.info.at("missing_fixes").get<std::vector<std::string>>();
+  return std::ranges::find_first_of(bug.bad.without, missing) != bug.bad.without.end();
+}
+
+}  // namespace
+
+ExpectedFailures::UnfixedBugs unfixed_bugs_of(const KernelBuild& kernel, const std::vector<Bug>& bugs) {
+  ExpectedFailures::UnfixedBugs out;
+  if (!kernel.info.contains("patches") || !kernel.info.at("patches").empty()) return out;
+  for (const Bug& bug : bugs) (has_bug(kernel, bug) ? out.present : out.uncertain).push_back(bug);
+  return out;
+}
+
+bool is_own_kernel(const KernelBuild& kernel) {
+  return source_info(kernel).value("kind", "") != "debian" ||
+         std::ranges::any_of(
+             kernel.info.value("patches", nlohmann::json::array()),
+             [](const nlohmann::json& patch) { return patch.value("origin", "") == "other"; });
+}
+
+ExpectedFailures known_failures_of(const RunArguments& options) {
+  ExpectedFailures expected = listed_failures(options);
+  if (!options.expected.empty()) return expected;
+  const fs::path& repository = options.run.repository;
+  expected.allow_bugs([repository](const std::string& flavour) {
+    const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
+    return kernel ? unfixed_bugs_of(*kernel, bugs_with_a_fix(repository)) : ExpectedFailures::UnfixedBugs();
+  });
+  expected.exempt([repository, named = options.named](const CaseResult& result) {
+    // On another stack, the name of a case ends in "/STACK".
+    const std::string name = result.full_name();
+    if (std::ranges::none_of(
+            named, [&](const std::string& one) { return name == one || name.starts_with(one + "/"); }))
+      return false;
+    const std::optional<KernelBuild> kernel = kernel_if_built(repository, result.flavour);
+    return kernel && is_own_kernel(*kernel);
+  });
+  return expected;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/known_failures.h"
+
+#include <gtest/gtest.h>
+
+namespace o2lab::known_failures_test {
+
+KernelBuild built(const char* build_json) {
+  KernelBuild out;
+  out.info = nlohmann::json::parse(build_json);
+  return out;
+}
+
+bool has_bug_0001(const char* build_json, const std::string& newest_linux = "") {
+  Bug bug;
+  bug.bad.without = {"0001"};
+  bug.linux_version = newest_linux;
+  return !unfixed_bugs_of(built(build_json), {bug}).present.empty();
+}
+
+TEST(KnownFailures, ATreeHasABugOnlyWhileItsFixApplies) {
+  EXPECT_TRUE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": [], "missing_fixes": ["0001"]})"));
+  EXPECT_FALSE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": [], "missing_fixes": ["0002"]})"));
+  EXPECT_FALSE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": []})"));
+  EXPECT_FALSE(has_bug_0001(R"({"source": {"kind": "tree"}, "patches": [{}], "missing_fixes": ["0001"]})"));
+}
+
+TEST(KnownFailures, AnOlderBuildOfDebianHasTheBugsOnlyInTheRecordedVersion) {
+  EXPECT_TRUE(
+      has_bug_0001(R"({"source": {"kind": "debian", "version": "1", "recorded": "1"}, "patches": []})"));
+  EXPECT_FALSE(
+      has_bug_0001(R"({"source": {"kind": "debian", "version": "2", "recorded": "1"}, "patches": []})"));
+}
+
+TEST(KnownFailures, ADebianKernelNewerThanTheBugDoesNotHaveIt) {
+  constexpr const char* kDebian =
+      R"({"source": {"kind": "debian", "base": "6.12"}, "patches": [], "missing_fixes": ["0001"]})";
+  EXPECT_FALSE(has_bug_0001(kDebian, "6.1"));
+  EXPECT_TRUE(has_bug_0001(kDebian, "6.12"));
+  EXPECT_TRUE(has_bug_0001(kDebian, "7.3"));
+}
+
+TEST(KnownFailures, ATreeOrAPatchOfTheUserMakesAKernelTheirOwn) {
+  EXPECT_TRUE(is_own_kernel(built(R"({"source": {"kind": "tarball"}, "patches": []})")));
+  EXPECT_TRUE(is_own_kernel(built(R"({"source": {"kind": "debian"}, "patches": [{"origin": "other"}]})")));
+  EXPECT_FALSE(is_own_kernel(built(R"({"source": {"kind": "debian"}, "patches": [{"origin": "fixes"}]})")));
+}
+
+}  // namespace o2lab::known_failures_test

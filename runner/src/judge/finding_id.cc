@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/finding_id.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "base/fd.h"
+#include "base/pattern.h"
+#include "base/valid_text.h"
+#include "judge/older_results.h"
+
+namespace o2lab {
+
+namespace {
+
+/// std::regex recurses for each character and would overflow the stack on a much longer line.
+constexpr size_t kMaxMaskedBytes = 2000;
+
+/// Like mask_numbers(), and also masks UUIDs, checksums, names from mktemp(1) and the unit of a time.
+std::string mask_varying(const std::string& line) {
+  static const Pattern names(R"(\b(?=[a-fA-F]*[0-9])[0-9a-fA-F]{8,}\b|\btmp\.[A-Za-z0-9]{6,}\b)");
+  static const Pattern times(R"(# (?:s|ms|us)\b)");
+  return times.replace_all(names.replace_all(mask_numbers(line.substr(0, kMaxMaskedBytes)), "#"), "# s");
+}
+
+/// The different lines of `text` with all numbers masked, in sorted order.
+std::string mask_all_lines(const std::string& text) {
+  static const Pattern numbers(R"(\b(node ?)?[0-9]+\b)");
+  std::set<std::string> lines;
+  std::istringstream in(text);
+  for (std::string line; std::getline(in, line);) lines.insert(numbers.replace_all(mask_varying(line), "#"));
+  return fmt::format("{}", fmt::join(lines, "\n"));
+}
+
+/// The code by which fsck.ocfs2 names a kind of damage, such as "[DUP_CLUSTERS_CLONE]".
+std::optional<Pattern::Match> fsck_code_in(const std::string& text) {
+  static const Pattern code(R"(\[[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+\])");
+  return code.first(text.substr(0, kMaxMaskedBytes));
+}
+
+bool is_of_fsck(const Finding& finding) {
+  return finding.kind == FindingKind::audit && finding.audit == "fsck_clean";
+}
+
+void append_failures(const std::vector<Finding>& findings, std::vector<Finding>& out) {
+  for (const Finding& finding : findings)
+    if (finding.kind != FindingKind::note && finding.kind != FindingKind::lab)
+      for (Finding& part : split_by_damage(finding)) out.push_back(std::move(part));
+}
+
+}  // namespace
+
+std::string mask_numbers(const std::string& text) {
+  static const Pattern figures(
+      R"(0x[0-9a-f]+|\b[0-9a-f]{12,}\b|\b[0-9]+\.[0-9]+|\b[0-9]+(?= (?:s|ms|us)\b)|\b[0-9]{3,}\b)");
+  std::string line = text.substr(0, text.find('\n'));
+  line = line.substr(0, line.find("; last seen"));
+  return figures.replace_all(line, "#");
+}
+
+FindingId id_of(const Finding& finding) {
+  const std::string text = text_without_step(finding);
+  const std::string& seen = finding.seen.empty() ? text : finding.seen;
+  if (finding.kind == FindingKind::kernel_report) return {finding.kind, "", mask_all_lines(seen)};
+  if (finding.kind == FindingKind::audit) {
+    const std::optional<Pattern::Match> code = is_of_fsck(finding) ? fsck_code_in(seen) : std::nullopt;
+    return {finding.kind, finding.audit, code ? code->groups.front() : mask_all_lines(seen)};
+  }
+  // After the colon comes the console line that led to the death.
+  if (finding.kind == FindingKind::death)
+    return {finding.kind, "", mask_varying(text.substr(0, text.find(": ")))};
+  if (finding.file.empty()) return {finding.kind, "", mask_varying(text)};
+  // Only the file name counts, because a script from a bundle is in another directory.
+  const std::string place = fmt::format("{}:{}", fs::path(finding.file).filename().native(), finding.line);
+  // The message of a failed EXPECT_… has the compared values, which are mostly counters and times.
+  return {finding.kind, place, finding.seen.empty() ? mask_all_lines(text) : mask_varying(seen)};
+}
+
+std::vector<Finding> split_by_damage(const Finding& finding) {
+  const std::string text = text_without_step(finding);
+  const std::optional<Pattern::Match> first = is_of_fsck(finding) ? fsck_code_in(text) : std::nullopt;
+  if (!first) return {finding};
+  std::vector<Finding> out;
+  std::map<std::string, size_t> index_of_code;
+  std::istringstream lines(text.substr(first->before.size()));
+  for (std::string line; std::getline(lines, line);) {
+    const std::optional<Pattern::Match> code = fsck_code_in(line);
+    if (!code) continue;  // the number of further lines
+    const auto [index, is_new] = index_of_code.try_emplace(code->groups.front(), out.size());
+    if (is_new) {
+      Finding& part = out.emplace_back(finding);
+      part.text = first->before + line;
+      part.seen = line;
+    } else {
+      out[index->second].text += "\n" + line;
+    }
+  }
+  return out;
+}
+
+std::vector<Finding> failures_of(const CaseResult& result) {
+  std::vector<Finding> out;
+  if (result.counts_as_failure()) append_failures(findings_of(result), out);
+  return out;
+}
+
+std::vector<Finding> discarded_findings(const CaseResult& result) {
+  std::vector<Finding> out;
+  append_failures(result.retried_findings, out);
+  if (result.verdict == Verdict::error) append_failures(result.messages, out);
+  return out;
+}
+
+std::optional<CaseResult> retried_attempts_of(const CaseResult& result) {
+  CaseResult out;
+  out.verdict = Verdict::fail;
+  out.failure = FailureClass::expectation;
+  append_failures(result.retried_findings, out.messages);
+  return out.messages.empty() ? std::nullopt : std::optional(out);
+}
+
+int severity_of(FindingKind kind) {
+  switch (kind) {
+    case FindingKind::kernel_report:
+      return 4;
+    case FindingKind::audit:
+      return 3;
+    case FindingKind::death:
+      return 2;
+    case FindingKind::timeout:
+      return 0;
+    default:
+      return 1;
+  }
+}
+
+std::string text_without_step(const Finding& finding) {
+  const std::string suffix = step_suffix(finding.step);
+  return finding.text.ends_with(suffix) ? finding.text.substr(0, finding.text.size() - suffix.size())
+                                        : finding.text;
+}
+
+std::string summary_of(const Finding& finding) {
+  const bool has_title = finding.kind == FindingKind::kernel_report && !finding.seen.empty();
+  return one_line(has_title ? finding.seen : text_without_step(finding), 400);
+}
+
+std::string main_failure_of(const CaseResult& result) {
+  const std::vector<Finding> failures = failures_of(result);
+  if (failures.empty()) return result.reason();
+  return summary_of(
+      *std::ranges::max_element(failures, {}, [](const Finding& one) { return severity_of(one.kind); }));
+}
+
+void to_json(nlohmann::json& out, const FindingId& id) {
+  out = {{"kind", name_of(id.kind)}, {"place", id.place}, {"what", id.what}};
+}
+
+void from_json(const nlohmann::json& in, FindingId& id) {
+  id = {finding_kind_named(in.at("kind")), in.at("place"), in.at("what")};
+}
+
+}  // namespace o2lab

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The rule by which all commands decide whether two runs found the same problem.
+#pragma once
+
+#include <compare>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "judge/result.h"
+
+namespace o2lab {
+
+/// Identifies a finding across runs. Times, addresses, the step during which it happened and the node that
+/// logged a kernel report are not part of it.
+struct FindingId {
+  FindingKind kind = FindingKind::check;
+  std::string place;  ///< source location or name of the audit; empty if there is neither
+  std::string what;   ///< what was seen, with the values that vary between runs masked
+  auto operator<=>(const FindingId&) const = default;
+};
+
+FindingId id_of(const Finding& finding);
+
+/// The findings that failed the case, without notes and errors of the lab. Each kind of damage that
+/// fsck.ocfs2 reports is a finding of its own.
+std::vector<Finding> failures_of(const CaseResult& result);
+
+/// Splits a finding of fsck.ocfs2 into one for each kind of damage. Any other finding is returned alone.
+std::vector<Finding> split_by_damage(const Finding& finding);
+
+/// The findings of attempts that gave no verdict: those that were retried, and the last one if it ended in an
+/// error of the lab.
+std::vector<Finding> discarded_findings(const CaseResult& result);
+
+/// A failed result that has the findings of the retried attempts; empty if they had none.
+std::optional<CaseResult> retried_attempts_of(const CaseResult& result);
+
+/// Orders findings by how much they say about the kernel: a kernel report ranks highest, a timeout lowest.
+int severity_of(FindingKind kind);
+
+/// The text of the finding without the step during which it happened.
+std::string text_without_step(const Finding& finding);
+
+/// One line for people: the title of a kernel report, otherwise the text without the step.
+std::string summary_of(const Finding& finding);
+
+/// The summary of the most severe finding that failed the case, or CaseResult::reason() if there is none.
+std::string main_failure_of(const CaseResult& result);
+
+/// The first line of `text`, with times, addresses and large numbers replaced by "#" and without "; last
+/// seen…" of a timed-out wait. Small numbers such as node numbers stay.
+std::string mask_numbers(const std::string& text);
+
+void to_json(nlohmann::json& out, const FindingId& id);
+void from_json(const nlohmann::json& in, FindingId& id);
+
+}  // namespace o2lab
