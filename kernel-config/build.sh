@@ -102,6 +102,8 @@ input_hash() {
   {
     printf '%s\n' "$flavour" "$source_id" "$compiler" "$module_flags"
     if ((${#patches[@]})); then (cd / && sha256sum "${patches[@]}" | cut -c1-64); fi
+    # Without patches, build.json lists the fixes that the source lacks.
+    if ((${#patches[@]} == 0)) && [[ -d $here/fixes ]]; then find "$here/fixes/" -type f -print0 | LC_ALL=C sort -z | xargs -0 cat; fi
     parts_whole
     cat "${fragments[@]}" "$here/build.sh" "$here"/lib/*.sh
     if [[ -d $here/probe ]]; then probe_files | while IFS= read -r file; do cat "$file"; done; fi

@@ -104,12 +104,15 @@ test_unpatched_build_records_the_fixes_that_its_source_lacks() {
   missing() { jq -c .missing_fixes "$repo/build/kernel/lab/build.json"; }
   run KERNEL_SRC="$tree" SERIES=none
   expect_same 'missing fixes' "$(missing)" '["01","02"]'
+  add_fix 04-d.patch 36
+  run KERNEL_SRC="$tree" SERIES=none
+  expect_same 'missing fixes after one was added' "$(missing)" '["01","02","04"]'
   patch -s -p1 -d "$tree" -i "$repo/kernel-config/fixes/01-a.patch"
   run KERNEL_SRC="$tree" SERIES=none
-  expect_same 'missing fixes of a tree with the first' "$(missing)" '["02"]'
+  expect_same 'missing fixes of a tree with the first' "$(missing)" '["02","04"]'
   sed -i 's/line 12$/line 12 fixed in another way/' "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree" SERIES=none
-  expect_same 'missing fixes of a tree with a fix of its own' "$(missing)" '[]'
+  expect_same 'missing fixes of a tree with a fix of its own' "$(missing)" '["04"]'
 }
 
 test_build_records_the_origin_of_each_patch() {

@@ -54,6 +54,12 @@ bool shows_failure(const FailureSignature& seen, const FailureSignature& sought)
   return seen.text == sought.text;
 }
 
+FailureSignature with_any_text(FailureSignature signature) {
+  for (FindingId& id : signature.findings)
+    if (id.kind == FindingKind::check && !id.place.empty()) id.what.clear();
+  return signature;
+}
+
 std::string words(const FailureSignature& signature) {
   return fmt::format("{}: {}", signature.failure,
                      signature.report.empty() ? signature.text : signature.report);

@@ -25,6 +25,9 @@ FailureSignature signature_of(const CaseResult& result);
 /// finding at its place. Signatures without findings are compared by class, and by report or text.
 bool shows_failure(const FailureSignature& seen, const FailureSignature& sought);
 
+/// The signature with which a failed check at a source location is recognised whatever its text.
+FailureSignature with_any_text(FailureSignature signature);
+
 /// "KERNEL: WARNING in o2net_process_message".
 std::string words(const FailureSignature& signature);
 

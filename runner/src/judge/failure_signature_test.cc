@@ -41,9 +41,9 @@ TEST(FailureSignature, ScriptIsTheSameWhereverItLies) {
   EXPECT_FALSE(same(one, other));
 }
 
-TEST(FailureSignature, DiffersByNodeClassAndReport) {
+TEST(FailureSignature, DiffersByTextClassAndReport) {
   EXPECT_FALSE(same(failed(FailureClass::timeout, "waited 75 s for the end of node2"),
-                    failed(FailureClass::timeout, "waited 75 s for the end of node3")));
+                    failed(FailureClass::timeout, "waited 75 s for the mount on node2")));
   const auto of_class = [](FailureClass failure) {
     return recorded("A.a", [&](CaseRecord& record) { record.fail(failure, "x"); });
   };

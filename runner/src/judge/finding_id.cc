@@ -73,11 +73,16 @@ FindingId id_of(const Finding& finding) {
   // After the colon comes the console line that led to the death.
   if (finding.kind == FindingKind::death)
     return {finding.kind, "", mask_varying(text.substr(0, text.find(": ")))};
-  if (finding.file.empty()) return {finding.kind, "", mask_varying(text)};
+  static const Pattern node(R"(\bnode ?[0-9]+\b)");
+  if (finding.file.empty()) return {finding.kind, "", node.replace_all(mask_varying(text), "node#")};
   // Only the file name counts, because a script from a bundle is in another directory.
   const std::string place = fmt::format("{}:{}", fs::path(finding.file).filename().native(), finding.line);
   // The message of a failed EXPECT_… has the compared values, which are mostly counters and times.
   return {finding.kind, place, finding.seen.empty() ? mask_all_lines(text) : mask_varying(seen)};
+}
+
+bool is_fsck_code(const FindingId& id) {
+  return id.kind == FindingKind::audit && fsck_code_in(id.what).has_value();
 }
 
 std::vector<Finding> split_by_damage(const Finding& finding) {
@@ -120,6 +125,7 @@ std::optional<CaseResult> retried_attempts_of(const CaseResult& result) {
   out.verdict = Verdict::fail;
   out.failure = FailureClass::expectation;
   append_failures(result.retried_findings, out.messages);
+  out.kernel_reports = result.retried_reports;
   return out.messages.empty() ? std::nullopt : std::optional(out);
 }
 

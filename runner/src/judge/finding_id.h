@@ -11,8 +11,8 @@
 
 namespace o2lab {
 
-/// Identifies a finding across runs. Times, addresses, the step during which it happened and the node that
-/// logged a kernel report are not part of it.
+/// Identifies a finding across runs. Times, addresses, the step during which it happened and (except for
+/// a death) the node are not part of it.
 struct FindingId {
   FindingKind kind = FindingKind::check;
   std::string place;  ///< source location or name of the audit; empty if there is neither
@@ -21,6 +21,9 @@ struct FindingId {
 };
 
 FindingId id_of(const Finding& finding);
+
+/// True if `what` is the code by which fsck.ocfs2 names a kind of damage, such as "[INODE_COUNT]".
+bool is_fsck_code(const FindingId& id);
 
 /// The findings that failed the case, without notes and errors of the lab. Each kind of damage that
 /// fsck.ocfs2 reports is a finding of its own.

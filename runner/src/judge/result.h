@@ -136,8 +136,9 @@ struct CaseResult {
   TimePoint ended;
   Duration host_time{};  ///< duration on the host's clock, with earlier attempts; zero if unknown
   int attempts = 1;
-  std::vector<std::string> retry_reasons;      ///< why earlier attempts were discarded
-  std::vector<Finding> retried_findings = {};  ///< the findings of those attempts
+  std::vector<std::string> retry_reasons;              ///< why earlier attempts were discarded
+  std::vector<Finding> retried_findings = {};          ///< the findings of those attempts
+  std::vector<CaseKernelReport> retried_reports = {};  ///< and their kernel reports
   std::vector<Interval> intervals;
   std::vector<CaseKernelReport> kernel_reports;  ///< oldest first
   std::vector<AuditResult> audits;               ///< in the order they ran

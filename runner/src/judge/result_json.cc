@@ -163,6 +163,7 @@ void to_json(json& out, const CaseResult& c) {
          {"artefacts", c.artefacts},
          {"console_tail", c.console_tail}};
   if (!c.retried_findings.empty()) out["retried_findings"] = c.retried_findings;
+  if (!c.retried_reports.empty()) out["retried_reports"] = c.retried_reports;
   if (!c.facts.empty()) out["facts"] = c.facts;
   if (c.cluster) out["cluster"] = *c.cluster;
   if (c.host_time != Duration::zero()) out["host_time_ns"] = c.host_time.count();
@@ -197,6 +198,7 @@ void from_json(const json& in, CaseResult& c) {
   c.attempts = in.value("attempts", 1);
   c.retry_reasons = in.value("retry_reasons", std::vector<std::string>{});
   c.retried_findings = in.value("retried_findings", std::vector<Finding>{});
+  c.retried_reports = in.value("retried_reports", std::vector<CaseKernelReport>{});
   c.intervals = in.at("intervals").get<std::vector<Interval>>();
   c.kernel_reports = in.at("kernel_reports").get<std::vector<CaseKernelReport>>();
   c.audits = in.value("audits", std::vector<AuditResult>{});

@@ -27,7 +27,9 @@ inline CaseResult recorded(const std::string& full_name, const Recording& what =
 inline CaseResult passed_after(const std::string& full_name, const Recording& what) {
   CaseResult out = recorded(full_name);
   out.attempts = 2;
-  out.retried_findings = recorded(full_name, what).messages;
+  const CaseResult first = recorded(full_name, what);
+  out.retried_findings = first.messages;
+  out.retried_reports = first.kernel_reports;
   return out;
 }
 

@@ -76,7 +76,7 @@ class AnswerWriter {
     if (entries.empty()) return;
     out_.gap();
     if (room_ == 0 && !heading.empty())
-      return out_.say(fmt::format("{} {}; see --json.", heading, entries.size()));
+      return out_.say(fmt::format("{} {} entries; see --json.", heading, entries.size()));
     out_.say(heading);
     const size_t shown =
         entries.size() == room_ + 1 ? entries.size() : std::min(std::max<size_t>(room_, 1), entries.size());
@@ -199,10 +199,14 @@ class AnswerWriter {
     }
     if (!found_.unreached.empty())
       return out_.say("Inconclusive: without it, the suite ends before a test that fails.");
-    if (found_.failure_if_none_passed.empty() || found_.not_run > 0)
+    for (const Difference& one : found_.differences)
+      if (one.is_open() && one.given_up)
+        return out_.say(
+            fmt::format("Inconclusive: the repetitions of {} gave no verdict.", one.failure.full_name()));
+    if (!found_.none_passed || found_.not_run > 0)
       return out_.say("Inconclusive: too few cases have run with and without it.");
-    out_.say(fmt::format("Inconclusive: no case passed, with {} or without:", it()));
-    quote(found_.failure_if_none_passed);
+    out_.say(fmt::format("Inconclusive: no case passed, with {} or without.", it()));
+    quote(found_.first_failure);
   }
 
   void unsure_difference(const Difference& one) {

@@ -5,6 +5,8 @@
 #include <array>
 #include <tuple>
 
+#include "suite/test_result.h"
+
 namespace o2lab {
 
 namespace {
@@ -34,6 +36,7 @@ class TestComparison {
   State open_state() const;
   std::optional<State> state_with_patch(const FindingTally& tally) const;
   bool text_varies(const FindingTally& tally) const;
+  bool base_may_hide(const FindingId& audit_finding) const;
   bool base_may_not_reach(const FindingTally& tally) const;
   const FindingTally& tally_to_quote(size_t side) const;
   Difference describe(size_t side, const FindingTally& lead, State state) const;
@@ -75,25 +78,42 @@ bool TestComparison::text_varies(const FindingTally& tally) const {
   const auto seen_once = [](const FindingTally& one, size_t side) {
     return one.id && one.only_on(side) && one.all.at(side).failed == 1;
   };
-  if (!seen_once(tally, kWithPatch)) return false;
+  if (!tally.id || !seen_once(tally, kWithPatch)) return false;
   const FindingId& id = *tally.id;
-  if (id.kind == FindingKind::kernel_report || id.kind == FindingKind::death) return false;
-  constexpr int kMinTexts = 3;
-  return std::ranges::count_if(tallies_, [&](const FindingTally& other) {
-           return seen_once(other, kWithoutPatch) && other.id->kind == id.kind && other.id->place == id.place;
-         }) >= kMinTexts;
+  if (id.kind == FindingKind::kernel_report || id.kind == FindingKind::death || is_fsck_code(id))
+    return false;
+  const auto check_of = [](const FindingId& one) {
+    return std::pair(one.kind, one.place.empty() ? one.what.substr(0, one.what.find(' ')) : one.place);
+  };
+  const auto has_unique_text = [&](const CaseResult* run) {
+    return std::ranges::any_of(tallies_, [&](const FindingTally& other) {
+      return other.id && seen_once(other, kWithoutPatch) && check_of(*other.id) == check_of(id) &&
+             run_shows(run, other.id);
+    });
+  };
+  constexpr int kMinRuns = 3;
+  return std::ranges::count_if(results_[kWithoutPatch], has_unique_text) >= kMinRuns;
+}
+
+/// True if the base fails this audit with another text, or fails too early to run it.
+bool TestComparison::base_may_hide(const FindingId& audit_finding) const {
+  return std::ranges::all_of(results_[kWithoutPatch], [&](const CaseResult* result) {
+    if (!result->has_verdict()) return true;
+    const auto audit = std::ranges::find(result->audits, audit_finding.place, &AuditResult::name);
+    if (audit == result->audits.end()) return false;
+    return audit->outcome == AuditResult::Outcome::skip ||
+           (audit->outcome == AuditResult::Outcome::fail && !is_fsck_code(audit_finding));
+  });
 }
 
 /// True if the patches may only have removed a failure that kept the base from reaching this finding.
 bool TestComparison::base_may_not_reach(const FindingTally& tally) const {
+  if (!tally.id || !base_always_fails()) return false;
   const Finding& finding = tally.example;
-  if (!tally.id || !tally.only_on(kWithPatch) || !base_always_fails()) return false;
-  if (finding.kind == FindingKind::kernel_report || finding.kind == FindingKind::death) return false;
-  if (finding.kind == FindingKind::audit)
-    return std::ranges::all_of(results_[kWithoutPatch], [&](const CaseResult* result) {
-      const auto audit = std::ranges::find(result->audits, finding.audit, &AuditResult::name);
-      return audit != result->audits.end() && audit->outcome == AuditResult::Outcome::skip;
-    });
+  const bool is_new = tally.only_on(kWithPatch);
+  if (is_new && (finding.kind == FindingKind::kernel_report || finding.kind == FindingKind::death))
+    return false;
+  if (is_new && finding.kind == FindingKind::audit) return base_may_hide(*tally.id);
   bool one_is_gone = false;
   for (const FindingTally& other : tallies_) {
     if (!other.id || other.all[kWithoutPatch].failed == 0) continue;
@@ -114,9 +134,12 @@ std::optional<Difference::State> TestComparison::state_with_patch(const FindingT
         tally.example.kind == FindingKind::kernel_report || tally.discarded[kWithPatch] > 1;
     return suspicious ? open_state() : State::chance;
   }
-  if (std::ranges::all_of(first_runs_, [&](const CaseResult* run) { return run_shows(run, tally.id); }) ||
-      tally.surely_more_on(kWithoutPatch))
-    return std::nullopt;
+  if (tally.surely_more_on(kWithoutPatch)) return std::nullopt;
+  if (std::ranges::all_of(first_runs_, [&](const CaseResult* run) { return run_shows(run, tally.id); })) {
+    // The base may have failed by chance, so a case runs one more pair. That would take too long for a suite.
+    const bool confirmed = base_always_fails() && tally.all[kWithoutPatch].ran > 1;
+    if (tally.id || confirmed || first_runs_[kWithPatch]->suite == kSuiteOfUser) return std::nullopt;
+  }
   return tally.matched[kWithPatch] || text_varies(tally) ? State::chance : open_state();
 }
 
@@ -141,9 +164,10 @@ Difference TestComparison::describe(size_t side, const FindingTally& lead, State
   out.finding = quoted.example;
   out.given_up = given_up_;
   out.fails_otherwise = out.worse && base_always_fails() && lead.only_on(kWithPatch);
-  if (out.fails_otherwise) out.base_failure = summary_of(tally_to_quote(kWithoutPatch).example);
+  out.confirming = out.worse && base_always_fails() && !lead.id;
+  out.base_failure = summary_of(tally_to_quote(kWithoutPatch).example);
   for (const FindingTally& tally : tallies_) {
-    if (tally.id && tally.only_on(side)) out.own.insert(*tally.id);
+    if (tally.id && tally.only_on(side)) out.exclusive.insert(*tally.id);
     if (tally.id && tally.all[0].failed > 0 && tally.all[1].failed > 0) out.shared.insert(*tally.id);
   }
   return out;

@@ -32,22 +32,23 @@ struct Difference {
     unsure,  ///< the repetitions gave no answer
     unrepeated,
     chance,  ///< the other side fails in the same way about as often
-    /// The failure comes only with the patches, but the base always fails in another way and may never reach
-    /// that check.
+    /// The failure is more frequent with the patches, but the base always fails too, in a way that may hide
+    /// it.
     not_reached,
   };
   bool worse = true;             ///< it failed with the patches; otherwise without
   bool fails_otherwise = false;  ///< the other side always failed too, in another way
   State state = State::unrepeated;
-  std::string test;                ///< the case to run
-  CaseResult failure;              ///< a run of the case or of one of its tests that shows `finding`
-  FindingTally tally;              ///< of the finding that decides the state, or of all failures
-  Finding finding;                 ///< the one to quote
-  std::string base_failure;        ///< if `fails_otherwise`: how the base fails
-  std::set<FindingId> own;         ///< the findings that only the failing side showed
-  std::set<FindingId> shared;      ///< the findings that both sides showed
-  bool came_again = false;         ///< a repetition showed a finding that is still in question
-  bool given_up = false;           ///< too many repetitions in a row had no verdict
+  std::string test;               ///< the case to run
+  CaseResult failure;             ///< a run of the case or of one of its tests that shows `finding`
+  FindingTally tally;             ///< of the finding that decides the state, or of all failures
+  Finding finding;                ///< the one to quote
+  std::string base_failure;       ///< how the base fails, if it does
+  std::set<FindingId> exclusive;  ///< the findings that only the failing side showed
+  std::set<FindingId> shared;     ///< the findings that both sides showed
+  bool confirming = false;  ///< both first runs failed; one pair is to confirm that the base always does
+  bool came_again = false;  ///< a repetition showed a finding that is still in question
+  bool given_up = false;    ///< too many repetitions in a row had no verdict
   std::vector<std::string> alike;  ///< others that differed by the same findings, and were not repeated
   int64_t pairs_needed = 0;        ///< if unsure: about so many pairs in all would decide it
   bool cut_short = false;          ///< if unsure: the run ended before the limit of pairs was reached

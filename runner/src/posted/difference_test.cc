@@ -143,6 +143,37 @@ TEST(Difference, ATextThatVariesOnBothSidesIsChance) {
   EXPECT_THAT(text_of(played.answer), HasSubstr("Seen only with the patch"));
 }
 
+TEST(Difference, SeveralFindingsOfOneRunAreNoVaryingText) {
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    record_audit(
+                        record, "fsck_clean",
+                        trial.patches > 0 ? "[DUP_CLUSTERS_CLONE] a\n" : "[A_A] a\n[B_B] b\n[C_C] c\n");
+                  }),
+                  1, "DUP_CLUSTERS_CLONE");
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    if (trial.patches > 0) return record.fail(FailureClass::kernel, "stale record");
+                    for (const char* text : {"stale a", "stale b", "stale c"})
+                      record.fail(FailureClass::kernel, text);
+                  }),
+                  4, "stale record");
+}
+
+TEST(Difference, AFixOfARacyFailureIsNotBlamedForTheNextOne) {
+  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+    record_script_failure(record, trial.patches > 0 || trial.repetition % 4 == 3 ? 7 : 3, "wrong");
+  });
+  EXPECT_THAT(text_of(played.answer), StartsWith("Inconclusive: A.a fails later"));
+}
+
+TEST(Difference, AnotherTextOfAnAuditThatTheBaseFailsIsInconclusive) {
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    record_audit(
+                        record, "fsck_clean",
+                        trial.patches > 0 ? "fsck.gfs2 -n: bad leaf" : "fsck.gfs2 -y: bad leaf\nbad link");
+                  }),
+                  4, "bad leaf");
+}
+
 TEST(Difference, ARetriedAttemptIsReported) {
   const auto retried = [](const Recording& what) {
     return play_results([&](const PatchTrial& trial) {
@@ -176,7 +207,7 @@ TEST(Difference, IfNoCasePassesItIsInconclusive) {
         recorded("A.a", [](CaseRecord& record) { record_script_failure(record, 2, "nod1: not found"); })};
   });
   EXPECT_THAT(text_of(played.answer),
-              StartsWith("Inconclusive: no case passed, with the patch or without: A.a: nod1: not found"));
+              StartsWith("Inconclusive: no case passed, with the patch or without. A.a: nod1: not found"));
   EXPECT_EQ(exit_code(played.verdict()), 4);
 }
 
@@ -189,7 +220,7 @@ TEST(Difference, TheFailureOfTheRepetitionsIsQuotedNotThatOfTheProbes) {
   EXPECT_THAT(text_of(played.answer), StartsWith("It breaks A.a: modprobe failed"));
 }
 
-TEST(Difference, ACaseWithAFurtherFindingHasNoStandIn) {
+TEST(Difference, ACaseWithAFurtherFindingIsRepeatedItself) {
   const Played played(
       {{.keep_going = true}, {"A.a", "B.b"}},
       [](const PatchTrial& trial) {

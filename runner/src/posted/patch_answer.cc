@@ -91,12 +91,13 @@ PatchVerdict verdict_on_parts(const PatchAnswer& answer) {
     return std::ranges::any_of(
         found.differences, [&](const Difference& one) { return one.worse == worse && one.state == state; });
   };
+  const auto is_given_up = [](const Difference& one) { return one.is_open() && one.given_up; };
   if (has(true, State::sure)) return breaks;
   if (!answer.stopped.empty() || std::ranges::count(found.unjudged, Verdict::error, &CaseResult::verdict) > 0)
     return host_failed;
   if (has(true, State::unsure) || has(true, State::unrepeated) || has(true, State::not_reached) ||
-      answer.interrupted || !found.failure_if_none_passed.empty() || !found.unjudged.empty() ||
-      found.compared.empty() || found.not_run > 0)
+      answer.interrupted || found.none_passed || std::ranges::any_of(found.differences, is_given_up) ||
+      !found.unjudged.empty() || found.compared.empty() || found.not_run > 0)
     return cannot_tell;
   if (has(false, State::sure)) return mends;
   if (!found.unreached.empty()) return cannot_tell;

@@ -58,16 +58,17 @@ void PatchTrials::know_without(const std::string& test, const TrialResults& resu
 }
 
 unsigned PatchTrials::pair_limit(const Difference& difference) const {
+  if (difference.confirming) return 1;
   return difference.came_again ? options_.most_pairs : (options_.most_pairs + 3) / 4;
 }
 
-const Difference* PatchTrials::stand_in(const Difference& difference) const {
-  if (difference.state != Difference::State::unrepeated || difference.own.empty()) return nullptr;
+const Difference* PatchTrials::representative(const Difference& difference) const {
+  if (difference.state != Difference::State::unrepeated || difference.exclusive.empty()) return nullptr;
   for (const Case& one : cases_)
     for (const Difference& other : one.found.differences) {
       if (one.repeats == 0 || one.name == difference.test || other.worse != difference.worse ||
-          !std::ranges::includes(other.own, difference.own) ||
-          (other.tally.id && !difference.own.contains(*other.tally.id)))
+          !std::ranges::includes(other.exclusive, difference.exclusive) ||
+          (other.tally.id && !difference.exclusive.contains(*other.tally.id)))
         continue;
       const bool goes_on = other.is_open() && !other.given_up && other.pairs_done() < pair_limit(other) &&
                            (running_ > 0 || one.repeats < 2 * pair_limit(other));
@@ -78,7 +79,8 @@ const Difference* PatchTrials::stand_in(const Difference& difference) const {
 
 bool PatchTrials::needs_pairs(const Difference& difference) const {
   return difference.is_open() && !difference.given_up &&
-         case_of(difference.test).repeats < 2 * pair_limit(difference) && stand_in(difference) == nullptr;
+         case_of(difference.test).repeats < 2 * pair_limit(difference) &&
+         representative(difference) == nullptr;
 }
 
 std::optional<PatchTrial> PatchTrials::choose_repeat(bool worse) const {
@@ -193,8 +195,8 @@ unsigned PatchTrials::planned_pairs(const std::string& test) const {
   if (broken_ && !options_.keep_going) return static_cast<unsigned>(pairs);
   for (const Difference& difference : one.found.differences)
     if (needs_pairs(difference))
-      pairs = std::max(pairs, std::clamp<int64_t>(pairs_to_decide(difference), difference.pairs_done() + 1,
-                                                  pair_limit(difference)));
+      pairs = std::max({pairs, difference.pairs_done() + 1,
+                        std::min<int64_t>(pairs_to_decide(difference), pair_limit(difference))});
   return static_cast<unsigned>(pairs);
 }
 
@@ -236,19 +238,19 @@ void PatchTrials::add_case(const Case& one, PatchFindings& out) const {
   const auto failure = std::ranges::find_if(*after, &CaseResult::counts_as_failure);
   if (failure == after->end()) return;
   if (std::ranges::any_of(*before, &CaseResult::counts_as_failure)) out.fail_alike.push_back(one.name);
-  if (out.failure_if_none_passed.empty())
-    out.failure_if_none_passed = failure->full_name() + ": " + main_failure_of(*failure);
+  if (out.first_failure.empty()) out.first_failure = failure->full_name() + ": " + main_failure_of(*failure);
 }
 
 void PatchTrials::add_differences(PatchFindings& out) const {
   std::multimap<const Difference*, std::string> alike;
   std::vector<const Difference*> listed;
   for (const Case& one : cases_)
-    for (const Difference& difference : one.found.differences)
-      if (const Difference* other = stand_in(difference))
+    for (const Difference& difference : one.found.differences) {
+      if (const Difference* other = representative(difference))
         alike.emplace(other, difference.failure.full_name());
-      else
+      else if (!difference.confirming)  // both sides failed in every run
         listed.push_back(&difference);
+    }
   std::stable_partition(listed.begin(), listed.end(), [this](const Difference* one) {
     return broken_ && one->worse && one->failure.full_name() == broken_->failure.full_name();
   });
@@ -263,6 +265,17 @@ void PatchTrials::add_differences(PatchFindings& out) const {
   }
 }
 
+/// Adds the findings that only a part of the series showed.
+void PatchTrials::add_findings_of_search(const Case& one, PatchFindings& out) const {
+  std::vector<PatchRun> runs = one.runs;
+  runs.insert(runs.end(), search_runs_.begin(), search_runs_.end());
+  for (const OneSidedFinding& found : differences_in(one.name, runs).one_sided)
+    if (std::ranges::none_of(one.found.one_sided, [&](const OneSidedFinding& known) {
+          return known.test == found.test && known.tally.id == found.tally.id;
+        }))
+      out.one_sided.push_back(found);
+}
+
 PatchFindings PatchTrials::findings() const {
   PatchFindings out;
   bool passed = false;
@@ -271,15 +284,10 @@ PatchFindings PatchTrials::findings() const {
     // A cached pass says nothing about this run.
     passed = passed || std::any_of(one.runs.begin() + (one.cached ? 1 : 0), one.runs.end(),
                                    [](const PatchRun& run) { return any_passed(run.results); });
-    std::vector<OneSidedFinding> one_sided = one.found.one_sided;
-    if (broken_ && broken_->test == one.name && !search_runs_.empty()) {
-      std::vector<PatchRun> runs = one.runs;
-      runs.insert(runs.end(), search_runs_.begin(), search_runs_.end());
-      one_sided = differences_in(one.name, runs).one_sided;
-    }
-    out.one_sided.insert(out.one_sided.end(), one_sided.begin(), one_sided.end());
+    out.one_sided.insert(out.one_sided.end(), one.found.one_sided.begin(), one.found.one_sided.end());
+    if (broken_ && broken_->test == one.name) add_findings_of_search(one, out);
   }
-  if (passed) out.failure_if_none_passed.clear();
+  out.none_passed = !passed;
   add_differences(out);
   if (const auto place = search_ ? search_->answer() : NoisyBisect::Answer{};
       place.found == NoisyBisect::Found::place) {

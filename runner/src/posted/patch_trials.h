@@ -35,8 +35,8 @@ struct PatchFindings {
   std::vector<CaseResult> unjudged;     ///< the lab failed, or the case was skipped on one side only
   std::vector<std::string> unreached;   ///< tests that fail with the patches; without, the suite ends before
   size_t not_run = 0;                   ///< cases that were left when the answer was known
-  /// If no case or test passed on either side: the first failure. Otherwise empty.
-  std::string failure_if_none_passed;
+  bool none_passed = false;             ///< no case or test passed on either side
+  std::string first_failure;            ///< with the patches; empty if there is none
   int least_nodes = 0, most_nodes = 0;
   /// The first sure failure comes with a patch from `first_blamed` to `last_blamed`, counted from 1; 0:
   /// unknown.
@@ -91,8 +91,9 @@ class PatchTrials {
   Case& case_of(const std::string& test);
   const Case& case_of(const std::string& test) const;
   unsigned pair_limit(const Difference& difference) const;
-  /// Another difference with the same findings that is sure or may become so; null if there is none.
-  const Difference* stand_in(const Difference& difference) const;
+  /// Of several cases with the same findings only one is repeated. Returns the difference of that case, if it
+  /// is sure or still being repeated; null if `difference` needs repetitions of its own.
+  const Difference* representative(const Difference& difference) const;
   bool needs_pairs(const Difference& difference) const;
   std::optional<PatchTrial> choose() const;
   std::optional<PatchTrial> choose_repeat(bool worse) const;
@@ -101,6 +102,7 @@ class PatchTrials {
   void begin_search_if_sure(const Case& one);
   void take_search(const PatchTrial& trial, const TrialResults& results);
   void add_case(const Case& one, PatchFindings& out) const;
+  void add_findings_of_search(const Case& one, PatchFindings& out) const;
   void add_differences(PatchFindings& out) const;
 
   const Options options_;

@@ -28,12 +28,12 @@ Played::World failing(const std::function<std::string(const PatchTrial&)>& how) 
 
 const std::vector<std::string> kCases{"A.a", "B.b", "C.c"};
 
-TEST(PatchTrials, WhatEndsAlikeRunsOnceOnEachSideAndWhatIsKnownNotAtAll) {
+TEST(PatchTrials, APassRunsOnceOnEachSideAFailureTwiceAndWhatIsKnownNotAtAll) {
   PatchTrials plan({}, kCases);
   plan.know_without("A.a", {ended("A.a", "")});
   const Played played(plan,
                       failing([](const PatchTrial& trial) { return trial.test == "B.b" ? "old" : ""; }));
-  EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 2}, {"C.c", 2}}));
+  EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 4}, {"C.c", 2}}));
   EXPECT_EQ(played.found.fail_alike, std::vector<std::string>{"B.b"});
   EXPECT_EQ(played.verdict(), PatchVerdict::no_difference);
 }
@@ -210,6 +210,27 @@ TEST(PatchTrials, ATestThatTheSuiteNoLongerRunsIsNoPass) {
   ASSERT_EQ(played.found.unjudged.size(), 1U);
   EXPECT_EQ(played.found.unjudged[0].name, "s/clone");
   EXPECT_NE(exit_code(played.verdict()), 0);
+}
+
+TEST(PatchTrials, ASuiteThatSkipsAllItsTestsIsInconclusive) {
+  TrialResults skipped = suite_of({{"a", ""}});
+  skipped[1].verdict = Verdict::skip;
+  EXPECT_EQ(suite_played(skipped, skipped).verdict(), PatchVerdict::cannot_tell);
+}
+
+TEST(PatchTrials, ErrorsInTheRepetitionsOfAnApparentFixAreInconclusive) {
+  const Played played(
+      {{}, {"A.a"}}, failing([](const PatchTrial& trial) {
+        return trial.patches == 0 ? "old" : trial.step == PatchTrial::Step::look ? "" : "error";
+      }));
+  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+}
+
+TEST(PatchTrials, OneFailureOfTheBaseHidesNoPatchThatAlwaysFailsAlike) {
+  const Played played({{}, kCases}, failing([](const PatchTrial& trial) {
+                        return trial.patches > 0 || trial.step == PatchTrial::Step::look ? "same" : "";
+                      }));
+  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
 }
 
 TEST(PatchTrials, AFlakyCaseSeldomBlamesAPatch) {

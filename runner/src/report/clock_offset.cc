@@ -9,7 +9,8 @@ void shift(CaseResult& result, Duration by) {
   for (std::vector<Finding>* findings : {&result.messages, &result.retried_findings})
     for (Finding& one : *findings)
       if (one.at) *one.at += by;
-  for (CaseKernelReport& one : result.kernel_reports) one.at += by;
+  for (std::vector<CaseKernelReport>* reports : {&result.kernel_reports, &result.retried_reports})
+    for (CaseKernelReport& one : *reports) one.at += by;
 }
 
 void shift(Event& event, Duration by) {

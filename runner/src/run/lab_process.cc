@@ -169,6 +169,7 @@ CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
   CaseResult result;
   std::vector<std::string> thrown_away;
   std::vector<Finding> retried_findings;
+  std::vector<CaseKernelReport> retried_reports;
   fs::path case_dir;
   const AtWork at_work;
   const HostClock::time_point began = HostClock::now();
@@ -179,10 +180,12 @@ CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
     result.attempts = number;
     result.retry_reasons = thrown_away;
     result.retried_findings = retried_findings;
+    result.retried_reports = retried_reports;
     const std::string why = reason_to_retry(result, number == 1);
     if (why.empty()) break;
     thrown_away.push_back(why);
     retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());
+    retried_reports.insert(retried_reports.end(), result.kernel_reports.begin(), result.kernel_reports.end());
     swapped_.power_off();
   }
   result.host_time = HostClock::now() - began;

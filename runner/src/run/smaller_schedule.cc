@@ -8,7 +8,7 @@
 namespace o2lab {
 
 bool still_fails(const CaseResult& again, const FailureSignature& first) {
-  return again.verdict == Verdict::fail && shows_failure(signature_of(again), first);
+  return again.verdict == Verdict::fail && shows_failure(signature_of(again), with_any_text(first));
 }
 
 std::string command_of(const ScheduleRun& run) {

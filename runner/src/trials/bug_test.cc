@@ -169,9 +169,9 @@ TEST(BugTrial, AnotherFaultBesideTheSymptomIsAnotherFailure) {
                              {2, {}, "panic", "panic: Fatal exception", "Kernel panic\n"}};
   panicked.messages.push_back(panicked.messages.back());
   panicked.messages.back().text = panicked.messages.back().seen = "panic: Fatal exception";
-  EXPECT_TRUE(findings_beside({bug.symptom}, panicked).empty());
+  EXPECT_TRUE(unexplained_findings({bug.symptom}, panicked).empty());
   panicked.kernel_reports[0].text = "another\n";
-  EXPECT_EQ(findings_beside({bug.symptom}, panicked).size(), 2U);
+  EXPECT_EQ(unexplained_findings({bug.symptom}, panicked).size(), 2U);
   trial.take(true, with(FindingKind::check, "how the case saw it"), "/nowhere");
   EXPECT_EQ(trial.tally(true).shown, 1);
 }

@@ -169,7 +169,7 @@ void ExpectedFailures::judge_by_entry(const Entry& entry, const std::vector<Bug>
                                            entry.symptom.verdict, entry.why()));
     std::vector<Symptom> symptoms = symptoms_of(bugs);
     symptoms.push_back(entry.symptom);
-    if (const std::vector<Finding> others = findings_beside(symptoms, result); !others.empty())
+    if (const std::vector<Finding> others = unexplained_findings(symptoms, result); !others.empty())
       return fail_case(result, fmt::format("{}: failed as known, but also by this: {} (known: {})",
                                            entry.place, one_line(others.front().text), entry.why()));
   }
@@ -193,7 +193,7 @@ void ExpectedFailures::judge(CaseResult& result) const {
     return;
   }
   if (entry != nullptr) return judge_by_entry(*entry, present, result);
-  if (!present.empty() && findings_beside(symptoms_of(present), result).empty()) {
+  if (!present.empty() && unexplained_findings(symptoms_of(present), result).empty()) {
     result.expected = reference_to(present.front());
     return;
   }

@@ -19,7 +19,7 @@ std::string FindingTally::count_text(size_t side) const {
   if (const FailureRate& rate = all.at(side); rate.failed > 0)
     parts.push_back(fmt::format("{} of {} run{}", rate.failed, rate.ran, rate.ran == 1 ? "" : "s"));
   if (const int64_t count = discarded.at(side); count > 0)
-    parts.push_back(fmt::format("{} discarded attempt{}", count, count == 1 ? "" : "s"));
+    parts.push_back(fmt::format("{} retried attempt{}", count, count == 1 ? "" : "s"));
   return fmt::format("{}", fmt::join(parts, ", "));
 }
 
@@ -31,7 +31,7 @@ nlohmann::json tally_json(const FindingTally& tally, const std::array<std::strin
   for (const size_t side : {0U, 1U})
     out[sides.at(side)] = {{"ran", tally.all.at(side).ran},
                            {"seen", tally.all.at(side).failed},
-                           {"seen_in_discarded_attempts", tally.discarded.at(side)}};
+                           {"seen_in_retried_attempts", tally.discarded.at(side)}};
   return out;
 }
 

@@ -24,16 +24,17 @@ struct FindingTally {
   std::array<int64_t, 2> discarded{};   ///< runs that showed it only in an attempt without a verdict
   double confidence = 0;                ///< that the paired rates differ
   bool differs = false;                 ///< that confidence is high enough
-  /// After three pairs or later, the other side had shown it at least as often as this side.
+  /// By side: at some point after the third pair, the other side had shown the finding at least as often. A
+  /// failure on this side is then explained by chance.
   std::array<bool, 2> matched{};
 
-  /// True if this side showed it and the other did not. A discarded attempt on the other side does not offset
+  /// True if this side showed it and the other did not. A retried attempt on the other side does not offset
   /// a failure on this one.
   bool only_on(size_t side) const;
   bool surely_more_on(size_t side) const {
     return differs && paired.at(side).share() > paired.at(1 - side).share();
   }
-  /// "2 of 6 runs", "1 discarded attempt", or both.
+  /// "2 of 6 runs", "1 retried attempt", or both.
   std::string count_text(size_t side) const;
 };
 

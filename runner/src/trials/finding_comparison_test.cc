@@ -32,14 +32,16 @@ TEST(FindingComparison, ARetriedAttemptIsNamedAndProvesNothing) {
   }
   EXPECT_FALSE(comparison.tallies().back().differs);
   EXPECT_THAT(finding_lines({{"A.a", comparison}}, {"new", "old"}),
-              ElementsAre("A.a only on old (9 discarded attempts): hung task: cp in ocfs2_cluster_lock"));
+              ElementsAre("A.a only on old (9 retried attempts): hung task: cp in ocfs2_cluster_lock"));
 }
 
 TEST(KernelComparison, AKernelWithoutAVerdictIsNoPass) {
   const auto exit_code_with = [](Verdict on_new) {
     std::vector<CaseResult> results(2, recorded("A.a"));
-    results[0].flavour = "old";
-    results[1].flavour = "new";
+    results.resize(4, recorded("B.b"));
+    results[0].flavour = results[2].flavour = "old";
+    results[1].flavour = results[3].flavour = "new";
+    results[2].verdict = results[3].verdict = Verdict::skip;
     results[1].verdict = on_new;
     return exit_code_without_difference(results);
   };

@@ -29,16 +29,21 @@ size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half) {
 
 int exit_code_without_difference(const std::vector<CaseResult>& results) {
   if (std::ranges::none_of(results, &CaseResult::has_verdict)) return 4;
-  std::map<std::string, std::set<std::string>> kernels_with_verdict;
+  std::set<std::string> kernels, with_errors;
+  std::map<std::string, std::set<std::string>> kernels_with_verdict;  // by case; none that was always skipped
   for (const CaseResult& result : results) {
-    std::set<std::string>& kernels = kernels_with_verdict[result.full_name()];
-    if (result.has_verdict()) kernels.insert(result.flavour);
+    kernels.insert(result.flavour);
+    if (result.verdict == Verdict::skip) continue;
+    std::set<std::string>& of_case = kernels_with_verdict[result.full_name()];
+    if (result.has_verdict())
+      of_case.insert(result.flavour);
+    else
+      with_errors.insert(result.full_name());
   }
-  std::set<std::string> kernels;
-  for (const CaseResult& result : results) kernels.insert(result.flavour);
-  if (std::ranges::all_of(kernels_with_verdict, [&](const auto& one) { return one.second == kernels; }))
-    return 0;
-  return std::ranges::count(results, Verdict::error, &CaseResult::verdict) > 0 ? 3 : 4;
+  int code = 0;
+  for (const auto& [name, of_case] : kernels_with_verdict)
+    if (of_case != kernels && code != 3) code = with_errors.contains(name) ? 3 : 4;
+  return code;
 }
 
 void KernelComparison::add(int64_t pair, size_t kernel, const CaseResult& result) {

@@ -19,8 +19,8 @@ namespace o2lab {
 size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half);
 
 /// The exit code of a comparison of two kernels that found no difference in these results: 0 if every case
-/// has a verdict on both kernels; otherwise 3 if the lab failed, and 4 if it did not or if no case has any
-/// verdict.
+/// that ran has a verdict on both kernels; otherwise 3 if the lab failed, and 4 if it did not or if no case
+/// has any verdict.
 int exit_code_without_difference(const std::vector<CaseResult>& results);
 
 /// Runs a case on two kernels in turn to find out whether its failure rates differ.

@@ -14,7 +14,7 @@ namespace {
 /// A fault that the bug does not explain. Failed checks, timeouts and deaths are how the case notices the
 /// bug.
 std::optional<std::string> fault_beside(const Symptom& symptom, const CaseResult& result) {
-  for (const Finding& one : findings_beside({symptom}, result))
+  for (const Finding& one : unexplained_findings({symptom}, result))
     if (one.kind == FindingKind::kernel_report || one.kind == FindingKind::audit) return one_line(one.text);
   return {};
 }
@@ -126,7 +126,7 @@ std::string BugTrial::verdict() const {
 void ReproTrial::take(const CaseResult& result) {
   if (const auto retried = retried_attempts_of(result); retried && tally_.first_retried.empty())
     tally_.first_retried = main_failure_of(*retried);
-  if (result.failed() && shows_failure(signature_of(result), failure_)) {
+  if (result.failed() && shows_failure(signature_of(result), with_any_text(failure_))) {
     ++tally_.shown;
     for (const Finding& finding : failures_of(result))
       if (!failure_.findings.empty() && std::ranges::count(failure_.findings, id_of(finding)) == 0)

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "judge/results_for_test.h"
+
 namespace o2lab {
 namespace repro_trial_test {
 
@@ -50,6 +52,16 @@ TEST_F(ReproTrialTest, LabErrorsAreInconclusive) {
   EXPECT_TRUE(trial_.ended());
   EXPECT_EQ(trial_.exit_code(), 3);
   EXPECT_EQ(trial_.verdict(), "cannot tell: the lab failed: INFRA: no space");
+}
+
+TEST(ReproTrial, AnotherTextOfTheSameLineIsReproducedAndNamed) {
+  const auto saw = [](const char* seen) {
+    return recorded("A.a", [&](CaseRecord& record) { record_script_failure(record, 7, seen); });
+  };
+  ReproTrial trial("A.a", signature_of(saw("file120 is not listed")));
+  trial.take(saw("file137 is not listed"));
+  EXPECT_EQ(trial.exit_code(), 0);
+  EXPECT_THAT(trial.verdict(), HasSubstr("new in this run: file137"));
 }
 
 TEST(ReproPieces, FilesForPeopleAreOptional) {

@@ -20,13 +20,12 @@ bool has_finding(const std::vector<FailureSignature>& failures, const FindingId&
 }
 
 /// What a search could look for in this failure, the best first: each finding, and then its place alone, for
-/// findings whose text differs in every run.
+/// findings whose text differs in every run. Findings that one of `ignored` has are left out.
 std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
-                                            const std::vector<FailureSignature>& good_end) {
+                                            const std::vector<FailureSignature>& ignored) {
+  if (failure.findings.empty()) return {failure};
   std::vector<FindingId> ids = failure.findings;
-  std::erase_if(ids, [&](const FindingId& id) { return has_finding(good_end, id); });
-  if (ids.empty()) ids = failure.findings;
-  if (ids.empty()) return {failure};
+  std::erase_if(ids, [&](const FindingId& id) { return has_finding(ignored, id); });
   std::vector<FailureSignature> out;
   for (const bool exact : {true, false})
     for (const FindingId& id : ids) {
@@ -58,11 +57,14 @@ std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
                                             const std::vector<FailureSignature>& good_end) {
   if (symptom != Symptom()) return SoughtFailure{shown(symptom)};
   if (bad_end.empty()) return std::nullopt;
+  const bool has_own = std::ranges::any_of(
+      bad_end, [&](const FailureSignature& one) { return !candidates_in(one, good_end).empty(); });
+  const std::vector<FailureSignature> ignored = has_own ? good_end : std::vector<FailureSignature>();
   SoughtFailure out;
   int64_t max_times = 0;
   for (auto at = bad_end.begin(); at != bad_end.end() && max_times < NoisyBisect::failures_before_search;
        ++at)
-    for (const FailureSignature& candidate : candidates_in(*at, good_end)) {
+    for (const FailureSignature& candidate : candidates_in(*at, ignored)) {
       const auto times = std::count_if(bad_end.begin(), at + 1, [&](const FailureSignature& one) {
         return shows_failure(one, candidate);
       });

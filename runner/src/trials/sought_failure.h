@@ -27,8 +27,8 @@ struct SoughtFailure {
 
 /// With a symptom, returns that one. Otherwise the first finding that the bad end showed
 /// NoisyBisect::failures_before_search times; until then the most frequent one, or the first. A finding that
-/// the good end has too is chosen only if a run has no other. The failures of both ends come oldest first.
-/// Empty if the bad end has none.
+/// the good end has too is chosen only if the bad end has no other. The failures of both ends come oldest
+/// first. Empty if the bad end has none.
 std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
                                             const std::vector<FailureSignature>& bad_end,
                                             const std::vector<FailureSignature>& good_end);

@@ -32,7 +32,7 @@ TEST(SoughtFailure, IsTheFindingThatTheGoodEndDoesNotHave) {
                                                      record_warning(record);
                                                      record_kasan(record);
                                                    });
-  const SoughtFailure sought = sought_failure({}, {both, both, both}, {old}).value();
+  const SoughtFailure sought = sought_failure({}, {both, old, both, old, both}, {old}).value();
   EXPECT_NE(words(sought.signature).find("KASAN"), std::string::npos);
   EXPECT_EQ(sought.is_in(both), true);
   EXPECT_EQ(sought.is_in(old), false);

@@ -76,14 +76,14 @@ std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& 
   return {};
 }
 
-std::vector<Finding> findings_beside(const std::vector<Symptom>& symptoms, const CaseResult& result) {
+std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result) {
   const auto any_symptom = [&](const auto& holds) { return std::ranges::any_of(symptoms, holds); };
   std::set<int> reported;  // nodes with a kernel report that shows a symptom
-  const auto is_known_report = [&](const Finding& finding) {
+  const auto is_known_report = [&](const Finding& finding, const std::vector<CaseKernelReport>& reports) {
     const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
     bool known =
         any_symptom([&](const Symptom& one) { return matching_line(finding, one.verdict).has_value(); });
-    for (const CaseKernelReport& report : result.kernel_reports)
+    for (const CaseKernelReport& report : reports)
       if (report.title == finding.seen && report.node == node)
         known = known || (report.kind == name_of(ReportKind::panic) && reported.contains(node)) ||
                 any_symptom(
@@ -96,11 +96,9 @@ std::vector<Finding> findings_beside(const std::vector<Symptom>& symptoms, const
            !finding.nodes.empty() && reported.contains(finding.nodes.front());
   };
   std::vector<Finding> out;
-  std::set<FindingId> final_reports;
   for (const Finding& finding : findings_of(result)) {
     if (finding.kind == FindingKind::kernel_report) {
-      final_reports.insert(id_of(finding));
-      if (!is_known_report(finding)) out.push_back(finding);
+      if (!is_known_report(finding, result.kernel_reports)) out.push_back(finding);
     } else if (finding.kind != FindingKind::note && !is_death_by_known_panic(finding)) {
       for (const Finding& part : split_by_damage(finding))
         if (!any_symptom([&](const Symptom& one) { return covers_part(one, finding, part); }))
@@ -108,8 +106,7 @@ std::vector<Finding> findings_beside(const std::vector<Symptom>& symptoms, const
     }
   }
   for (const Finding& finding : result.retried_findings)
-    if (finding.kind == FindingKind::kernel_report && !final_reports.contains(id_of(finding)) &&
-        !is_known_report(finding))
+    if (finding.kind == FindingKind::kernel_report && !is_known_report(finding, result.retried_reports))
       out.push_back(finding);
   return out;
 }

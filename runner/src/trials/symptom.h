@@ -35,6 +35,6 @@ std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& 
 /// Returns the findings of a failed case that none of the symptoms covers, and such kernel reports of its
 /// retried attempts. A symptom covers the findings that match `verdict`, the kernel reports that match
 /// `console`, the damage that `fsck` lists, and the panic and death that such a report led to.
-std::vector<Finding> findings_beside(const std::vector<Symptom>& symptoms, const CaseResult& result);
+std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result);
 
 }  // namespace o2lab

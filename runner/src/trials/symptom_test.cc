@@ -3,12 +3,13 @@
 
 #include <gtest/gtest.h>
 
+#include "judge/finding_id.h"
 #include "judge/results_for_test.h"
 
 namespace o2lab::symptom_test {
 
 bool excuses(const Symptom& symptom, const CaseResult& result) {
-  return symptom_in(symptom, result, "/nowhere") && findings_beside({symptom}, result).empty();
+  return symptom_in(symptom, result, "/nowhere") && unexplained_findings({symptom}, result).empty();
 }
 
 bool excuses_in_mkdir(const char* verdict, const Recording& what) {
@@ -77,7 +78,11 @@ TEST(Symptom, AKernelReportOfARetriedAttemptIsNotExcused) {
   CaseResult result = recorded("A.a", record_timeout);
   result.retried_findings = result.messages;
   EXPECT_TRUE(excuses({"", "to mount"}, result));
-  result.retried_findings = recorded("A.a", record_hung_task).messages;
+  const CaseResult first = recorded("A.a", record_hung_task);
+  result.retried_findings = first.messages;
+  result.retried_reports = first.kernel_reports;
+  EXPECT_TRUE(excuses({"hung task", "to mount"}, result));
+  EXPECT_TRUE(symptom_in({"hung task", ""}, retried_attempts_of(result).value(), "/nowhere"));
   EXPECT_FALSE(excuses({"", "to mount"}, result));
   EXPECT_TRUE(excuses({"", "to mount|hung task"}, result));
 }
