@@ -17,7 +17,7 @@ struct FindingId {
   FindingKind kind = FindingKind::check;
   std::string place;  ///< source location or name of the audit; empty if there is neither
   std::string what;   ///< what was seen, with the values that vary between runs masked
-  auto operator<=>(const FindingId&) const = default;
+  auto operator<=>(const FindingId&) const = default;  // NOLINT(modernize-use-nullptr): a false positive
 };
 
 FindingId id_of(const Finding& finding);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <sstream>
 #include <tuple>
 
 #include "suite/test_result.h"
@@ -15,6 +16,17 @@ bool run_shows(const CaseResult* result, const std::optional<FindingId>& id) {
   if (result == nullptr || !result->counts_as_failure()) return false;
   return !id ||
          std::ranges::any_of(failures_of(*result), [&](const Finding& one) { return id_of(one) == id; });
+}
+
+/// True if the findings are of one check, and their texts differ in at most two words.
+bool is_variant_of(const FindingId& one, const FindingId& other) {
+  if (one.kind != other.kind || one.place != other.place) return false;
+  std::istringstream a(one.what), b(other.what);
+  int different = 0;
+  for (std::string word, other_word; a >> word; different += word == other_word ? 0 : 1)
+    if (!(b >> other_word)) return false;
+  std::string rest;
+  return !(b >> rest) && different <= 2;
 }
 
 /// Compares the runs of one case, or of one test of its suite.
@@ -45,6 +57,7 @@ class TestComparison {
   std::array<const CaseResult*, 2> first_runs_{};
   std::vector<FindingTally> tallies_;
   bool repeated_ = false, given_up_ = false;
+  unsigned lost_runs_ = 0;
 };
 
 TestComparison::TestComparison(const std::string& name, const std::vector<PatchRun>& runs) {
@@ -63,6 +76,7 @@ TestComparison::TestComparison(const std::string& name, const std::vector<PatchR
     if (result != nullptr) of_side.insert(run.pair ? of_side.begin() : of_side.end(), result);
     if (!run.pair) first_runs_.at(run.side) = result;
     repeated_ = repeated_ || run.pair;
+    if (run.pair && !has_verdict_on(run.results, name)) ++lost_runs_;
   }
   tallies_ = comparison.tallies();
   given_up_ = comparison.given_up();
@@ -82,12 +96,9 @@ bool TestComparison::text_varies(const FindingTally& tally) const {
   const FindingId& id = *tally.id;
   if (id.kind == FindingKind::kernel_report || id.kind == FindingKind::death || is_fsck_code(id))
     return false;
-  const auto check_of = [](const FindingId& one) {
-    return std::pair(one.kind, one.place.empty() ? one.what.substr(0, one.what.find(' ')) : one.place);
-  };
   const auto has_unique_text = [&](const CaseResult* run) {
     return std::ranges::any_of(tallies_, [&](const FindingTally& other) {
-      return other.id && seen_once(other, kWithoutPatch) && check_of(*other.id) == check_of(id) &&
+      return other.id && seen_once(other, kWithoutPatch) && is_variant_of(*other.id, id) &&
              run_shows(run, other.id);
     });
   };
@@ -137,7 +148,7 @@ std::optional<Difference::State> TestComparison::state_with_patch(const FindingT
   if (tally.surely_more_on(kWithoutPatch)) return std::nullopt;
   if (std::ranges::all_of(first_runs_, [&](const CaseResult* run) { return run_shows(run, tally.id); })) {
     // The base may have failed by chance, so a case runs one more pair. That would take too long for a suite.
-    const bool confirmed = base_always_fails() && tally.all[kWithoutPatch].ran > 1;
+    const bool confirmed = base_always_fails() && tally.paired[0].ran > 0 && tally.paired[1].ran > 0;
     if (tally.id || confirmed || first_runs_[kWithPatch]->suite == kSuiteOfUser) return std::nullopt;
   }
   return tally.matched[kWithPatch] || text_varies(tally) ? State::chance : open_state();
@@ -163,6 +174,7 @@ Difference TestComparison::describe(size_t side, const FindingTally& lead, State
   out.tally = lead;
   out.finding = quoted.example;
   out.given_up = given_up_;
+  out.lost_runs = lost_runs_;
   out.fails_otherwise = out.worse && base_always_fails() && lead.only_on(kWithPatch);
   out.confirming = out.worse && base_always_fails() && !lead.id;
   out.base_failure = summary_of(tally_to_quote(kWithoutPatch).example);
@@ -182,7 +194,9 @@ std::optional<Difference> TestComparison::worse() const {
   for (const FindingTally& tally : tallies_) {
     const std::optional<State> state = state_with_patch(tally);
     if (!state) continue;
-    const bool in_repetitions = tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1;
+    // If the base always fails, the overall rate says less than any finding.
+    const bool in_repetitions = (tally.id || !base_always_fails()) &&
+                                (tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1);
     came_again = came_again || (in_repetitions && state == open_state());
     const std::tuple rank(std::ranges::find(kByWeight, *state) - kByWeight.begin(), in_repetitions,
                           tally.id.has_value());

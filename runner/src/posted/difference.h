@@ -49,6 +49,7 @@ struct Difference {
   bool confirming = false;  ///< both first runs failed; one pair is to confirm that the base always does
   bool came_again = false;  ///< a repetition showed a finding that is still in question
   bool given_up = false;    ///< too many repetitions in a row had no verdict
+  unsigned lost_runs = 0;   ///< repetitions without a verdict
   std::vector<std::string> alike;  ///< others that differed by the same findings, and were not repeated
   int64_t pairs_needed = 0;        ///< if unsure: about so many pairs in all would decide it
   bool cut_short = false;          ///< if unsure: the run ended before the limit of pairs was reached

@@ -143,6 +143,16 @@ TEST(Difference, ATextThatVariesOnBothSidesIsChance) {
   EXPECT_THAT(text_of(played.answer), HasSubstr("Seen only with the patch"));
 }
 
+TEST(Difference, AnotherWaitWithAVaryingTextIsNoChance) {
+  char name = 'a';
+  const Played played = play([&](const PatchTrial& trial, CaseRecord& record) {
+    record.fail(
+        FailureClass::timeout,
+        (trial.patches > 0 ? "waited for umount of dir_" : "waited for file_") + std::string(1, name++));
+  });
+  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+}
+
 TEST(Difference, SeveralFindingsOfOneRunAreNoVaryingText) {
   expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
                     record_audit(

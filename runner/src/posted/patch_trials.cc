@@ -58,7 +58,7 @@ void PatchTrials::know_without(const std::string& test, const TrialResults& resu
 }
 
 unsigned PatchTrials::pair_limit(const Difference& difference) const {
-  if (difference.confirming) return 1;
+  if (difference.confirming) return std::min(1 + difference.lost_runs, options_.most_pairs);
   return difference.came_again ? options_.most_pairs : (options_.most_pairs + 3) / 4;
 }
 
@@ -248,7 +248,7 @@ void PatchTrials::add_differences(PatchFindings& out) const {
     for (const Difference& difference : one.found.differences) {
       if (const Difference* other = representative(difference))
         alike.emplace(other, difference.failure.full_name());
-      else if (!difference.confirming)  // both sides failed in every run
+      else if (!difference.confirming || difference.given_up)  // otherwise both sides failed in every run
         listed.push_back(&difference);
     }
   std::stable_partition(listed.begin(), listed.end(), [this](const Difference* one) {

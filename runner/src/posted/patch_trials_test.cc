@@ -233,6 +233,19 @@ TEST(PatchTrials, OneFailureOfTheBaseHidesNoPatchThatAlwaysFailsAlike) {
   EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
 }
 
+TEST(PatchTrials, AnErrorOfTheLabConfirmsNoFailureOfTheBase) {
+  const auto verdict_after_errors = [](unsigned errors) {
+    return Played({{}, kCases}, failing([&](const PatchTrial& trial) {
+                    if (trial.test != "A.a") return "";
+                    if (trial.patches > 0 || trial.step == PatchTrial::Step::look) return "same";
+                    return trial.repetition <= errors ? "error" : "";
+                  }))
+        .verdict();
+  };
+  EXPECT_EQ(verdict_after_errors(1), PatchVerdict::breaks);
+  EXPECT_EQ(verdict_after_errors(99), PatchVerdict::cannot_tell);
+}
+
 TEST(PatchTrials, AFlakyCaseSeldomBlamesAPatch) {
   std::mt19937 random(1);
   int blamed = 0;
