@@ -138,6 +138,8 @@ make_root() {
   chmod 1777 "$root/tmp" "$root/var/tmp"
   ln -sfn /proc/self/mounts "$root/etc/mtab" # mkfs.ocfs2 looks there for mounted disks
   ln -sfn /run "$root/var/run"
+  rm -rf "${root:?}/var/lock"
+  ln -s /run/lock "$root/var/lock"
   ln -sfn dash "$root/usr/bin/sh"
   compile "$root/usr/sbin/o2lab-init" "$here/init"
   for name in poweroff reboot halt; do

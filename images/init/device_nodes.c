@@ -2,11 +2,13 @@
 #include "device_nodes.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 #include "log.h"
 
@@ -51,4 +53,12 @@ void make_device_nodes(void) {
     }
   }
   fclose(file);
+}
+
+void make_loop_devices(void) {
+  /* Opening the node loads the module, which creates the devices. */
+  int fd = open("/dev/loop-control", O_RDONLY | O_CLOEXEC);
+  if (fd >= 0) {
+    close(fd);
+  }
 }

@@ -17,3 +17,7 @@ int parse_device_node(const char* line, struct device_node* node);
 /* Makes the device nodes whose modules are loaded when somebody opens them, as udev does elsewhere:
  * losetup needs /dev/loop-control. */
 void make_device_nodes(void);
+
+/* Loads the loop driver if it is a module, so that /dev/loop0 to /dev/loop7 exist: programs such as the
+ * reproducers of syzkaller open them by name. Call it after make_device_nodes(). */
+void make_loop_devices(void);

@@ -11,7 +11,6 @@
 
 #include "files.h"
 #include "log.h"
-#include "uevents.h"
 
 static int is_name(const char* text) {
   static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
@@ -198,13 +197,4 @@ static int is_pending(const char* device) {
 
 int disks_pending(void) {
   return each_entry("/sys/bus/scsi/devices", is_pending);
-}
-
-void handle_disk_events(int seen) {
-  if (seen & UEVENT_SCSI_HOST) {
-    scan_disks();
-  }
-  if (seen != 0) {
-    link_disks();
-  }
 }

@@ -20,9 +20,6 @@ void scan_disks(void);
 /* Is there a SCSI disk whose block device the kernel has not made yet? */
 int disks_pending(void);
 
-/* Scans and links as the result of read_uevents() asks for. */
-void handle_disk_events(int seen);
-
 /* Takes the serial out of a VPD page 0x80 (SPC-4, 7.8.17): padding removed, zero-terminated.
  * Returns 0, or -1 where it is malformed, empty, or not made of [a-z0-9_-] beginning with a letter. */
 int parse_serial(const unsigned char* page, size_t size, char* out, size_t room);

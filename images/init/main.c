@@ -44,6 +44,7 @@ static void boot(void) {
   set_up_network(&args);
   mount_rest();
   make_device_nodes();
+  make_loop_devices();
   scan_disks();
   start_trace();
   if (args.loglevel > 0) {

@@ -82,6 +82,14 @@ static void link_descriptors(void) {
   }
 }
 
+/* systemd makes these on a server. /var/lock is a link to /run/lock. */
+static void make_run_directories(void) {
+  if (mkdir("/run/lock", 0) != 0 || chmod("/run/lock", 01777) != 0 || mkdir("/run/lock/subsys", 0755) != 0 ||
+      symlink("/dev/shm", "/run/shm") != 0) {
+    say("cannot make /run/lock and /run/shm: %s", strerror(errno));
+  }
+}
+
 void mount_rest(void) {
   static const struct mount_entry rest[] = {
       {"devpts", "/dev/pts", MS_NOSUID | MS_NOEXEC, "gid=5,mode=620,ptmxmode=666"},
@@ -94,6 +102,7 @@ void mount_rest(void) {
   mkdir("/dev/pts", 0755);
   mkdir("/dev/shm", 01777);
   mount_all(rest, sizeof(rest) / sizeof(rest[0]));
+  make_run_directories();
   if (mount(MODULES_DISK, MODULES_DIR, "erofs", MS_RDONLY, NULL) != 0) {
     say("no kernel modules: " MODULES_DISK " on " MODULES_DIR ": %s", strerror(errno));
   }

@@ -28,7 +28,7 @@ int wait_ready(int watch, int uevents, int timeout_ms) {
     struct pollfd sources[2] = {{.fd = watch, .events = POLLIN}, {.fd = uevents, .events = POLLIN}};
     int events = poll(sources, 2, LOOK_EVERY_MS);
     if (sources[1].revents != 0) {
-      handle_disk_events(read_uevents(uevents));
+      handle_uevents(uevents);
     }
     if (disk_deadline == 0 && sshd_listens(sources[0].revents != 0 ? watch : -1, events == 0)) {
       disk_deadline = now_ms() + DISK_LIMIT_MS;

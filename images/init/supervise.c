@@ -11,7 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "disks.h"
 #include "log.h"
 #include "power.h"
 #include "sshd.h"
@@ -114,7 +113,7 @@ void supervise(pid_t sshd, int uevents) {
       obey(sources[0].fd);
     }
     if (sources[1].revents != 0) {
-      handle_disk_events(read_uevents(uevents));
+      handle_uevents(uevents);
     }
   }
 }

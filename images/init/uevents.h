@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-/* What the kernel says about devices (NETLINK_KOBJECT_UEVENT); there is no udev in a node. */
-enum { UEVENT_DISK = 1, UEVENT_SCSI_HOST = 2 };
+/* Receives the kernel's uevents (NETLINK_KOBJECT_UEVENT) and reacts to them; there is no udev in a node. */
+enum {
+  UEVENT_DISK = 1,         /* a SCSI disk appeared */
+  UEVENT_SCSI_HOST = 2,    /* a host adapter appeared */
+  UEVENT_MISC_DEVICE = 4,  /* a misc device appeared or was removed */
+  UEVENT_GFS2_OFFLINE = 8, /* a GFS2 file system is withdrawing */
+};
 
-/* Subscribes. Returns a non-blocking descriptor, readable when something was said, or -1. */
+/* Subscribes. Returns a non-blocking descriptor that is readable when an event has arrived, or -1. */
 int open_uevents(void);
 
-/* Reads all that was said. Returns UEVENT_DISK if a SCSI disk appeared, UEVENT_SCSI_HOST if a host adapter
- * did, or both; both as well where messages were lost. */
-int read_uevents(int fd);
+/* Reads all pending events and reacts to them. If events were lost, it reacts as if each kind had arrived. */
+void handle_uevents(int fd);
 
-/* Classes one message: "add@/devices/..." as the kernel sends it, zero-terminated. */
+/* Returns the UEVENT_* flags of one message: "add@/devices/..." as the kernel sends it, zero-terminated. */
 int classify_uevent(const char* message);

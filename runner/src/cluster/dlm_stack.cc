@@ -20,6 +20,8 @@ constexpr Duration kPostJoinDelay = 3s;
 /// dlm_controld looks once a second at what it waits for, and the fence agent takes seconds without KVM.
 constexpr Duration kDlmFencing = 8s;
 constexpr uint16_t kDlmPort = 21064;
+/// Protected from the OOM killer, as by Debian's dlm.service.
+constexpr const char* kStartDlmControld = "(echo -1000 >/proc/self/oom_score_adj && exec dlm_controld)\n";
 
 bool is_gfs2(const Topology& topology) {
   return topology.file_system == "gfs2";
@@ -172,7 +174,8 @@ std::string dlm_mkfs(const Topology& topology, int volume) {
 
 std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
-  // Without udev the devices of the DLM are in /dev, and its programs look in /dev/misc.
+  // The programs of the DLM look for its devices in /dev/misc, and sleep for a second if one is not there
+  // yet. With this link they need not wait for init to link each device.
   std::string modules = "set -e\n[ -e /dev/misc ] || ln -s . /dev/misc\n";
   modules += is_gfs2(topology)
                  ? "modprobe -a dlm gfs2\n"
@@ -188,7 +191,7 @@ std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
       {.name = "start dlm_controld",
        .scripts = on_nodes(1, plan.nodes,
                            "set -e\nmkdir -p /etc/dlm\n" +
-                               stack_config::into("/etc/dlm/dlm.conf", dlm_conf(plan)) + "dlm_controld\n"),
+                               stack_config::into("/etc/dlm/dlm.conf", dlm_conf(plan)) + kStartDlmControld),
        .after_every_boot = true,
        .limit = Corosync::kCommand,
        .settle = wait_dlm_controld}};

@@ -23,10 +23,8 @@ void note_line_probes(const NodePlan& plan, const std::string& text) {
 }
 
 /// Options that shorten boot and every exec without changing what is tested: no scan of 255 empty SCSI
-/// targets (init scans the one in use), no patching of SMP locks, no check of a timer that works in QEMU, no
-/// loop devices created in advance.
-constexpr const char* kQuickBoot =
-    "scsi_mod.scan=manual noreplace-smp no_timer_check loop.max_loop=0 trace_clock=mono";
+/// targets (init scans the one in use), no patching of SMP locks, no check of a timer that works in QEMU.
+constexpr const char* kQuickBoot = "scsi_mod.scan=manual noreplace-smp no_timer_check trace_clock=mono";
 /// QEMU translates a program again for each address that it is loaded at (exec of true takes 24 ms, 4 ms
 /// without). Calibrating the local timer takes 130 ms, and with one vCPU the PIT can replace it.
 constexpr const char* kQuickTcg = " norandmaps nolapic_timer";
