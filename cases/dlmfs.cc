@@ -13,13 +13,7 @@ namespace dlmfs_cases {
 
 constexpr const char* kRoot = "/dlm/";
 
-void mount_dlmfs(Lab& lab) {
-  on_each(lab.nodes(), [](Node& node) {
-    node.sh("set -e; modprobe ocfs2_dlmfs; mkdir -p /dlm; mount -t ocfs2_dlmfs ocfs2_dlmfs /dlm");
-  });
-}
-
-/// On the surviving nodes, once their domains are removed.
+/// Checks that dlmfs can be unloaded on the surviving nodes, once their domains are removed.
 void umount_dlmfs(Lab& lab) {
   on_each(lab.survivors(), [](Node& node) { node.sh("umount /dlm && modprobe -r ocfs2_dlmfs"); });
 }
@@ -135,7 +129,6 @@ void pass_lock(Lab& lab, const std::string& domain) {
 LAB_CASE(Dlmfs, LockGoesFromNodeToNode, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
          Guards("with disk heartbeat, a dlmfs lock excludes the other node and passes to it with its value "
                 "once released")) {
-  mount_dlmfs(lab);
   join_everywhere(lab, "free");
   for (Node* node : lab.nodes()) EXPECT_EQ(members(*node, "free"), "1 2") << node->name();
   pass_lock(lab, "free");
@@ -170,7 +163,6 @@ void inherit_lock(Lab& lab, const std::string& domain, const std::function<void(
 LAB_CASE(
     Dlmfs, LockOfADeadNodeIsRecovered, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
     Guards("with disk heartbeat, a dlmfs lock held by a node that dies is granted to the waiting node")) {
-  mount_dlmfs(lab);
   join_everywhere(lab, "free");
   inherit_lock(
       lab, "free", [&] { lab.kill(lab.node(2)); }, lab.topology().dead_latest() + 30s);
@@ -200,7 +192,6 @@ LAB_CASE(Dlmfs, DomainWithoutARegionGoesByAllRegions, Nightly(), Nodes(2), Until
          Part("10"),
          Guards("in user mode, a dlmfs domain without a region of its name admits members of any region and "
                 "recovers nodes that lose their last link")) {
-  mount_dlmfs(lab);
   EXPECT_EQ(join(lab, 1, "free"), "EINVAL") << "node 1 is in no region";
   link_region(lab, "A", {1, 2});
   join_everywhere(lab, "free");
@@ -223,7 +214,6 @@ LAB_CASE(
     Dlmfs, DomainOfARegionHasItsMembers, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
     Guards(
         "in user mode, a dlmfs domain named after a region admits only members of that region and pins it")) {
-  mount_dlmfs(lab);
   link_region(lab, "A", {1, 2});
   Node& node = lab.node(1);
   UserRegion b = lab.region(node, "B");
@@ -253,7 +243,6 @@ LAB_CASE(
 
 /// Both nodes are in region A and in `domain`; node 2 holds a lock there and removes its own link.
 void remove_own_link(Lab& lab, const std::string& domain) {
-  mount_dlmfs(lab);
   link_region(lab, "A", {1, 2});
   join_everywhere(lab, domain);
   inherit_lock(

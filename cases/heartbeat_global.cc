@@ -139,12 +139,12 @@ LAB_CASE(HeartbeatGlobal, MountPinsRegionsBesideAnEarlierDomain, Nightly(), Node
                 "heartbeat exists")) {
   on_each(lab.nodes(), [&](Node& node) {
     lab.o2cb().start_heartbeat(node);
-    node.sh("set -e; modprobe ocfs2_dlmfs; mkdir -p /dlm; mount -t ocfs2_dlmfs none /dlm; mkdir /dlm/early");
+    node.sh("mkdir /dlm/early");
     lab.o2cb().stop_heartbeat(node);
   });
   set_up(lab);
   wait_pins(lab, "1 1 1");
-  on_each(lab.nodes(), [](Node& node) { node.sh("umount /mnt && rmdir /dlm/early && umount /dlm", 60s); });
+  on_each(lab.nodes(), [](Node& node) { node.sh("umount /mnt && rmdir /dlm/early", 60s); });
 }
 
 LAB_CASE(HeartbeatGlobal, NodeFencesWhenHalfOfItsRegionsHang, Nodes(2), Volumes(3), Until(Ready::booted),

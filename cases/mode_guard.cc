@@ -34,9 +34,6 @@ void link_only_itself(Lab& lab, Node& node) {
   ASSERT_EQ(region.link(node.number()).substr(0, 2), "ok");
 }
 
-/// fsck.ocfs2 and tunefs.ocfs2 take their locks there.
-constexpr const char* kMountDlmfs = "modprobe ocfs2_dlmfs && mkdir -p /dlm && mount -t ocfs2_dlmfs none /dlm";
-
 /// Sectors that the node has written to the volume since its boot.
 std::string sectors_written(Node& node) {
   return node.sh("set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/stat); echo ${7:?}");
@@ -63,10 +60,8 @@ LAB_CASE(ModeGuard, DiskModeIsRefused, Nodes(2), UserMode(), Part("10"),
     set_mode(lab, forgotten, HeartbeatMode::disk, known);
     ASSERT_NO_FATAL_FAILURE(expect_refused(lab, forgotten, o2cb_script::mount(0), 1, reason));
   }
-  forgotten.sh(kMountDlmfs);
   for (const char* tool : {"fsck.ocfs2 -fy /dev/shared0", "tunefs.ocfs2 -N 6 /dev/shared0"})
     expect_refused(lab, forgotten, tool, 1, reason);
-  forgotten.sh("umount /dlm && modprobe -r ocfs2_dlmfs");
   EXPECT_EQ(sectors_written(forgotten), written);
   writer->wait_for(5, 60s);
   writer->stop();
@@ -126,7 +121,6 @@ LAB_CASE(ModeGuard, ToolsInUserModeRespectLinkedNodes, Nodes(2), Until(Ready::he
                 "mounted, in either mode, and work when none has")) {
   Node& node = lab.node(1);
   Node& other = lab.node(2);
-  node.sh(kMountDlmfs);
   // Without this reference tunefs.ocfs2 tries to remove the region at its end, and exits with 9.
   node.sh("ocfs2_hb_ctl -S -d /dev/shared0 tunefs");
   const std::vector<std::string> tools{"tunefs.ocfs2 -N 6 /dev/shared0", "fsck.ocfs2 -fy /dev/shared0"};
@@ -146,7 +140,6 @@ LAB_CASE(ModeGuard, ToolsInUserModeRespectLinkedNodes, Nodes(2), Until(Ready::he
   EXPECT_EQ(sectors_written(node), written);
   node.run("ocfs2_hb_ctl -K -d /dev/shared0 tunefs");
   EXPECT_EQ(node.sh("ocfs2_hb_ctl -I -d /dev/shared0"), lab.o2cb().uuid() + ": 0 refs\n");
-  node.sh("umount /dlm && modprobe -r ocfs2_dlmfs");
 }
 
 LAB_CASE(ModeGuard, UnpatchedNodeIsRefused, Nodes(2), KernelOf(2, "@none"), Until(Ready::o2cb),

@@ -51,12 +51,10 @@ LAB_CASE(
     Guards("a volume that is grown online has its new space on all nodes, and loses nothing that they write "
            "meanwhile")) {
   mount_used_disk(lab, {.mount_options = "localalloc=4"});
-  // tunefs.ocfs2 locks the volume through dlmfs.
-  lab.node(1).sh("modprobe ocfs2_dlmfs && mkdir -p /dlm && mount -t ocfs2_dlmfs none /dlm");
   const auto writers = write_on_each(lab, 5);
   // Reaches into the last group, which is the one that grows.
   lab.node(2).sh("fallocate -l 100M /mnt/before");
-  lab.node(1).sh(fmt::format("tunefs.ocfs2 -S {} && umount /dlm", o2cb_script::device(0)), 120s);
+  lab.node(1).sh(fmt::format("tunefs.ocfs2 -S {}", o2cb_script::device(0)), 120s);
   for (Node* node : lab.nodes()) {
     expect_same_data(lab, node->sh("stat -f -c %b /mnt"),
                      fmt::format("{}\n", lab.topology().disk_size / 4096),

@@ -63,12 +63,15 @@ std::string mount_point(int volume) {
 std::string configure(const Topology& topology, int nodes, int self, bool trace) {
   std::string script = kHeader;
   const std::string cluster = cluster_dir(topology);
-  script += "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2\n";
+  script += "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2 ocfs2_dlmfs\n";
   // An unpatched kernel has no such events; code that needs them reports that itself.
   if (trace)
     script += "[ ! -d /sys/kernel/tracing/events/o2cb ] || echo 1 > /sys/kernel/tracing/events/o2cb/enable\n";
   script += allow_waits(topology);
   script += set("/sys/fs/ocfs2/cluster_stack", "o2cb");
+  // fsck.ocfs2 and tunefs.ocfs2 take their locks there. The image's release-dlmfs recognizes the source
+  // o2lab.
+  script += "mkdir -p /dlm\ngrep -q ' /dlm ' /proc/mounts || mount -t ocfs2_dlmfs o2lab /dlm\n";
   if (topology.heartbeat_mode != HeartbeatMode::disk)
     script += set(kHeartbeatMode, name_of(topology.heartbeat_mode));
   script += fmt::format("mkdir {}\n", cluster);
@@ -93,14 +96,16 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace)
 
 std::string unconfigure(const Topology& topology) {
   const std::string cluster = cluster_dir(topology);
-  std::string script = "set -e\n";
+  std::string script = "set -e\numount -a -t ocfs2_dlmfs\n";
   script += fmt::format(
       "if [ -d {0} ]; then\n"
       "  find {0}/heartbeat -mindepth 2 -type l -exec rm {{}} +\n"
       "  find {0}/heartbeat {0}/node -mindepth 1 -maxdepth 1 -type d -exec rmdir {{}} +\n"
       "  rmdir {0}\nfi\n",
       cluster);
-  script += "modprobe -r ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager ocfs2_stackglue\n";
+  script +=
+      "modprobe --ignore-remove -r ocfs2_dlmfs ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager "
+      "ocfs2_stackglue\n";
   return script;
 }
 

@@ -21,12 +21,12 @@ std::string address(int node);
 /// configfs folder of the cluster.
 std::string cluster_dir(const Topology& topology);
 
-/// Loads the modules, creates the cluster with `nodes` nodes, sets all timeouts and reads them back, since
-/// the kernel ignores some bad values without an error (o2hb_heartbeat_group_threshold_store in
-/// fs/ocfs2/cluster/heartbeat.c). Node `self` is made local last.
+/// Loads the modules, mounts dlmfs on /dlm, creates the cluster with `nodes` nodes, sets all timeouts and
+/// reads them back, since the kernel ignores some bad values without an error
+/// (o2hb_heartbeat_group_threshold_store in fs/ocfs2/cluster/heartbeat.c). Node `self` is made local last.
 std::string configure(const Topology& topology, int nodes, int self, bool trace = true);
-/// Undoes configure(): removes heartbeat regions and their links, all nodes, the cluster and the modules.
-/// Fails while something is mounted.
+/// Undoes configure(): unmounts dlmfs, and removes heartbeat regions and their links, all nodes, the cluster
+/// and the modules. Fails while a volume is mounted.
 std::string unconfigure(const Topology& topology);
 /// User mode: creates a region with links to nodes 1 to `nodes`, named like the nodes, its own last.
 std::string make_region(const Topology& topology, const std::string& uuid, int nodes, int self);
