@@ -16,6 +16,9 @@
 
 namespace o2lab {
 
+/// Lets GFS2 finish deletes that it has deferred. An unmount cancels them, which would leave unlinked inodes
+/// on a healthy volume. Does nothing for OCFS2.
+void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub);
 /// Unmounts every OCFS2 volume on all running nodes in parallel; throws a check error if an unmount fails.
 void unmount_all(Cluster& cluster);
 
@@ -39,7 +42,7 @@ void audit_leaks(Cluster& cluster, WaitHub& hub);
 struct VolumeFaults {
   std::string damage;  ///< output of fsck.ocfs2 -fn; empty if the volume is clean
   /// One line per file in the orphan directories: deleted, but its space is not freed. Empty while a journal
-  /// still needs a replay, because the replay deletes them.
+  /// still needs a replay, because the replay deletes them. GFS2: one line about the unlinked inodes.
   std::string orphans;
   /// Slots whose journal needs a replay. A node that unmounts leaves none, and first replays that of a dead
   /// node.

@@ -143,6 +143,24 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
       250ms, WaitHub::Ask::polled);
 }
 
+void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub) {
+  if (cluster.topology().file_system != "gfs2") return;
+  // Iopen glocks (type 5) with delete work: the flags e and E, or P in Linux 6.1 (gflags2str() in
+  // fs/gfs2/glock.c).
+  const std::string pending =
+      "cat /sys/kernel/debug/gfs2/*/glocks 2>/dev/null | grep -m 1 '^G:.* n:5/[^ ]* f:[^ ]*[eEP]'; :";
+  // The work requeues itself for as long as the inode is busy, so running out of time is no error.
+  const Deadline until = Deadline::in(30s);
+  hub.wait(
+      "GFS2 to finish its deferred deletes", Deadline::at(until.when() + 120s),
+      [&] {
+        for (const auto& [node, glock] : ask_all(cluster, pending))
+          if (!glock.empty()) return Seen{until.passed(), fmt::format("node{}: {}", node, glock)};
+        return Seen{true, ""};
+      },
+      1s, WaitHub::Ask::polled);
+}
+
 void audit_lock_resources(AuditResult& result, Cluster& cluster, WaitHub& hub) {
   hub.wait(
       "the lock manager to be empty", Deadline::in(20s),

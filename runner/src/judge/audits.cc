@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "cluster/dlm_line.h"
 #include "cluster/stack.h"
 #include "judge/audit.h"
 #include "judge/dlm_audit.h"
@@ -20,6 +19,8 @@
 namespace o2lab {
 
 void audit_taint(Scene& scene, AuditResult& result);
+void audit_fsck(Scene& scene, AuditResult& result);
+void audit_deleted_files(Scene& scene, AuditResult& result);
 
 namespace {
 
@@ -43,18 +44,6 @@ bool has_no_cluster(const Scene& scene) {
   return scene.cluster == nullptr;
 }
 
-bool had_gfs2_replay(Scene& scene, int volume) {
-  const std::string of_volume = fmt::format(":{}.", gfs2_name(volume));
-  return !scene
-              .timeline([&](const Event& event) {
-                if (!event.is("console", "line")) return false;
-                const std::string text = event.fields.value("text", "");
-                return text.find(of_volume) != std::string::npos &&
-                       text.find(": Journal replayed in ") != std::string::npos;
-              })
-              .empty();
-}
-
 void views_agree(Scene& scene, AuditResult& result) {
   audit_views(result, *scene.cluster, *scene.hub, scene.settled());
 }
@@ -70,12 +59,17 @@ void deaths_heard(Scene& scene, AuditResult& result) {
     result.findings = unheard_deaths(scene.timeline(is_membership_event));
     return Seen{result.findings.empty(), fmt::format("{}", fmt::join(result.findings, "; "))};
   });
+  if (const std::string gap = gap_in_node_events(scene.timeline(is_membership_event)); !gap.empty()) {
+    result.outcome = AuditResult::Outcome::skip;
+    result.looked_at += "; " + gap;
+  }
 }
 
 void journals_replayed(Scene& scene, AuditResult& result) {
+  scene.had_death = !scene.timeline([](const Event& event) { return event.is("judge", "death"); }).empty();
   audit_journals(result, *scene.cluster, *scene.hub, scene.settled(), scene.recovered);
   // Where nobody has a volume mounted any more, a node that died may have left its journal.
-  if (scene.timeline([](const Event& event) { return event.is("judge", "death"); }).empty())
+  if (!scene.had_death)
     for (int volume = 0; volume < scene.topology.volumes; ++volume) scene.recovered.insert(volume);
 }
 
@@ -89,56 +83,6 @@ void acknowledged_present(Scene& scene, AuditResult& result) {
 
 void no_lock_resource(Scene& scene, AuditResult& result) {
   audit_lock_resources(result, *scene.cluster, *scene.hub);
-}
-
-void fsck_after_crash(Scene& scene, AuditResult& result, Deadline until) {
-  result.looked_at = fmt::format("{} volumes, as the crash left them", scene.topology.volumes);
-  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
-    const SharedDisk& disk = scene.cluster->disk(volume);
-    // A case that ended normally would have formatted this volume again.
-    if (is_sbd_disk(disk.path()))
-      result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
-    else
-      audit_crashed_volume(disk, until);
-  }
-}
-
-void fsck_clean(Scene& scene, AuditResult& result) {
-  if (scene.late) return fsck_after_crash(scene, result, *scene.late);
-  result.looked_at = fmt::format("{} volumes", scene.topology.volumes);
-  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
-    const VolumeFaults faults = check_volume(scene.cluster->disk(volume).path());
-    scene.orphans.push_back(faults.orphans);
-    if (!faults.damage.empty()) result.findings.push_back(faults.damage);
-    if (!faults.left_by_death.empty()) {
-      const std::string found = fmt::format("volume {}: {}", volume, faults.left_by_death);
-      if (had_gfs2_replay(scene, volume))
-        result.looked_at += fmt::format("; {}, after a death", found);
-      else
-        result.findings.push_back(found);
-    }
-    if (faults.dirty_journals.empty()) continue;
-    if (scene.recovered.count(volume) > 0)
-      result.findings.push_back(fmt::format(
-          "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
-          fmt::join(faults.dirty_journals, " ")));
-    else if (scene.topology.file_system == "gfs2")
-      // fsck.gfs2 -n cannot tell damage from what is in a journal.
-      audit_crashed_volume(scene.cluster->disk(volume), Deadline::of_host(120s));
-  }
-}
-
-void deleted_files_gone(Scene& scene, AuditResult& result) {
-  if (scene.topology.file_system == "gfs2") {
-    result.outcome = AuditResult::Outcome::skip;
-    result.looked_at = "GFS2 frees what a dead node has deleted when it needs the space";
-    for (const std::string& orphans : scene.orphans)
-      if (!orphans.empty()) result.looked_at += "; found " + orphans + ", so leaked blocks were not judged";
-    return;
-  }
-  result.looked_at = fmt::format("orphan directories of {} volumes", scene.orphans.size());
-  for (const std::string& orphans : scene.orphans)
-    if (!orphans.empty()) result.findings.push_back("deleted files keep their space: " + orphans);
 }
 
 void no_write_after_fence(Scene& scene, AuditResult& result) {
@@ -195,8 +139,8 @@ constexpr Audit kAudits[] = {
     {.name = "acknowledged_writes_present", .when = When::mounted, .look = acknowledged_present, .after_failure = 1, .of_data = true},
     {.name = "no_lock_resource_left", .when = When::unmounted, .look = no_lock_resource},
     {.name = "no_hidden_kernel_report", .when = When::unmounted, .look = audit_taint},
-    {.name = "fsck_clean", .when = When::released, .look = fsck_clean, .after_failure = 5, .of_data = true},
-    {.name = kDeletedFilesGone, .when = When::released, .look = deleted_files_gone, .of_data = true},
+    {.name = "fsck_clean", .when = When::released, .look = audit_fsck, .after_failure = 5, .of_data = true},
+    {.name = kDeletedFilesGone, .when = When::released, .look = audit_deleted_files, .of_data = true},
     {.name = kNoWriteAfterFence, .when = When::ended, .look = no_write_after_fence},
     {.name = kDownWasSilent, .when = When::ended, .look = down_was_silent, .applies = has_disk_heartbeat},
     {.name = kNodeEventsAlternate, .when = When::ended, .look = node_events_alternate},

@@ -12,6 +12,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/heartbeat_block.h"
+#include "judge/audit.h"
 #include "judge/case_record.h"
 #include "judge/disk_record.h"
 
@@ -30,8 +31,9 @@ struct Scene {
   std::optional<Deadline> late = {};            ///< after a failure: when the running audit must be over
 
   // What audits leave for later ones.
-  std::set<int> recovered = {};           ///< volumes that can have no journal to replay once unmounted
-  std::vector<std::string> orphans = {};  ///< what fsck found, for each volume
+  std::set<int> recovered = {};  ///< volumes that can have no journal to replay once unmounted
+  bool had_death = false;        ///< before the volumes were unmounted
+  std::vector<VolumeFaults> volume_faults = {};  ///< what fsck found, for each volume
   DiskRecord disks = {};
 
   /// The deadline of an audit that may take `usual` when the case has not failed.

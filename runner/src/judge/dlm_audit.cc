@@ -8,7 +8,9 @@
 #include <set>
 
 #include "cluster/dlm_line.h"
+#include "console/kernel_report.h"
 #include "judge/sbd_record.h"
+#include "judge/unjudged_deaths.h"
 
 namespace o2lab {
 
@@ -73,6 +75,44 @@ std::string wrong_with_eviction(const std::vector<Event>& timeline, const Evicti
                      ended ? "before anybody had confirmed its fence" : "while that still ran");
 }
 
+/// Whether the survivor that logged `recovery` has been in that lockspace with the dead node since before the
+/// death, and never logs its removal. The nodes of a checkpoint are members without a line.
+bool omits_removal(const std::vector<Event>& timeline, const Event& recovery, const std::string& lockspace,
+                   const NodeMoment& death) {
+  bool member = true;
+  for (const Event& event : timeline) {
+    if (event.node != recovery.node) continue;
+    if (event.is("console", name_of(ReportKind::lost_lines))) return false;
+    const std::optional<DlmLine> line = dlm_line_of(event);
+    if (!line || line->lockspace != lockspace) continue;
+    if (line->says == DlmLine::Says::joining && event.at <= recovery.at) member = false;
+    if (line->member != death.node) continue;
+    if (line->says == DlmLine::Says::removed && event.at > death.at) return false;
+    if (event.at <= death.at) member = line->says == DlmLine::Says::added;
+  }
+  return member;
+}
+
+/// A lockspace cannot finish a recovery while a dead node is its member. If it does so without the line that
+/// evictions_of() needs, the locks were given away at an unknown time.
+void find_unlogged_evictions(const std::vector<Event>& timeline, AuditResult& result) {
+  for (const NodeMoment& death : deaths_during_case(timeline))
+    for (const Event& event : timeline) {
+      if (event.node == death.node || event.at <= death.at + kConsoleLag) continue;
+      const std::optional<DlmLine> line = dlm_line_of(event);
+      if (!line || line->says != DlmLine::Says::recovered ||
+          !omits_removal(timeline, event, line->lockspace, death))
+        continue;
+      result.findings.push_back(fmt::format(
+          "node{0} recovered the lockspace {1} after the death of node{2} without logging \"remove member "
+          "{2}\", so the order of fence and recovery cannot be checked",
+          event.node, line->lockspace, death.node));
+      result.wrong_since.push_back(event.at);
+      result.finding_nodes.push_back({death.node, event.node});
+      break;
+    }
+}
+
 }  // namespace
 
 std::vector<Eviction> evictions_of(const std::vector<Event>& timeline) {
@@ -92,19 +132,23 @@ AuditResult audit_fence_before_locks(const std::vector<Event>& timeline) {
   AuditResult result;
   result.name = kFenceBeforeLocks;
   const std::vector<Eviction> evictions = evictions_of(timeline);
+  std::vector<NodeMoment> evicted;
   for (const Eviction& eviction : evictions) {
+    evicted.push_back({eviction.lost, eviction.at});
     std::string wrong = wrong_with_eviction(timeline, eviction);
     if (wrong.empty()) continue;
     result.findings.push_back(std::move(wrong));
     result.wrong_since.push_back(eviction.at);
     result.finding_nodes.push_back({eviction.lost, eviction.survivor});
   }
+  find_unlogged_evictions(timeline, result);
   std::set<std::string> fences;
   for (const Event& event : timeline)
     if (event.is("power", "asked"))
       fences.insert(fmt::format("; node{} asked to fence node{}", event.fields.value("by", 0), event.node));
   result.looked_at = fmt::format("{} evictions from lockspaces", evictions.size());
   for (const std::string& fence : fences) result.looked_at += fence;
+  skip_unjudged_deaths(result, timeline, evicted, "its removal from a lockspace");
   return result;
 }
 

@@ -23,7 +23,8 @@ std::vector<Eviction> evictions_of(const std::vector<Event>& timeline);
 inline constexpr const char* kFenceBeforeLocks = "fence_before_lock_recovery";
 
 /// Checks that every eviction comes after the end of the node that had the locks, and after the power switch
-/// has confirmed that end or the node has booted again: dlm_controld takes either as proof.
+/// has confirmed that end or the node has booted again: dlm_controld takes either as proof. After a death
+/// without an eviction the result is skip, or a finding if the lockspace was recovered all the same.
 AuditResult audit_fence_before_locks(const std::vector<Event>& timeline);
 
 }  // namespace o2lab

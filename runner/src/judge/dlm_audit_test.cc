@@ -93,6 +93,30 @@ TEST(FenceBeforeLocks, ReadsTheMemberWhateverFollowsItsNumber) {
     EXPECT_THAT(Timeline().says(1, line).findings(), ElementsAre(kAlive)) << line;
 }
 
+TEST(FenceBeforeLocks, DoesNotPassAfterADeathWithoutAnEviction) {
+  const AuditResult silent = audit_fence_before_locks(Timeline().ends(3).fenced(3).events());
+  EXPECT_EQ(silent.outcome, AuditResult::Outcome::skip);
+  EXPECT_THAT(silent.looked_at, testing::HasSubstr("the death of node3 is not judged"));
+  Timeline twice;
+  twice.ends(3).fenced(3).says(1, "remove member 3");
+  EXPECT_EQ(audit_fence_before_locks(twice.events()).outcome, AuditResult::Outcome::pass);
+  EXPECT_EQ(audit_fence_before_locks(twice.boots(3).ends(3).events()).outcome, AuditResult::Outcome::skip);
+}
+
+TEST(FenceBeforeLocks, ReportsARecoveryWhoseRemovalIsNotLogged) {
+  const std::string done = "dlm_recover 5 generation 4 done: 264 ms";
+  EXPECT_THAT(
+      Timeline().ends(3).fenced(3).says(1, "drop member 3").says(1, done).findings(),
+      ElementsAre(testing::HasSubstr("node1 recovered the lockspace volume0 after the death of node3")));
+  EXPECT_THAT(Timeline().ends(3).says(1, done).fenced(3).says(1, "remove member 3").findings(), IsEmpty());
+  // The dead node was no member: it had left, or the survivor joined later.
+  Timeline left;
+  left.says(3, "leaving the lockspace group...").says(1, "remove member 3");
+  EXPECT_THAT(left.ends(3).says(1, done).findings(), IsEmpty());
+  EXPECT_THAT(Timeline().ends(3).says(1, "joining the lockspace group...").says(1, done).findings(),
+              IsEmpty());
+}
+
 TEST(DeathOnDlm, IsDetectedByTheRemovalAndRecoveredWithTheLockspace) {
   Timeline timeline;
   timeline.ends(3).fenced(3).says(1, "remove member 3").says(1, "dlm_recover 5 generation 4 done: 264 ms");

@@ -10,6 +10,7 @@
 
 #include "judge/disk_record.h"
 #include "judge/dlm_audit.h"
+#include "judge/unjudged_deaths.h"
 
 namespace o2lab {
 
@@ -242,6 +243,10 @@ AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const D
   result.looked_at =
       fmt::format("{} writes of {} disk paths, {} recoveries", writes, record.size(), recoveries.size());
   if (!result.findings.empty()) result.outcome = AuditResult::Outcome::fail;
+  std::vector<NodeMoment> recovered;
+  recovered.reserve(recoveries.size());
+  for (const Recovery& recovery : recoveries) recovered.push_back({recovery.dead, recovery.begun});
+  skip_unjudged_deaths(result, timeline, recovered, "its recovery");
   return result;
 }
 

@@ -11,6 +11,7 @@
 #include "judge/fence_audit.h"
 #include "judge/node_event_audit.h"
 #include "judge/sbd_record.h"
+#include "judge/unjudged_deaths.h"
 
 namespace o2lab {
 
@@ -142,8 +143,11 @@ AuditResult audit_fence_order(const std::vector<Event>& timeline) {
   result.name = kFenceBeforeDown;
   const std::vector<Recovery> recoveries = recoveries_of(timeline);
   std::map<std::pair<int, int>, TimePoint> deaths;  // by (node, incarnation): start of its first replay
-  for (const Recovery& recovery : recoveries)
+  std::vector<NodeMoment> replays;
+  for (const Recovery& recovery : recoveries) {
     deaths.try_emplace({recovery.dead, recovery.incarnation}, recovery.begun);
+    replays.push_back({recovery.dead, recovery.begun});
+  }
   const std::map<int, uint64_t> lost = lost_events(timeline);
   const std::vector<Event> declarations = declarations_in(timeline);
   const DownEventsBefore down_events_before(declarations, regions_in(timeline));
@@ -180,6 +184,7 @@ AuditResult audit_fence_order(const std::vector<Event>& timeline) {
   for (const auto& [node, count] : lost)
     result.looked_at += fmt::format("; the trace of node{} lost {} events", node, count);
   if (!lost.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
+  skip_unjudged_deaths(result, timeline, replays, "a replay of its journal");
   return result;
 }
 

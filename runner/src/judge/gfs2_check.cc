@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <cinttypes>
 #include <cstdio>
 #include <fstream>
@@ -17,6 +16,10 @@
 namespace o2lab {
 
 namespace {
+
+// GFS2_MAGIC, and GFS2_SB_ADDR in bytes (include/uapi/linux/gfs2_ondisk.h).
+constexpr uint64_t kGfs2Magic = 0x01161970;
+constexpr uint64_t kGfs2Superblock = 64 << 10;
 
 bool has_any(const std::string& line, std::initializer_list<std::string_view> parts) {
   return std::any_of(parts.begin(), parts.end(),
@@ -46,7 +49,7 @@ bool is_about_counts(const std::string& line) {
 
 bool follows_from_leaked_blocks(const std::string& line) {
   return is_about_statfs(line) || is_about_counts(line) ||
-         has_any(line, {"but FSCK saw 0 (free)", "Bitmap at block "});
+         has_any(line, {"but FSCK saw 0 (free)", "Bitmap at block ", " may need to be freed in pass 5 "});
 }
 
 /// A name that leads to such a block has lines of its own, which do not begin like these.
@@ -56,6 +59,52 @@ bool follows_from_unwritten_inodes(const std::string& line, const std::vector<ui
       if (line.starts_with(fmt::format("{} {} (", start, block))) return true;
   return !blocks.empty() && (is_about_counts(line) || line == "The bitmap inconsistency was ignored." ||
                              line == "The bitmap was fixed.");
+}
+
+/// Blocks that the bitmaps call used and to which no name leads.
+struct UnreachableBlocks {
+  uint64_t count = 0;
+  std::vector<uint64_t> unlinked_inodes;  ///< these are among them
+};
+
+UnreachableBlocks unreachable_blocks_in(const std::string& fsck_output) {
+  constexpr int kData = 1, kUnlinked = 2;  // GFS2_BLKST_USED, GFS2_BLKST_UNLINKED
+  UnreachableBlocks out;
+  std::istringstream in(fsck_output);
+  for (std::string line; std::getline(in, line);) {
+    uint64_t block = 0;
+    int state = 0;
+    if (std::sscanf(line.c_str(), " Block %" SCNu64 " %*s bitmap says %d", &block, &state) != 2 ||
+        !has_any(line, {"but FSCK saw 0 (free)"}))
+      continue;
+    if (state == kData || state == kUnlinked) ++out.count;
+    if (state == kUnlinked) out.unlinked_inodes.push_back(block);
+  }
+  return out;
+}
+
+/// Reads a big-endian number of `size` bytes; 0 past the end of the file.
+uint64_t read_big_endian(std::istream& in, uint64_t offset, int size) {
+  in.clear();
+  in.seekg(static_cast<std::streamoff>(offset));
+  uint64_t value = 0;
+  for (int i = 0; i < size; ++i) value = value << 8U | static_cast<uint8_t>(in.get());
+  return in ? value : 0;
+}
+
+/// The blocks that these inodes own, their own included. A block that holds no inode owns nothing.
+uint64_t blocks_owned_by(const fs::path& image, const std::vector<uint64_t>& inodes) {
+  // gfs2_sb.sb_bsize, gfs2_meta_header.mh_type, GFS2_METATYPE_DI, gfs2_dinode.di_blocks
+  constexpr uint64_t kBlockSizeAt = kGfs2Superblock + 36, kTypeAt = 4, kInodeType = 4, kBlocksAt = 64;
+  std::ifstream in(image, std::ios::binary);
+  const uint64_t block_size = read_big_endian(in, kBlockSizeAt, 4);
+  uint64_t sum = 0;
+  for (const uint64_t inode : inodes) {
+    const uint64_t start = inode * block_size;
+    if (read_big_endian(in, start, 4) == kGfs2Magic && read_big_endian(in, start + kTypeAt, 4) == kInodeType)
+      sum += read_big_endian(in, start + kBlocksAt, 8);
+  }
+  return sum;
 }
 
 /// Throws unless fsck has looked at the whole volume, or has met a dirty journal that it may not replay.
@@ -72,18 +121,22 @@ RunOutput fsck_gfs2(const std::string& answer, const fs::path& image, Deadline u
 }  // namespace
 
 bool is_gfs2_volume(const fs::path& image) {
-  // GFS2_MAGIC at GFS2_SB_ADDR (include/uapi/linux/gfs2_ondisk.h).
-  constexpr std::array<char, 4> kMagic{0x01, 0x16, 0x19, 0x70};
-  std::array<char, 4> found{};
   std::ifstream in(image, std::ios::binary);
-  return in.seekg(64 << 10).read(found.data(), found.size()) && found == kMagic;
+  return read_big_endian(in, kGfs2Superblock, 4) == kGfs2Magic;
 }
 
-VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed) {
+VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64_t unlinked_blocks) {
   constexpr size_t kMost = 10;
   VolumeFaults out;
-  if (has_any(fsck_output, {" bitmap says 2 "})) out.orphans = "inodes that are unlinked and not freed";
-  const bool leaks = crashed || !out.orphans.empty();
+  const UnreachableBlocks unreachable = unreachable_blocks_in(fsck_output);
+  const std::vector<uint64_t>& unlinked = unreachable.unlinked_inodes;
+  if (!unlinked.empty())
+    out.orphans = fmt::format("{} inodes are unlinked and not freed, the first in block {}", unlinked.size(),
+                              unlinked.front());
+  const bool leaks = crashed || (!unlinked.empty() && unreachable.count <= unlinked_blocks);
+  if (!leaks && !unlinked.empty())
+    out.damage = fmt::format("{} blocks are leaked beside the {} that unlinked inodes own\n",
+                             unreachable.count - unlinked_blocks, unlinked_blocks);
   size_t found = 0;
   std::vector<uint64_t> unwritten;
   bool wrong_sums = false;
@@ -114,7 +167,8 @@ VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed) {
 
 VolumeFaults check_gfs2_volume(const fs::path& image) {
   const RunOutput output = fsck_gfs2("-n", image, Deadline::of_host(120s));
-  VolumeFaults out = gfs2_faults_in(output.out, false);
+  const uint64_t unlinked_blocks = blocks_owned_by(image, unreachable_blocks_in(output.out).unlinked_inodes);
+  VolumeFaults out = gfs2_faults_in(output.out, false, unlinked_blocks);
   // What a journal has not put in place yet looks like damage.
   if (output.status.ok() || !out.dirty_journals.empty()) {
     out.damage.clear();
@@ -123,6 +177,7 @@ VolumeFaults check_gfs2_volume(const fs::path& image) {
     out.damage =
         fmt::format("{}: fsck.gfs2 -n: {}: {}", image.filename().native(), output.status.text(), out.damage);
   }
+  if (!out.orphans.empty()) out.orphans = fmt::format("{}: {}", image.filename().native(), out.orphans);
   return out;
 }
 

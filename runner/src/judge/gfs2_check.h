@@ -12,10 +12,11 @@ bool is_gfs2_volume(const fs::path& image);
 
 /// What the output of fsck.gfs2 says. GFS2 frees the deleted files of a dead node only when it next needs
 /// their space, and fsck takes their blocks for leaked. So leaked blocks and the counts that follow from them
-/// are no damage beside such an inode (VolumeFaults::orphans), or on a volume that has `crashed`.
+/// are no damage up to the `unlinked_blocks` that such inodes own (VolumeFaults::orphans), or on a volume
+/// that has `crashed`.
 /// VolumeFaults::left_by_death names wrong sums for df (cases/bugs/df-wrong-after-replay), and blocks that
 /// are marked as inodes and hold none: GFS2 allocates and writes an inode in two transactions.
-VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed);
+VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64_t unlinked_blocks = 0);
 
 /// As check_volume().
 VolumeFaults check_gfs2_volume(const fs::path& image);

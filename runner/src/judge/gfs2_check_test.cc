@@ -24,8 +24,14 @@ const std::string kUsedButFree = "Block 18562 (0x4882) bitmap says 0 (free) but 
 
 TEST(Gfs2Check, LeakedBlocksAreDamageUnlessAnUnlinkedInodeOrACrashExplainsThem) {
   EXPECT_EQ(gfs2_faults_in("Starting pass1\n" + kLeaked + "fsck.gfs2 complete\n", false).damage, kLeaked);
-  EXPECT_EQ(gfs2_faults_in(kUnlinked + kLeaked, false).damage, "");
+  EXPECT_EQ(gfs2_faults_in(kUnlinked + kLeaked, false, 2).damage, "");
+  EXPECT_EQ(gfs2_faults_in(kUnlinked + kLeaked, false, 1).damage,
+            "1 blocks are leaked beside the 1 that unlinked inodes own\n" + kUnlinked + kLeaked);
   EXPECT_EQ(gfs2_faults_in(kLeaked, true).damage, "");
+  EXPECT_EQ(
+      gfs2_faults_in("1028 blocks may need to be freed in pass 5 due to the cleaned resource groups.\n", true)
+          .damage,
+      "");
 }
 
 TEST(Gfs2Check, NothingExplainsOtherDamage) {

@@ -126,4 +126,12 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
   return out;
 }
 
+std::string gap_in_node_events(const std::vector<Event>& timeline) {
+  if (std::ranges::none_of(timeline, [](const Event& event) { return event.is("lab", "gone"); })) return "";
+  if (std::ranges::none_of(timeline, [](const Event& event) { return node_event(event).has_value(); }))
+    return "a node died, but the kernels traced no node events";
+  const std::map<int, uint64_t> lost = lost_events(timeline);
+  return lost.empty() ? "" : fmt::format("node{} is not judged, its trace lost events", lost.begin()->first);
+}
+
 }  // namespace o2lab

@@ -29,4 +29,7 @@ std::map<int, uint64_t> lost_events(const std::vector<Event>& timeline);
 /// is down; node2 got one …". Survivors whose trace lost events are left out. Empty if all know.
 std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline);
 
+/// Says why unheard_deaths() cannot judge a death in this timeline; empty if it can, or if no node died.
+std::string gap_in_node_events(const std::vector<Event>& timeline);
+
 }  // namespace o2lab

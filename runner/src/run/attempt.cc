@@ -169,6 +169,7 @@ void CaseAttempt::audit_passed(const CaseSpec& spec, Scene& scene, const std::fu
   live_.cluster().heal();
   if (const std::string why = why_no_audits(spec); !why.empty()) return skip_audits(scene, why);
   run_audits(scene, Audit::When::mounted);
+  wait_for_gfs2_deletes(live_.cluster(), lab_.hub());
   unmount_all(live_.cluster());
   run_audits(scene, Audit::When::unmounted);
   // The console line of kmemleak does not say whose memory leaked; the audit does.

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/unjudged_deaths.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <set>
+
+#include "judge/timeline.h"
+
+namespace o2lab {
+
+std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline) {
+  // deaths_of() also measures recoveries, which is slow on the consoles and traces of a long case.
+  std::vector<Event> of_host;
+  std::ranges::copy_if(timeline, std::back_inserter(of_host), [](const Event& event) {
+    return event.source == "lab" || event.source == "judge" || event.source == "fault";
+  });
+  std::vector<NodeMoment> out;
+  for (const DeathTimes& death : deaths_of(of_host, TimePoint::min(), TimePoint::max()))
+    out.push_back({death.node, death.at});
+  return out;
+}
+
+void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timeline,
+                          const std::vector<NodeMoment>& recoveries, std::string_view missing) {
+  std::set<int> unjudged;
+  for (const NodeMoment& death : deaths_during_case(timeline)) {
+    // A recovery may wrongly come before the death, and rightly after the next boot.
+    TimePoint booted = TimePoint::min();
+    TimePoint next_death = TimePoint::max();
+    for (const Event& event : timeline) {
+      if (event.node != death.node) continue;
+      if (event.is("lab", "power_on") && event.at < death.at) booted = event.at;
+      if (event.is("judge", "death") && event.at > death.at) next_death = std::min(next_death, event.at);
+    }
+    if (std::ranges::none_of(recoveries, [&](const NodeMoment& recovery) {
+          return recovery.node == death.node && recovery.at >= booted && recovery.at < next_death;
+        }))
+      unjudged.insert(death.node);
+  }
+  for (const int node : unjudged)
+    result.looked_at +=
+        fmt::format("; the death of node{} is not judged: no survivor logged {}", node, missing);
+  if (!unjudged.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
+}
+
+}  // namespace o2lab

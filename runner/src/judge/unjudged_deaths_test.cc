@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "judge/unjudged_deaths.h"
+
+#include <gtest/gtest.h>
+
+#include "judge/fence_audit.h"
+#include "judge/fence_order_audit.h"
+#include "judge/node_event_audit.h"
+
+namespace o2lab {
+namespace unjudged_deaths_test {
+
+using Outcome = AuditResult::Outcome;
+
+struct UnjudgedDeaths : testing::Test {
+  std::vector<Event> events;
+
+  void SetUp() override {
+    for (const int node : {1, 2}) add(node, "lab", "power_on");
+  }
+  void add(int node, const char* source, const char* kind, nlohmann::json fields = nlohmann::json::object()) {
+    events.push_back(Event{TimePoint(1s * events.size()), node, source, kind, std::move(fields)});
+  }
+  void power_off(int node) {
+    add(node, "lab", "power_off");
+    add(node, "lab", "gone");
+    add(node, "judge", "death", {{"cause", "host_power"}});
+  }
+  void kill(int node) {
+    add(node, "fault", "power_cut");
+    power_off(node);
+  }
+};
+
+TEST_F(UnjudgedDeaths, PowerOffAtTheEndNeedsNoRecovery) {
+  power_off(1);
+  power_off(2);
+  EXPECT_EQ(audit_writes_after_fence(events, {}, {}).outcome, Outcome::pass);
+  EXPECT_EQ(audit_fence_order(events).outcome, Outcome::pass);
+}
+
+TEST_F(UnjudgedDeaths, AuditsOfRecoveriesDoNotPassWithoutTheReplayLine) {
+  kill(2);
+  EXPECT_EQ(audit_writes_after_fence(events, {}, {}).outcome, Outcome::skip);
+  EXPECT_EQ(audit_fence_order(events).outcome, Outcome::skip);
+  add(1, "console", "line", {{"text", "ocfs2: Begin replay journal (node 2, slot 1) on device (8,0)"}});
+  EXPECT_EQ(audit_writes_after_fence(events, {}, {}).outcome, Outcome::pass);
+  EXPECT_EQ(audit_fence_order(events).looked_at.find("not judged"), std::string::npos);
+}
+
+TEST_F(UnjudgedDeaths, DeathCannotBeJudgedWithoutACompleteTrace) {
+  EXPECT_EQ(gap_in_node_events(events), "");
+  kill(2);
+  EXPECT_EQ(gap_in_node_events(events), "a node died, but the kernels traced no node events");
+  add(1, "trace", "o2hb_node_event", {{"class", "global"}, {"event", "down"}, {"node", "2"}});
+  EXPECT_EQ(gap_in_node_events(events), "");
+  add(1, "trace", "line", {{"text", "CPU:0 [LOST 12 EVENTS]"}});
+  EXPECT_EQ(gap_in_node_events(events), "node1 is not judged, its trace lost events");
+}
+
+}  // namespace unjudged_deaths_test
+}  // namespace o2lab

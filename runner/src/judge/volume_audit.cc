@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The audits fsck_clean and deleted_files_gone, which read the volumes from the host.
+#include <fmt/ranges.h>
+
+#include "cluster/dlm_line.h"
+#include "judge/audit.h"
+#include "judge/audits.h"
+#include "judge/sbd_record.h"
+
+namespace o2lab {
+
+namespace {
+
+bool had_gfs2_replay(Scene& scene, int volume) {
+  const std::string of_volume = fmt::format(":{}.", gfs2_name(volume));
+  return !scene
+              .timeline([&](const Event& event) {
+                if (!event.is("console", "line")) return false;
+                const std::string text = event.fields.value("text", "");
+                return text.find(of_volume) != std::string::npos &&
+                       text.find(": Journal replayed in ") != std::string::npos;
+              })
+              .empty();
+}
+
+void fsck_after_crash(Scene& scene, AuditResult& result, Deadline until) {
+  result.looked_at = fmt::format("{} volumes, as the crash left them", scene.topology.volumes);
+  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
+    const SharedDisk& disk = scene.cluster->disk(volume);
+    // A case that ended normally would have formatted this volume again.
+    if (is_sbd_disk(disk.path()))
+      result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
+    else
+      audit_crashed_volume(disk, until);
+  }
+}
+
+}  // namespace
+
+void audit_fsck(Scene& scene, AuditResult& result) {
+  if (scene.late) return fsck_after_crash(scene, result, *scene.late);
+  result.looked_at = fmt::format("{} volumes", scene.topology.volumes);
+  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
+    const VolumeFaults faults = check_volume(scene.cluster->disk(volume).path());
+    scene.volume_faults.push_back(faults);
+    if (!faults.damage.empty()) result.findings.push_back(faults.damage);
+    if (!faults.left_by_death.empty()) {
+      const std::string found = fmt::format("volume {}: {}", volume, faults.left_by_death);
+      if (had_gfs2_replay(scene, volume))
+        result.looked_at += fmt::format("; {}, after a death", found);
+      else
+        result.findings.push_back(found);
+    }
+    if (faults.dirty_journals.empty()) continue;
+    if (scene.recovered.count(volume) > 0)
+      result.findings.push_back(fmt::format(
+          "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
+          fmt::join(faults.dirty_journals, " ")));
+    else if (scene.topology.file_system == "gfs2")
+      // fsck.gfs2 -n cannot tell damage from what is in a journal.
+      audit_crashed_volume(scene.cluster->disk(volume), Deadline::of_host(120s));
+  }
+}
+
+void audit_deleted_files(Scene& scene, AuditResult& result) {
+  const bool gfs2 = scene.topology.file_system == "gfs2";
+  int judged = 0;
+  std::string notes;
+  for (int volume = 0; volume < std::ssize(scene.volume_faults); ++volume) {
+    const VolumeFaults& faults = scene.volume_faults[static_cast<size_t>(volume)];
+    if (!faults.dirty_journals.empty()) {
+      notes += fmt::format("; volume {} is not judged: a journal needs a replay", volume);
+    } else if (gfs2 && !faults.orphans.empty() && (scene.had_death || had_gfs2_replay(scene, volume))) {
+      notes += fmt::format("; {}: GFS2 frees the deleted files of a lost node only when it needs the space",
+                           faults.orphans);
+    } else {
+      ++judged;
+      if (!faults.orphans.empty())
+        result.findings.push_back("deleted files keep their space: " + faults.orphans);
+    }
+  }
+  result.looked_at =
+      fmt::format("{} of {} volumes{}", gfs2 ? "unlinked inodes" : "orphan directories", judged, notes);
+  if (judged < scene.topology.volumes) result.outcome = AuditResult::Outcome::skip;
+}
+
+}  // namespace o2lab
