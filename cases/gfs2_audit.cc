@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests of what the judge knows of GFS2.
+// The withdraw of GFS2, and the audits of GFS2 volumes.
 #include "caseapi/lab.h"
 
 namespace o2lab {
@@ -40,6 +40,55 @@ LAB_CASE(Gfs2, WithdrawIsAReportOfTheKernel, OnStack("dlm"), OnFileSystem("gfs2"
   lab.wait_event("the report of node 2", before, 30s, [](const Event& event) {
     return event.node == 2 && event.is("console", name_of(ReportKind::ocfs2_error));
   });
+}
+
+LAB_CASE(
+    Gfs2, OtherNodesContinueAfterAWithdraw, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
+    Guards("a node that cannot write its journal withdraws and leaves the lockspace, and the other nodes "
+           "get its locks")) {
+  lab.expect_report(ReportKind::ocfs2_error, "about to withdraw");
+  lab.record().only_note_reports(": fatal: ");
+  Node& failing = lab.node(1);
+  failing.sh("mkdir /mnt/d && echo kept >/mnt/d/before && sync");
+  const size_t before = lab.events().position();
+  const Undo fault = lab.fault_disk(failing, disk_eio().writes());
+  const auto write = failing.start("echo lost >/mnt/d/f; sync /mnt/d/f");
+  lab.wait_event("node 1 to begin its withdraw", before, 60s, line_of(1, "about to withdraw"));
+  lab.stack().wait_members(lab.nodes({2, 3}), {2, 3}, Deadline::in(60s));
+  EXPECT_EQ(lab.node(2).sh("touch /mnt/d/after && cat /mnt/d/before", 60s), "kept\n");
+  keep_working(lab, lab.nodes({2, 3}));
+  // Linux 6.12.122 oopses in gdlm_lock() when a withdrawn file system is unmounted.
+  lab.kill(failing);
+}
+
+/// Makes /mnt/deleted with indirect blocks and an extended attribute, and keeps it open on `holder` until the
+/// input of the returned process ends.
+std::unique_ptr<RemoteProcess> open_new_file(Lab& lab, Node& holder) {
+  lab.node(1).sh("head -c 4M /dev/zero >/mnt/deleted && setfattr -n user.a -v b /mnt/deleted && sync");
+  auto process = holder.start("exec 3</mnt/deleted && echo open && cat");
+  lab.wait_until("the file to be open", 60s, [&] { return Seen{!process->lines().empty(), "it is not"}; });
+  return process;
+}
+
+LAB_CASE(Gfs2, UnlinkedInodeWithoutADeathIsReported, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
+         Guards("the audit reports a deleted file that GFS2 has not freed although no node died")) {
+  lab.expect_audit("deleted_files_gone", "1 inodes are unlinked and not freed");
+  const auto holder = open_new_file(lab, lab.node(2));
+  // The last node to close a deleted file frees it, unless its mount is read-only. Newer kernels also have
+  // the deleting node try again.
+  lab.node(2).sh("mount -o remount,ro /mnt", 60s);
+  lab.node(1).sh("rm /mnt/deleted", 60s);
+  lab.node(1).sh("mount -o remount,ro /mnt", 60s);
+  holder->close_stdin();
+  holder->wait(Deadline::in(60s));
+}
+
+LAB_CASE(Gfs2, DeletedFileOfADeadNodeIsNoLeak, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
+         Guards("the audits accept the blocks of a deleted file that a dead node had open")) {
+  const auto holder = open_new_file(lab, lab.node(3));
+  lab.node(3).sh("rm /mnt/deleted && sync", 60s);
+  lab.kill(lab.node(3));
+  keep_working(lab);
 }
 
 }  // namespace gfs2_audit_cases
