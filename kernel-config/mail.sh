@@ -15,9 +15,10 @@ usage() {
   cat <<'TEXT'
 usage: mail.sh --into DIR INPUT...
 
-INPUT is a diff, a mail, an mbox (also gzipped), a folder of them, a maildir, a folder with a series file, or - for standard input.
+INPUT is a diff, a mail, an mbox (also gzipped), the output of git log -p, a folder of them, a maildir, a folder with a series file,
+or - for standard input.
 Prints the name of a folder below DIR that holds the patches of the newest version in their order, a file `series` that lists them,
-and about.json. What is left out or missing is said on standard error.
+and about.json. What is left out, replaced, reordered or missing is reported on standard error.
 Exit: 0 read, 2 no patch or a damaged one, 3 the environment failed.
 TEXT
 }
@@ -39,37 +40,38 @@ files_of() {
   fi
 }
 
-header() { # NAME MAIL: unfolded
-  LC_ALL=C awk -v name="$1:" '/^$/ { exit } /^[^ \t]/ { wanted = tolower(substr($0, 1, length(name))) == name; if (wanted) $0 = substr($0, length(name) + 1) }
-    wanted { printf "%s", $0 }' "$2"
+extract_diff() { # from standard input; prints fields of the record
+  DIFF=$work/$mails.diff SECTIONS=$work/sections LC_ALL=C awk -f "$here/mail/diff.awk"
 }
 
-read_mail() { # FILE NAME: adds a line to mails.json, and leaves its diff
-  local code=0 damage='' info='' text=$1
+# read_mail FILE NAME: leaves the mail's diff, and adds its record (see mail/records.jq) to the file records.
+read_mail() {
+  local header info='' date='' diff
   mails=$((mails + 1))
   ((mails <= most_mails)) || die 2 "$2: more than $most_mails mails: give one thread"
-  if [[ $(head -n1 "$1") =~ ^(From\ |[A-Za-z][A-Za-z0-9-]*:) && -n $(header subject "$1")$(header from "$1") ]]; then
-    text=$work/text
+  header=$(LC_ALL=C awk -f "$here/mail/header.awk" "$1")
+  if [[ -z $header ]]; then
+    diff=$(extract_diff <"$1")
+  else
     info=$(LC_ALL=C awk -f "$here/mail/no_html.awk" "$1" |
       git -C "$work" -c mailinfo.scissors=false mailinfo -k --quoted-cr=strip message text 2>"$work/log") ||
       die 2 "$2: not readable as a mail: $(tail -n1 "$work/log")"
-    if [[ $(header content-type "$1") == *text/html* ]]; then html=yes; fi
+    if [[ $header == *$'\nhtml: true'* ]]; then html=yes; fi
+    date=${header%%$'\n'*}
+    date=${date#date_text: }
+    if [[ -n $date ]]; then date=$(date -d "$date" +%s 2>/dev/null) || true; fi
+    diff=$(extract_diff <"$work/text")
+    # An encoded body or attachment has line ends of its own, which may be CR alone.
+    if [[ -z $diff ]] && LC_ALL=C grep -qa $'\r@@ -[0-9]' "$work/message" "$work/text"; then
+      diff=$(cat "$work/message" "$work/text" | tr '\r' '\n' | extract_diff)
+    fi
   fi
-  LC_ALL=C sed 's/\r$//' "$text" | LC_ALL=C awk -f "$here/mail/diff.awk" >"$work/$mails.diff" || code=$?
-  if ((code == 2)); then damage=$(tail -n1 "$work/$mails.diff"); fi
-  jq -nc --argjson number "$mails" --argjson input "$inputs" --arg name "$2" --arg info "$info" --arg damage "$damage" --argjson code "$code" \
-    --arg ids "$(header message-id "$1")" --arg answers "$(header references "$1") $(header in-reply-to "$1")" \
-    --arg sender "$(header from "$1")" --arg date "$(date -d "$(header date "$1")" +%s 2>/dev/null)" --argjson listed "$listed" '
-    def field($key): [$info | split("\n")[] | select(startswith($key + ": "))[($key | length) + 2:]][0] // "";
-    def ids: [scan("<([^<> ]+)>")[]];
-    # A series file has decided what counts, and in which order.
-    {$number, $input, $name, $damage, $sender, has_diff: ($code != 1), author: field("Email"), date: ($date | tonumber? // 0),
-     subject: (field("Subject") | if $listed then sub("^(\\[[^]]*\\] *)+"; "") else . end),
-     ids: ([($ids | ids)[0] // ""] + ($answers | ids))}' >>"$work/mails.json"
+  printf '%s\n' "number: $mails" "input: $inputs" "argument: $arguments" "name: ${2//$'\n'/ }" "listed: $listed" "from_log: $from_log" \
+    "date: $date" ${header:+"$header"} ${diff:+"$diff"} ${info:+"$info"} '' >>"$work/records"
 }
 
 read_file() { # FILE NAME
-  local mail count
+  local mail count from_log=false unit=mail
   [[ -e $1 ]] || die 2 "$2: no such file or folder"
   [[ -r $1 ]] || die 2 "$2: Permission denied"
   inputs=$((inputs + 1))
@@ -80,16 +82,23 @@ read_file() { # FILE NAME
   if [[ ! -s $work/mbox ]]; then return; fi
   rm -rf "$work/split"
   mkdir "$work/split"
-  count=$(git -C "$work" mailsplit -b --mboxrd -osplit mbox 2>"$work/log") || die 2 "$2: not readable as an mbox: $(tail -n1 "$work/log")"
-  ((count <= most_mails)) || die 2 "$2: more than $most_mails mails: give one thread"
+  count=$(SPLIT=$work/split MAX_COMMITS=$most_mails LC_ALL=C awk -f "$here/mail/git_log.awk" "$work/mbox")
+  if [[ -n $count ]]; then
+    from_log=true unit=commit
+    ((count <= most_mails)) || die 2 "$2: more than $most_mails commits: give git log a range"
+  else
+    count=$(git -C "$work" mailsplit -b --mboxrd -osplit mbox 2>"$work/log") || die 2 "$2: not readable as an mbox: $(tail -n1 "$work/log")"
+    ((count <= most_mails)) || die 2 "$2: more than $most_mails mails: give one thread"
+  fi
   for mail in "$work"/split/*; do
-    if ((count > 1)); then read_mail "$mail" "$2, mail $((10#${mail##*/}))"; else read_mail "$mail" "$2"; fi
+    if ((count > 1)); then read_mail "$mail" "$2, $unit $((10#${mail##*/}))"; else read_mail "$mail" "$2"; fi
   done
 }
 
 read_input() {
   local file
   listed=false
+  arguments=$((arguments + 1))
   if [[ $1 == - ]]; then
     read_file /dev/null 'standard input'
   elif [[ -d $1 ]]; then
@@ -102,23 +111,23 @@ read_input() {
 
 # write_series DIR: a patch keeps the name of its file, if it had one of its own.
 write_series() {
-  local number name title file count=0
+  local diff name title file count=0
   mkdir "$1"
-  while IFS= read -r number && IFS= read -r name && IFS= read -r title; do
+  while IFS= read -r diff && IFS= read -r name && IFS= read -r title; do
     count=$((count + 1))
     file=${name##*/}
     if [[ ! $file =~ ^[A-Za-z0-9][A-Za-z0-9._+-]*[.](patch|diff)$ || -e $1/$file ]]; then
       file=$(LC_ALL=C sed -E -e 's/[^A-Za-z0-9_]+/-/g' -e 's/^(.{52}).*/\1/' -e 's/^-|-$//g' <<<"${title:-patch}")
       file=$(printf '%04d-%s.patch' "$count" "$file")
     fi
-    git_style_patch "$work/$number.diff" >"$1/$file"
+    git_style_patch "$work/$diff.diff" >"$1/$file"
     if grep -qE '^(--- |\+\+\+ |diff --git |(rename|copy) (from|to) )(.*[ /])?[.][.]/' "$1/$file"; then
       die 2 "$name: it names a file outside the kernel's tree"
     fi
     printf '%s\n' "$file" >>"$1/series"
-  done < <(jq -r '.patches[] | .number, (.name, .title | gsub("[\n\r]"; " "))' "$work/about.json")
-  jq --rawfile files "$1/series" 'del(.error) | .patches |= [to_entries[] | {title: .value.title, file: ($files | split("\n"))[.key]}]' \
-    "$work/about.json" >"$1/about.json"
+  done < <(jq -r '.patches[] | .diff, (.name, .title | gsub("[\n\r]"; " "))' "$work/about.json")
+  jq --rawfile files "$1/series" '($files | split("\n")) as $files
+    | del(.error) | .patches |= [to_entries[] | {title: .value.title, file: $files[.key]}]' "$work/about.json" >"$1/about.json"
 }
 
 if [[ ${1:-} == -h || ${1:-} == --help ]]; then
@@ -134,10 +143,11 @@ mkdir -p "$into" || die 3 "$into: cannot be made"
 work=$(mktemp -d "$into/mail.XXXXXX")
 work=$(realpath "$work")
 trap 'code=$?; rm -rf "$work"; on_exit $code' EXIT
-mails=0 inputs=0 html=no
-: >"$work/mails.json"
+mails=0 inputs=0 arguments=0 html=no
+mkdir "$work/sections"
+: >"$work/records"
 for input; do read_input "$input"; done
-jq -s -f "$here/mail/choose.jq" "$work/mails.json" >"$work/about.json"
+jq -Rs -L "$here/mail" -f "$here/mail/choose.jq" "$work/records" >"$work/about.json"
 
 error=$(jq -r .error "$work/about.json")
 [[ -z $error ]] || die 2 "$error"
@@ -151,7 +161,8 @@ fi
 write_series "$work/out"
 jq -r '(select(.older_versions != []) | "v\(.version) counts; left out: \(.older_versions | map("v\(.)") | join(", "))"),
   (select(.missing != "") | "missing in the series: part \(.missing)"),
-  (select(.replies_with_diff > 0) | "left out: diffs in replies (\(.replies_with_diff))") | "kernel: " + .' "$work/about.json" >&2
+  (select(.replies_with_diff > 0) | "left out: diffs in replies (\(.replies_with_diff))"),
+  (.remarks[] | gsub("[[:cntrl:]]"; " ")) | "kernel: " + .' "$work/about.json" >&2
 out=$into/$(cd "$work/out" && sha256sum -- * | hash_of)
 # Named by what it holds: if it is there, it is the same.
 [[ -d $out ]] || mv -T "$work/out" "$out" 2>/dev/null || [[ -d $out ]]

@@ -26,6 +26,8 @@ failed=0
 . "$here/test/input.sh"
 # shellcheck source=test/mail.sh
 . "$here/test/mail.sh"
+# shellcheck source=test/threads.sh
+. "$here/test/threads.sh"
 # shellcheck source=test/try.sh
 . "$here/test/try.sh"
 # shellcheck source=test/prefixes.sh

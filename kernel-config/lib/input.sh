@@ -3,13 +3,16 @@
 # Series, patches and fragments as editors, Windows and diff(1) leave them. The user's file is never changed.
 
 unix_text() { # FILE: prints it as UTF-8 with LF after every line
-  local LC_ALL=C mark=
-  read -rN2 mark <"$1" || true
-  if [[ $mark == $'\xff\xfe' || $mark == $'\xfe\xff' ]]; then
+  local LC_ALL=C start='' line_ends=()
+  read -rN4096 start <"$1" || true
+  # Lines that end in CR alone. An editor may have added one LF at the end.
+  start=${start%$'\n'}
+  if [[ $start == *$'\r'?* && $start != *$'\n'* ]]; then line_ends=(-e 's/\r/\n/g'); fi
+  if [[ $start == $'\xff\xfe'* || $start == $'\xfe\xff'* ]]; then
     iconv -f UTF-16 -t UTF-8 "$1" 2>/dev/null || die 2 "$1: damaged UTF-16: save it as UTF-8"
   else
     cat "$1"
-  fi | LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r*$//' -e "\$a\\"
+  fi | LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r*$//' "${line_ends[@]}" -e "\$a\\"
 }
 
 # is_mail PATH: whether it is for mail.sh to read, and no list of patches.
@@ -36,20 +39,23 @@ git_style_patch() {
     function renamed(header, path) {
       return name(header) == "/dev/null" ? header : substr(header, 1, 4) path (match(header, /\t/) ? substr(header, RSTART) : "")
     }
-    { line[NR] = $0 }
-    END {
-      for (i = 1; i <= NR; i++) {
-        if (line[i] ~ /^diff --git / && split(line[i], word, " ") == 4) {
-          line[i] = "diff --git a/" in_tree(word[3], word[3]) " b/" in_tree(word[4], word[4])
-          changes = 1
-        } else if (line[i] ~ /^--- / && line[i + 1] ~ /^\+\+\+ / && line[i + 2] ~ /^@@ /) {
-          old = name(line[i]); new = name(line[i + 1])
-          line[i] = renamed(line[i], "a/" in_tree(old, new))
-          line[i + 1] = renamed(line[i + 1], "b/" in_tree(new, old))
-          changes = 1
-        }
-        print line[i]
+    # A window of three lines, as a patch may be large.
+    function print_first() {
+      if (first ~ /^diff --git / && split(first, word, " ") == 4) {
+        first = "diff --git a/" in_tree(word[3], word[3]) " b/" in_tree(word[4], word[4])
+        changes = 1
+      } else if (first ~ /^--- / && second ~ /^\+\+\+ / && third ~ /^@@ /) {
+        old = name(first); new = name(second)
+        first = renamed(first, "a/" in_tree(old, new))
+        second = renamed(second, "b/" in_tree(new, old))
+        changes = 1
       }
+      print first
+    }
+    function push(text) { first = second; second = third; third = text; if (++pushed > 2) print_first() }
+    { push($0) }
+    END {
+      push(""); push("")
       exit !changes
     }' || die 2 "$1: no unified diff in it: make it by git diff or diff -u"
 }
@@ -74,10 +80,12 @@ converted() {
 # convert_patches ARRAY: replaces the patches that git would have written otherwise. One process finds them: every build asks.
 convert_patches() {
   local -n given=$1
-  local usual i
+  local -A usual=()
+  local path i
   if ((!${#given[@]})); then return; fi
-  usual=$(LC_ALL=C grep -lzP '(?s)\A(?!\xef\xbb\xbf)(?!.*\r\n)(?!.*\n\+\+\+ (?!b/|/dev/null))(.*\n)?(--- a|\+\+\+ b)/.*\n\z' "${given[@]}" 2>/dev/null) || true
+  while IFS= read -r path; do usual[$path]=1; done < <(
+    LC_ALL=C grep -lzP '(?s)\A(?!\xef\xbb\xbf)(?!.*\r\n)(?!.*\n\+\+\+ (?!b/|/dev/null))(.*\n)?(--- a|\+\+\+ b)/.*\n\z' "${given[@]}" 2>/dev/null || true)
   for i in "${!given[@]}"; do
-    if [[ $'\n'$usual$'\n' != *$'\n'"${given[i]}"$'\n'* ]]; then given[i]=$(converted git_style_patch "${given[i]}"); fi
+    if [[ -z ${usual[${given[i]}]:-} ]]; then given[i]=$(converted git_style_patch "${given[i]}"); fi
   done
 }

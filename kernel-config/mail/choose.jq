@@ -1,58 +1,112 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# From the mails in the order of input, {number, input, subject, author, ids, date, has_diff, damage}, to the series that they
-# post. ids[0] is the Message-Id, the others are those of the mails that it answers.
+# From the records of the mails to about.json: the patches to apply, in their order, and what is left out or missing.
 
-def first_match($pattern): [match($pattern; "i").captures[].string];
+include "records";
+include "git_order";
+include "threads";
 
-# "Re: [PATCH v2 3/6] title"
-def with_tags:
-  (.subject | first_match("^\\s*((?:(?:re|aw|sv|fwd?|回复|答复)\\s*[:：]\\s*|\\[[^]]*\\]\\s*)*)(.*)$")) as [$tags, $title]
-  | ($tags // "") as $tags | ($title // "") as $title
-  | ($tags | first_match("[^0-9.]([0-9]{1,4})/([0-9]{1,4})[^0-9.]") | map(tonumber)) as [$part, $parts]
-  | . + {$title, $part, $parts,
-         version: ($tags | first_match("(?:\\b|patch|rfc)v([0-9]{1,3})\\b(?![.])") | .[0] // "1" | tonumber),
-         reply: ($tags | test("(^|[]: ])(re|aw|sv|回复|答复)\\s*[:：]"; "i")), resent: ($tags | test("resend"; "i"))};
+def left_out($reason): map({subject, title, target, version, message_id: .id, $reason});
 
-def in_one_thread($other): any(.ids[]; . != "" and IN($other.ids[]));
+# On {kept, left_out}: leaves out each posting that shares one of its keys with a posting of higher rank.
+def keep_best(keys; rank; $reason):
+  (.kept | map({posting: ., rank: rank, keys: [keys]})) as $entries
+  | ($entries | sort_by(.rank) | map({key: .keys[], rank}) | table(.key)) as $best
+  | ($entries | map(.rank as $rank | {posting, wins: all(.keys[]; lookup($best).rank == $rank)})) as $judged
+  | {kept: ($judged | map(select(.wins).posting)),
+     left_out: (.left_out + ($judged | map(select(.wins | not).posting.patches[]) | left_out($reason)))};
 
-# Two postings are versions of one work.
-def is_like($other):
-  any(.[]; . as $mail | any($other[]; (.title != "" and .title == $mail.title) or in_one_thread($mail)
-                                      or (.parts and $mail.parts and .input == $mail.input and .author == $mail.author)));
+def title_key: select(.title != "") | .title | ascii_downcase;
+def work_keys: .patches[] | ["title", title_key], ["thread", .thread];
 
-def is_copy_of($later):
-  (.ids[0] != "" and .ids[0] == $later.ids[0] and .number < $later.number)
-  or (.title == $later.title and .version == $later.version and .part == $later.part and .parts == $later.parts
-      and (.parts or $later.resent) and [.resent, .date, .number] < [$later.resent, $later.date, $later.number]);
+def keep_newest_version:
+  keep_best(work_keys, (.patches[] | select(.parts) | ["series", .input, .author]); .version; "older_version");
+
+# Mainline, or else the newest stable kernel.
+def keep_one_target: keep_best(work_keys; .target | if . == "" then [1] else [0, [scan("[0-9]+") | tonumber]] end; "backport");
+
+# Commits may share a title ("wip"), so outside a thread only the date of posting or RESEND shows that a patch was sent again.
+def keep_newest_of_title:
+  keep_best(.patches[] | title_key as $title | [.thread, $title], (select(.parts) | [.part, .parts, $title]);
+            [.batch, .has_cover, (.patches | map(age_rank) | max)]; "sent_again")
+  | keep_best(.patches[] | select(.parts or .listed or .from_log | not) | title_key;
+              .patches[0] | [if .sent then .date else 0 end, .resent]; "sent_again");
+
+# Adds `batch`, the time at which the sender began to post: git send-email dates the mails of one call a second apart.
+def with_batches:
+  group_by([.thread, .sender])
+  | map(foreach sort_by(.date)[] as $posting (null; $posting + {batch: (if . and $posting.date - .date <= 60 then .batch else $posting.date end)}));
+
+# As in b4, a series comes before single patches, a single patch of another sender is a suggestion, and a later one of the same
+# sender is a new version. Mails that the user names one by one are all wanted.
+def keep_one_of_thread($starters):
+  keep_best(.patches[0] | select(.sent) | [.thread, .argument];
+            if .parts then [1, .has_cover, -.batch] else [0, .sender == (.thread | lookup($starters).sender), .batch] end; "other_patch");
+
+def describe_posting($covers):
+  . + (.patches[0] | {parts, target, thread, sender})
+  + {version: (.patches | map(.version) | max), number: (.patches + .replaced | map(.number) | min),
+     date: (.patches + .replaced | map(.date) | min), has_cover: any(.patches[]; [.anchor, .parts] | lookup($covers))};
 
 # [1, 2, 3, 7] -> "1-3, 7"
 def ranges:
-  reduce .[] as $n ([]; if length > 0 and .[-1][1] == $n - 1 then .[-1][1] = $n else . + [[$n, $n]] end)
-  | map(if .[0] == .[1] then "\(.[0])" else "\(.[0])-\(.[1])" end) | join(", ");
+  . as $numbers | [range(length)] | group_by($numbers[.] - .) | map(map($numbers[.]) | if length == 1 then "\(.[0])" else "\(.[0])-\(.[-1])" end)
+  | join(", ");
 
-def missing:
-  select(.[0].parts) | .[0].parts as $parts | [range(1; $parts + 1)] - map(.part)
-  | select(length > 0) | "\(ranges) of \($parts)";
+def count_of($noun): "\(length) \($noun)\(if length == 1 then "" else "s" end)";
 
-map(with_tags) as $mails
+def first_title: "\"\(.[0].title)\"" + if length > 1 then " and \(length - 1) more" else "" end;
+
+# What the keys older_versions, missing and replies_with_diff do not say. The most important comes first, as the answer of `try` has little room.
+def remarks($mails):
+  def with_reason($reason): .left_out | map(select(.reason == $reason)) | select(length > 0);
+  (.kept | map(.patches[])) as $patches | ($patches | map(.version) | max) as $version
+  | (.kept[] | .version as $newest | .patches | map(select(.version < $newest)) | group_by(.version)[]
+     | "Not sent again as v\($newest), so taken from v\(.[0].version): part \(map(.part) | ranges)."),
+    (with_reason("backport") | "Left out: the backport for \(map(.target) | unique | join(", "))."),
+    (with_reason("other_patch") | "Left out: \(first_title) from the same thread."),
+    (with_reason("sent_again") | "Sent more than once, and the newest is used: \(first_title)."),
+    ($mails | map(select(.part == 0 and is_posted).version) | max | select(. > $version) | "The input has only the cover letter of v\(.)."),
+    (.kept | group_by(.thread) | map(select(length > 1))[0] | values | "One thread has \(length) separate patches or series; all are applied."),
+    (.kept | map(.patches[] | select(.parts or .listed or .from_log or .title == "" | not)) | group_by(.title) | map(select(length > 1))[0] | values
+     | "\(length) patches have the title \"\(.[0].title)\"; all are applied."),
+    ($patches | map(select(.reversed)) | select(length > 0) | "Reversed the order of \(count_of("commit")) from git log, to apply the oldest first."),
+    (with_reason("no_diff") | "Left out: \(count_of("commit")) without a diff."),
+    (select(any(.kept[]; .replaced == [] and (.patches | map(.number) | . != sort))) | "Sorted the mails by their part numbers."),
+    (with_reason("duplicate") | "Left out: \(count_of("duplicate mail")).");
+
+parse_records | oldest_commit_first
+| group_by(if .id == "" then .number else .id end) as $copies
+| ($copies | map(last) | sort_by(.number) | with_threads | with_versions | with_part_numbers | with_anchors) as $mails
+| ($mails | map(select(.part == 0 and is_posted))) as $covers
+| ($covers | table([.id, .parts])) as $cover_table
 | ($mails | map(select(.has_diff and .part != 0))) as $diffs
 # A diff in a reply is a suggestion, unless there is nothing else.
 | ($diffs | map(select(.reply | not))) as $posted
-| (if $posted == [] then $diffs | sort_by(.date) | .[-1:] | map(.part = null | .parts = null) else $posted end) as $taken
-| ($taken | map(select(. as $mail | any($taken[]; . as $later | $mail | is_copy_of($later)) | not))
-   # Two series of one length follow each other.
-   | . as $all | map(. as $mail | .turn = ($all | map(select(.number < $mail.number and [.version, .part, .parts] == [$mail | .version, .part, .parts])) | length))
-   | group_by(if .parts then [.version, .parts, .turn] else .number end) | sort_by(map(.number) | min)) as $postings
-| ($postings | map(select(. as $own | any($postings[]; .[0].version > $own[0].version and is_like($own)) | not) | sort_by(.part))) as $newest
-| ($newest | add // []) as $patches
+| (if $posted == [] then $diffs | sort_by(.date) | .[-1:] | map(. + {part: null, parts: null}) else $posted end) as $taken
+| ($taken | group_postings | merge_resent_parts($mails) | map(describe_posting($cover_table)) | with_batches) as $postings
+| {kept: $postings,
+   left_out: (($copies | map(.[:-1][] | select(.has_diff)) | left_out("duplicate"))
+              + ($mails | map(select(.from_log and (.has_diff | not))) | left_out("no_diff"))
+              + ($postings | map((.patches | table(.part)) as $newest | .replaced[]
+                                 | .version as $own | (.part | lookup($newest).version) as $version
+                                 | [.] | left_out(if $own < $version then "older_version" else "sent_again" end)[])))}
+| keep_newest_version | keep_one_target
+| (.kept | sort_by([.date, .number]) | reverse | table(.thread)) as $starters
+| keep_newest_of_title | keep_one_of_thread($starters)
+| . + {kept: (.kept | sort_by(.number))}
+| (.kept | map(.patches[])) as $patches
 | ($patches | map(.version) | max) as $version
-| ($mails | map(select(.part == 0 and (.reply | not) and .version == $version)) | last) as $cover
-| {title: (($cover // $patches[0]).title // ""), $version,
-   message_id: (($cover // $patches[0]).ids[0] // ""),
-   older_versions: ([$postings[][] | select(.number | IN($patches[].number) | not).version] | unique),
+| (($patches | map([.anchor, .parts] | lookup($cover_table) | values) | max_by(.version))
+   // ($covers | map(select(.version == $version and .target == $patches[0].target)) | last) // $patches[0]) as $head
+| {title: ($head.title // ""), $version, message_id: ($head.id // ""),
+   # A version that still supplies parts is not left out.
+   older_versions: ((.left_out | map(select(.reason == "older_version").version) | unique)
+                    - (.kept | map(.version as $newest | .patches[].version | select(. < $newest)) | unique)),
    replies_with_diff: (($diffs | length) - ($taken | length)),
-   missing: ([$newest[] | missing] | join("; ")),
+   missing: ([.kept[] | .parts as $parts | .patches | missing_parts | select(length > 0) | "\(ranges) of \($parts)"] | join("; ")),
+   remarks: [remarks($mails)],
+   left_out: (.left_out | map({subject, message_id, reason})),
    # The same for all mails of one posting; empty for a patch that stands alone.
-   posting: ($patches[0] // {} | if .parts and .parts > 1 then "\(.sender) v\(.version) of \(.parts) \(.ids[1] // .ids[0])" else "" end),
-   error: ([$patches[] | select(.damage != "") | "\(.name): \(.damage)"][0] // ""),
-   patches: ($patches | map({number, title, name}))}
+   posting: ($patches[0] // {} | if .parts > 1 then "\(.sender) v\(.version) of \(.parts) \(.references[0] // .id)" else "" end),
+   error: ([$patches[] | select(.damage) | "\(.name): \(.damage)"][0] // ""),
+   patches: ($patches | map({diff, title, name}))}

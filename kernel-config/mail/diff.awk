@@ -1,77 +1,116 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# Prints the unified diff in a text and nothing else: patch(1) would also take a script for ed. Exits with 1 if there is none,
-# and with 2 and the reason as the last line if it is damaged.
+# Copies the unified diff in a text, and nothing else, to the file $DIFF: patch(1) would also take a script for ed.
+# Prints fields of the mail's record: "has_diff", "damage" with the reason if the diff is damaged, and "blobs" with the
+# OLD..NEW ids of its first files. Three lines are in memory at a time; the sections are kept in the folder $SECTIONS.
 
-function refuse(reason) {
-  print reason
-  exit 2
+function read_line(   text) {
+  if ((getline text) <= 0) return ""
+  lines_read++
+  sub(/\r$/, "", text)
+  return text
 }
 
-function wrapped(number) {
-  refuse("the mail program wrapped or changed a line of the diff for " file ", at \"" substr(line[number], 1, 40) \
+function advance() {
+  previous = line; line = second; second = third; third = read_line()
+  number++
+}
+
+function refuse(reason) {
+  print "has_diff: true\ndamage: " reason
+  exit
+}
+
+function refuse_wrapped(text) {
+  refuse("the mail program wrapped or changed a line of the diff for " file ", at \"" substr(text, 1, 40) \
     "\": ask for it by git send-email, or take the mail from lore")
+}
+
+function section_file(section) { return ENVIRON["SECTIONS"] "/" section }
+
+function take_line() {
+  print line >spool
+  bytes += length(line) + 1
+  advance()
 }
 
 function size(range) { return range ~ /,/ ? substr(range, index(range, ",") + 1) + 0 : 1 }
 
-# Takes the hunk that begins at line i, and leaves i behind it.
-function hunk(   word, old, new, mark) {
-  split(line[i], word, " ")
+function is_hunk_header(text) { return text ~ /^@@ -[0-9,]+ \+[0-9,]+ @@/ }
+
+function take_hunk(   word, old, new, mark) {
+  split(line, word, " ")
   old = size(word[2]); new = size(word[3])
-  section = section line[i] "\n"
-  for (i++; old > 0 || new > 0 || line[i] ~ /^\\ /; i++) {
+  last_hunk = line
+  for (take_line(); old > 0 || new > 0 || line ~ /^\\ /; take_line()) {
     # Editors drop the empty lines at the end of a text.
-    if (i > NR && (old != new || old > 3)) refuse("the diff for " file " ends in the middle of a hunk: the mail is cut off")
+    if (number > lines_read && (old != new || old > 3)) refuse("the diff for " file " ends in the middle of a hunk: the mail is cut off")
     # No-break spaces of a mail that was HTML once.
-    if (line[i] ~ /^[-+ ]?\302\240/) gsub(/\302\240/, " ", line[i])
-    if (line[i] == "" || line[i] ~ /^\t/) line[i] = " " line[i]
-    mark = substr(line[i], 1, 1)
+    if (line ~ /^[-+ ]?\302\240/) gsub(/\302\240/, " ", line)
+    if (line == "" || line ~ /^\t/) line = " " line
+    mark = substr(line, 1, 1)
     if (mark == " " || mark == "-") old--
     if (mark == " " || mark == "+") new--
-    if (old < 0 || new < 0 || index(" -+\\", mark) == 0) wrapped(i)
-    section = section line[i] "\n"
+    if (old < 0 || new < 0 || index(" -+\\", mark) == 0) refuse_wrapped(line)
   }
   # patch(1) would drop such a line without a word.
-  if (line[i] ~ /^[-+]/ && line[i] !~ /^(-+ ?$|--- |--[^ \t])/) wrapped(i)
+  if (line ~ /^[-+]/ && line !~ /^(-+ ?$|--- |--[^ \t])/) refuse_wrapped(line)
+}
+
+function files_equal(one, other,   a, b, equal) { # of one size
+  for (equal = 1; equal && (getline a <one) > 0 && (getline b <other) > 0;) equal = (a "" == b "")
+  close(one); close(other)
+  return equal
 }
 
 # The same diff may be in the text and in an attachment.
-function end_section() {
-  if (changes && !(section in seen)) out = out section
-  seen[section]
-  section = ""; changes = 0; in_header = 0
+function is_repeated(key,   i) {
+  for (i = 1; i <= count[key]; i++) if (files_equal(spool, section_file(similar[key, i]))) return 1
+  return 0
 }
 
-{ line[NR] = $0 }
+function end_section(   key, text) {
+  close(spool)
+  key = file SUBSEP last_hunk SUBSEP bytes
+  if (changes && !is_repeated(key)) {
+    while ((getline text <spool) > 0) print text >ENVIRON["DIFF"]
+    close(spool)
+    similar[key, ++count[key]] = sections++
+    spool = section_file(sections)
+  }
+  changes = in_header = bytes = 0; last_hunk = ""
+}
 
-END {
-  for (i = 1; i <= NR;) {
-    if (line[i] ~ /^diff --git /) {
+BEGIN {
+  spool = section_file(sections = 0)
+  second = read_line(); third = read_line()
+  for (advance(); number <= lines_read;) {
+    if (line ~ /^diff --git /) {
       end_section()
-      section = line[i] "\n"; in_header = 1
-      file = line[i++]; sub(/.* (b\/)?/, "", file)
-    } else if (in_header && line[i] ~ /^(GIT binary patch|Binary files |(new file |old |new )mode 1[26]0000|index .* 1[26]0000$)/) {
+      file = line; sub(/.* (b\/)?/, "", file)
+      in_header = 1
+      take_line()
+    } else if (in_header && line ~ /^(GIT binary patch|Binary files |(new file |old |new )mode 1[26]0000|index .* 1[26]0000$)/) {
       refuse(file " is a binary file or a link: only changes to text are taken")
-    } else if (in_header && line[i] ~ /^(index|(old|new|new file|deleted file) mode|(dis)?similarity index|(rename|copy) (from|to)) /) {
-      if (line[i] ~ /^(rename|copy) /) changes = 1
-      section = section line[i++] "\n"
-    } else if (line[i] ~ /^--- / && line[i + 1] ~ /^\+\+\+ / && line[i + 2] ~ /^@@ -[0-9,]+ \+[0-9,]+ @@/) {
+    } else if (in_header && line ~ /^(index|(old|new|new file|deleted file) mode|(dis)?similarity index|(rename|copy) (from|to)) /) {
+      if (line ~ /^(rename|copy) /) changes = 1
+      if (sections < 20 && match(line, /^index [0-9a-f]+\.\.[0-9a-f]+/)) blobs = blobs substr(line, 6, RLENGTH - 5)
+      take_line()
+    } else if (line ~ /^--- / && second ~ /^\+\+\+ / && is_hunk_header(third)) {
       if (!in_header) end_section()
       # As the mm tree names the old file.
-      sub(/~[^\/\t]*/, "", line[i])
-      file = substr(line[i + (line[i + 1] !~ /\/dev\/null/)], 5); sub(/\t.*/, "", file); sub(/^[ab]\//, "", file)
-      section = section line[i] "\n" line[i + 1] "\n"
-      for (i += 2; line[i] ~ /^@@ -[0-9,]+ \+[0-9,]+ @@/;) hunk()
+      sub(/~[^\/\t]*/, "", line)
+      file = substr(second ~ /\/dev\/null/ ? line : second, 5); sub(/\t.*/, "", file); sub(/^[ab]\//, "", file)
+      take_line(); take_line()
+      while (is_hunk_header(line)) take_hunk()
       changes = 1
       end_section()
-    } else if (line[i] ~ /^@@ -[0-9,]+ \+[0-9,]+ @@/ && file != "") {
+    } else if (file != "" && is_hunk_header(line)) {
       # A hunk that belongs to no file: the lines before it were not what their header counted.
-      wrapped(i - 1)
+      refuse_wrapped(previous)
     } else {
-      i++
+      advance()
     }
   }
   end_section()
-  printf "%s", out
-  exit out == ""
+  if (sections) print "has_diff: true\nblobs:" blobs
 }

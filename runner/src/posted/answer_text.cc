@@ -345,6 +345,7 @@ class AnswerWriter {
       text += fmt::format(" This is v{}.", posting.version);
     if (posting.replies_with_diff > 0) text += " Diffs in replies are left out.";
     out_.say(text + how_it_applies(), 3);
+    out_.say(fmt::format("{}", fmt::join(posting.remarks, " ")), room_ > 0 ? 4 : 1);
   }
 
   void about_base() {

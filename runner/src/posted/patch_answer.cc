@@ -145,6 +145,8 @@ nlohmann::json answer_json(const PatchAnswer& answer) {
             {"version", posting.version},
             {"older_versions", posting.older_versions},
             {"missing", posting.missing},
+            {"remarks", posting.remarks},
+            {"left_out", posting.left_out},
             {"patches", posting.titles}}},
           {"base",
            {{"name", answer.base}, {"version", answer.version}, {"description", answer.base_description}}},

@@ -226,13 +226,21 @@ To repeat: o2lab try rest.mbx
 )");
 }
 
+TEST(PatchAnswer, ReportsWhatWasLeftOutOfTheInput) {
+  PatchAnswer answer = tried();
+  answer.posting.remarks = {"Left out: the backport for 6.12.y."};
+  answer.posting.left_out = {{"[PATCH 6.12.y] ocfs2: free the rest", "id@example.org", "backport"}};
+  EXPECT_NE(answer_text(answer).find("\nLeft out: the backport for 6.12.y.\n"), std::string::npos);
+  EXPECT_EQ(answer_json(answer).at("posting").at("left_out").at(0).at("reason"), "backport");
+}
+
 TEST(PatchAnswer, NothingMakesItTooLong) {
   std::string wide = "\x1b[31m\xff\r";
   for (int i = 0; i < 300; ++i) wide += i % 50 == 0 ? " " : "ä";
   for (const auto state : {Difference::State::sure, Difference::State::unsure, Difference::State::chance}) {
     PatchAnswer answer = tried();
     answer.posting.title = answer.posting.missing = answer.fit.made_for = answer.base = wide;
-    answer.posting.titles = answer.warnings = std::vector<std::string>(30, wide);
+    answer.posting.titles = answer.posting.remarks = answer.warnings = std::vector<std::string>(30, wide);
     answer.way = answer.fit.left_out = {wide, wide, wide};
     answer.cases_left_out = {{wide, 1000}};
     answer.further_cases = 1000;
@@ -242,7 +250,8 @@ TEST(PatchAnswer, NothingMakesItTooLong) {
     answer.findings.differences.assign(30, differs(state, 5));
     answer.findings.differences[0].failure.name = answer.findings.differences[0].finding.seen = wide;
     answer.findings.first_blamed = answer.findings.last_blamed = 30;
-    for (int i = 0; i < 100; ++i) answer.lines.push_back(line(i, std::vector<std::string>(i % 2, "A.a")));
+    for (int i = 0; i < 100; ++i)
+      answer.lines.push_back(line(i, std::vector<std::string>(i % 2 == 0 ? 0 : 1, "A.a")));
     const std::string text = answer_text(answer);
     EXPECT_EQ(text, xml_chars(text));
     EXPECT_TRUE(text.ends_with(answer.repeat + "\n")) << text;

@@ -50,6 +50,8 @@ Posting read_posting(const fs::path& repository, const std::vector<std::string>&
   about.at("older_versions").get_to(out.older_versions);
   about.at("replies_with_diff").get_to(out.replies_with_diff);
   about.at("missing").get_to(out.missing);
+  about.at("remarks").get_to(out.remarks);
+  about.at("left_out").get_to(out.left_out);
   about.at("posting").get_to(out.posting);
   for (const nlohmann::json& patch : about.at("patches"))
     out.titles.push_back(patch.value(patch.value("title", "").empty() ? "file" : "title", ""));

@@ -12,15 +12,24 @@
 
 namespace o2lab {
 
+/// A patch of the input that is not applied.
+struct LeftOutMail {
+  std::string subject, message_id;
+  std::string reason;  ///< older_version, sent_again, backport, other_patch, duplicate or no_diff
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(LeftOutMail, subject, message_id, reason)
+
 /// What the mails post: about.json of kernel-config/mail.sh.
 struct Posting {
   std::string title, message_id;
   int version = 1;
   std::vector<int> older_versions;
   int replies_with_diff = 0;
-  std::string missing;              ///< "2-3 of 6"
-  std::string posting;              ///< the same for all mails of a series; empty for a single patch
-  std::vector<std::string> titles;  ///< of the patches; for a bare diff the name of its file
+  std::string missing;               ///< "2-3 of 6"
+  std::string posting;               ///< the same for all mails of a series; empty for a single patch
+  std::vector<std::string> titles;   ///< of the patches; for a bare diff the name of its file
+  std::vector<std::string> remarks;  ///< sentences on what else was left out, replaced or reordered
+  std::vector<LeftOutMail> left_out;
   fs::path dir;
 };
 
