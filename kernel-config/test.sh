@@ -28,6 +28,8 @@ failed=0
 . "$here/test/mail.sh"
 # shellcheck source=test/threads.sh
 . "$here/test/threads.sh"
+# shellcheck source=test/large_input.sh
+. "$here/test/large_input.sh"
 # shellcheck source=test/try.sh
 . "$here/test/try.sh"
 # shellcheck source=test/prefixes.sh

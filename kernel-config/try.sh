@@ -60,24 +60,26 @@ choose_base() {
 }
 
 compiled_part() { # PATCH
-  awk -v unwanted="^[ab]/($not_compiled)" '{ line[NR] = $0 }
-    END {
-      for (i = 1; i <= NR; i++) {
-        split(line[i], word, /[ \t]/)
-        if (line[i] ~ /^diff --git /) { path = word[4]; header = 1 }
-        if (line[i] ~ /^--- / && line[i + 1] ~ /^\+\+\+ / && line[i + 2] ~ /^@@ /) {
-          if (word[2] == "/dev/null") split(line[i + 1], word, /[ \t]/)
-          if (!header) path = word[2]
-          header = 0
-        }
-        if (path !~ unwanted) print line[i]
+  awk -v unwanted="^[ab]/($not_compiled)" '
+    # A window of three lines, as a patch may be large.
+    function print_first() {
+      if (first ~ /^diff --git /) { split(first, word, /[ \t]/); path = word[4]; header = 1 }
+      if (first ~ /^--- / && second ~ /^\+\+\+ / && third ~ /^@@ /) {
+        split(first, word, /[ \t]/)
+        if (word[2] == "/dev/null") split(second, word, /[ \t]/)
+        if (!header) path = word[2]
+        header = 0
       }
-    }' "$1"
+      if (path !~ unwanted) print first
+    }
+    function push(text) { first = second; second = third; third = text; if (++pushed > 2) print_first() }
+    { push($0) }
+    END { push(""); push("") }' "$1"
 }
 
-difference() { # OLD_DIR NEW_DIR OPTION
+difference() { # OLD_DIR NEW_DIR OPTION PATH...
   local path old new
-  for path in "${paths[@]}"; do
+  for path in "${@:4}"; do
     old=("a/$path" "$1/$path") new=("b/$path" "$2/$path")
     if [[ ! -f ${old[1]} ]]; then old=(/dev/null /dev/null); fi
     if [[ ! -f ${new[1]} ]]; then new=(/dev/null /dev/null); fi
@@ -85,16 +87,23 @@ difference() { # OLD_DIR NEW_DIR OPTION
   done
 }
 
-# fit PATCH FROM OPTION...: leaves in $dir/next what the patch makes of the folder FROM.
+# fit PATCH FROM OPTION...: sets fit_paths[] to the files that the patch names, and leaves in $dir/next what it makes of those in the
+# folder FROM. To copy the files of the whole series for each patch would take quadratic time.
 fit() {
+  local path present=()
+  mapfile -t fit_paths < <(touched_paths "$1")
+  for path in "${fit_paths[@]}"; do
+    if [[ -f $2/$path ]]; then present+=("$path"); fi
+  done
   rm -rf "$dir/next"
-  cp -r "$2" "$dir/next"
+  mkdir "$dir/next"
+  if ((${#present[@]})); then env -C "$2" cp --parents -t "$dir/next" -- "${present[@]}" || exit 3; fi
   patch -p1 -f -u --no-backup-if-mismatch -r - -d "$dir/next" -i "$1" "${@:3}" </dev/null >"$dir/patch.log" 2>&1
 }
 
 take_next() { # DIR
-  rm -rf "$1"
-  mv "$dir/next" "$1"
+  env -C "$1" rm -f -- "${fit_paths[@]}"
+  cp -rf "$dir/next/." "$1"
 }
 
 is_all_in() {
@@ -144,7 +153,7 @@ apply_one() {
       match($0, /offset -?[0-9]+/) { n = substr($0, RSTART + 7, RLENGTH - 7) + 0; if (n < 0) n = -n; if (n > offset) offset = n }
       match($0, /fuzz [0-9]/) { n = substr($0, RSTART + 5, 1) + 0; if (n > fuzz) fuzz = n }
       END { printf "{\"offset\": %d, \"fuzz\": %d, \"loose_blanks\": %s}\n", offset, fuzz, loose }' "$dir/patch.log" >>"$dir/fits.json"
-    difference "$dir/new" "$dir/next" -u >"$dir/exact/${patch##*/}"
+    difference "$dir/new" "$dir/next" -u "${fit_paths[@]}" >"$dir/exact/${patch##*/}"
     take_next "$dir/new"
     return
   done
@@ -174,7 +183,7 @@ apply() { # SERIES_DIR
   for ((number = 1; number <= ${#given[@]}; number++)); do
     if [[ -s ${given[number - 1]} ]]; then apply_one "$number"; else : >"$dir/exact/${given[number - 1]##*/}"; fi
   done
-  difference "$dir/old" "$dir/new" -U0 >"$dir/changes.diff"
+  difference "$dir/old" "$dir/new" -U0 "${paths[@]}" >"$dir/changes.diff"
   if [[ -s $dir/changes.diff ]]; then finish applies; else finish no_change; fi
 }
 

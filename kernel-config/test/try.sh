@@ -38,6 +38,15 @@ test_try_fits() {
   expect_same 'the first two' "$(jq -c '[.patches[].name]' "$repo/build/kernel/${out##*: }/build.json")" '["0001-0.diff"]'
 }
 
+test_try_follows_files_through_a_series() {
+  fresh try_follows_files_through_a_series
+  local create=$'--- /dev/null\n+++ b/fs/ocfs2/sub/new.c\n@@ -0,0 +1 @@\n+int one;' remove=$'--- a/fs/ocfs2/moved.c\n+++ /dev/null\n@@ -1 +0,0 @@\n-int one;'
+  local rename=$'diff --git a/fs/ocfs2/sub/new.c b/fs/ocfs2/moved.c\nsimilarity index 100%\nrename from fs/ocfs2/sub/new.c\nrename to fs/ocfs2/moved.c'
+  expect_fit .outcome applies "$create" "$(diff_of 5)" "$rename"
+  expect_same 'changed files' "$(grep '^+++' "$repo/my try/changes.diff" | xargs)" '+++ b/fs/ocfs2/moved.c +++ b/fs/ocfs2/super.c'
+  expect_fit .outcome no_change "$create" "$rename" "$remove"
+}
+
 test_try_announces_a_whole_kernel() {
   fresh try_announces_a_whole_kernel
   expect_fit .outcome applies "$(diff_of 5)"

@@ -19,6 +19,7 @@ class SourceCode {
   explicit SourceCode(const std::string& text) {
     std::istringstream in(text);
     for (std::string line; std::getline(in, line);) lines_.push_back(without_comments(line));
+    find_surroundings();
   }
 
   bool has(int line) const { return line >= 1 && line <= static_cast<int>(lines_.size()); }
@@ -31,20 +32,33 @@ class SourceCode {
   }
 
   ChangedLine describe(const std::string& file, int line) const {
-    ChangedLine out{file, line, line, "", 0, 0};
-    while (out.statement > 1 && goes_on(out.statement - 1)) --out.statement;
-    int brace = line;
-    while (brace >= 1 && !at(brace).starts_with('{') && !at(brace).starts_with('}')) --brace;
-    if (brace < 1 || at(brace).starts_with('}')) return out;
-    for (int head = brace - 1; head >= 1 && !is_empty(head) && out.function.empty(); --head) {
-      out.function = name_in(at(head));
-      if (!out.function.empty()) out.head = head;
-    }
-    if (!out.function.empty()) out.entry = brace;
-    return out;
+    const Surroundings& around = surroundings_.at(static_cast<size_t>(line - 1));
+    return {file,         line,       around.statement, around.head == 0 ? "" : name_in(at(around.head)),
+            around.entry, around.head};
   }
 
  private:
+  /// Line numbers, as in ChangedLine.
+  struct Surroundings {
+    int statement = 0, entry = 0, head = 0;
+  };
+
+  /// One pass for all lines: a search backwards from each line would take quadratic time in a long table.
+  void find_surroundings() {
+    Surroundings around;
+    int last_name = 0;  // since the last empty line
+    for (int line = 1; has(line); ++line) {
+      if (line == 1 || !goes_on(line - 1)) around.statement = line;
+      if (at(line).starts_with('{') || at(line).starts_with('}')) {
+        around.head = at(line).starts_with('{') ? last_name : 0;
+        around.entry = around.head == 0 ? 0 : line;
+      }
+      surroundings_.push_back(around);
+      if (is_empty(line)) last_name = 0;
+      if (!name_in(at(line)).empty()) last_name = line;
+    }
+  }
+
   const std::string& at(int line) const { return lines_.at(static_cast<size_t>(line - 1)); }
 
   /// Whether the statement on this line continues on the next one.
@@ -84,6 +98,7 @@ class SourceCode {
   }
 
   std::vector<std::string> lines_;
+  std::vector<Surroundings> surroundings_;
   bool in_comment_ = false;
 };
 

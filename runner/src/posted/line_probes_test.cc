@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <ctime>
+
 #include "base/process.h"
 #include "base/temporary_dir.h"
 #include "posted/patch_memory.h"
@@ -48,6 +50,18 @@ TEST(ChangedLines, WhatIsRemovedStandsBetweenItsNeighbours) {
   EXPECT_EQ(numbers("@@ -14 +13,0 @@\n-\t*p = 1;\n"), (std::vector{13, 15}));
   EXPECT_EQ(numbers("@@ -11 +10,0 @@\n-\t\tput(a);\n"), std::vector{10});
   EXPECT_EQ(numbers("@@ -14,2 +13,0 @@\n-\t/* only\n-\t * words */\n"), std::vector<int>{});
+}
+
+// A search backwards from each line would take a billion steps, which is minutes.
+TEST(ChangedLines, LargeHunkTakesLinearTime) {
+  std::string source = "int fill(void)\n{\n\tint table[] = {\n";
+  for (int i = 0; i < 50'000; ++i) source += "\t\t1,\n";
+  const std::clock_t start = std::clock();
+  const std::vector<ChangedLine> lines =
+      changed_lines("+++ b/a.c\n@@ -3,0 +4,50000 @@\n", [&](const std::string&) { return source; });
+  EXPECT_LT(std::clock() - start, 20 * CLOCKS_PER_SEC);
+  ASSERT_EQ(lines.size(), 50'000U);
+  EXPECT_EQ(lines.back(), (ChangedLine{"a.c", 50'003, 4, "fill", 2, 1}));
 }
 
 TEST(LineProbes, PlacesComeFromTheLineTable) {
