@@ -142,20 +142,13 @@ add_dependencies(o2lab_test o2lab_filter o2lab_qemu_clock)
 
 # Most of the time of a cold build goes into reading these headers; every file that is not a test of its own uses most of them.
 if(O2LAB_PCH)
-  target_precompile_headers(o2lab_busy PRIVATE <base/precompiled.h>)
-  target_precompile_headers(o2lab_core PRIVATE <base/precompiled.h> <gtest/gtest.h>)
-  file(SHA256 ${CMAKE_SOURCE_DIR}/src/base/precompiled.h text)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/base/precompiled.h)
-  # clang writes paths of this checkout into them, so ccache takes these words for their content (CCACHE_PCH_EXTSUM).
-  # CMake would also name the header by its absolute path, which keeps ccache from serving another checkout.
+  include(pch.cmake)
+  checked_precompile_headers(o2lab_busy <base/precompiled.h>)
+  checked_precompile_headers(o2lab_core <base/precompiled.h> <gtest/gtest.h>)
+  # CMake would name the header by its absolute path, which keeps ccache from serving another checkout.
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)
   endif()
-  foreach(target o2lab_busy o2lab_core)
-    get_target_property(headers ${target} PRECOMPILE_HEADERS)
-    file(CONFIGURE OUTPUT CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum
-         CONTENT "${CMAKE_CXX_COMPILER_VERSION} ${CMAKE_BUILD_TYPE} ${O2LAB_SANITIZE} ${headers} ${text} ${fmt_VERSION} ${nlohmann_json_VERSION} ${GTest_VERSION}\n")
-  endforeach()
   target_precompile_headers(o2lab_test REUSE_FROM o2lab_core)
   target_precompile_headers(o2lab REUSE_FROM o2lab_core)
 endif()

@@ -51,5 +51,6 @@ if(O2MEMBER_TESTS)
   add_executable(o2member_test ${TESTS} test/fake_crm.cc test/fake_host.cc test/watch_bus.cc)
   target_link_libraries(o2member_test PRIVATE o2member_core GTest::gmock GTest::gtest_main)
   # Every test reads these, and they take most of the time.
-  target_precompile_headers(o2member_test PRIVATE <filesystem> <gmock/gmock.h> <gtest/gtest.h>)
+  include(../../runner/pch.cmake)
+  checked_precompile_headers(o2member_test <filesystem> <gmock/gmock.h> <gtest/gtest.h>)
 endif()
