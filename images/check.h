@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-/* The whole test framework of images/: CHECK in a test, RESULT() as main's return value. test.sh adds the
- * counts up. */
+/* The whole test framework of images/: CHECK in a test, RESULT() as main's return value. A program that
+ * has checked nothing fails. */
 static int checks_passed;
 static int checks_failed;
 
@@ -18,4 +18,4 @@ static int checks_failed;
     }                                                                \
   } while (0)
 
-#define RESULT() (printf("passed %d failed %d\n", checks_passed, checks_failed), checks_failed != 0)
+#define RESULT() (checks_failed != 0 || checks_passed == 0)

@@ -18,23 +18,15 @@ build() { # OUTPUT SOURCE...
     -Werror -o "$output" "$@"
 }
 
-unit_tests() { # DIRECTORY: every *_test.c there against the directory's sources
-  local dir=$1 test sources name result
+unit_tests() { # DIRECTORY: every *_test.c there against the directory's sources; each program counts as one test
+  local dir=$1 test sources name
   mapfile -t sources < <(find "$dir" -name '*.c' ! -name '*_test.c' ! -name main.c)
   for test in "$dir"/*_test.c; do
     name=$(basename "$test" .c)
     build "$work/$name" "$test" "${sources[@]}"
     local arguments=()
     [ "$name" = hostkey_test ] && arguments=("${keys[@]}")
-    result=$("$work/$name" "${arguments[@]}" 2>&1) || true
-    printf '%s\n' "$result" | grep -v '^passed ' || true
-    if [[ $result =~ passed\ ([0-9]+)\ failed\ ([0-9]+)$ ]]; then
-      passed=$((passed + BASH_REMATCH[1]))
-      failed=$((failed + BASH_REMATCH[2]))
-    else
-      printf '%s did not end well\n' "$name"
-      failed=$((failed + 1))
-    fi
+    expect 0 '' "$work/$name" "${arguments[@]}"
   done
 }
 

@@ -9,8 +9,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 unset SERIES FIXES
-passed=0
-failed=0
+passed=0 failed=0 skipped=0
 
 # shellcheck source=testdata/fake_tree.sh
 . "$here/testdata/fake_tree.sh"
@@ -43,6 +42,16 @@ failed=0
 # shellcheck source=test/posting.sh
 . "$here/test/posting.sh"
 
-for test in $(declare -F | awk -v only="${1:-}" '$3 ~ /^test_/ && $3 ~ only { print $3 }'); do "$test"; done
-printf '%d passed, %d failed\n' "$passed" "$failed"
+for test in $(declare -F | awk -v only="${1:-}" '$3 ~ /^test_/ && $3 ~ only { print $3 }'); do
+  checks_passed=0 checks_failed=0
+  "$test"
+  if ((checks_failed)); then
+    failed=$((failed + 1))
+  elif ((checks_passed)); then
+    passed=$((passed + 1))
+  else
+    skipped=$((skipped + 1))
+  fi
+done
+printf '%d passed, %d failed, %d skipped\n' "$passed" "$failed" "$skipped"
 ((failed == 0))

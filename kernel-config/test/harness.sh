@@ -43,10 +43,10 @@ expect_same() { # WHAT GOT EXPECTED
   if [[ $2 == "$3" ]]; then ok; else wrong "$1 is '$2', expected '$3'"; fi
 }
 
-ok() { passed=$((passed + 1)); }
+ok() { checks_passed=$((checks_passed + 1)); }
 
 wrong() {
-  failed=$((failed + 1))
+  checks_failed=$((checks_failed + 1))
   printf 'FAILED %s: %s\n    %s\n' "$name" "$1" "${out//$'\n'/$'\n    '}"
 }
 

@@ -78,16 +78,8 @@ as_user() {
     chroot . su - user -c "$1" || exit' "$root" "${MASK:+umask $MASK; }$1"
 }
 
-# tests_in LOG TARGET: what the parts of a command counted, summed. For runs of cases GoogleTest prints the same counts again.
-tests_in() {
-  awk -v target="$2" '
-    /^([a-z]+: )?[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ {
-      sub(/^[a-z]+: /, ""); split($0, n, /[ ,]+/); passed += n[1]; failed += n[3]; skipped += n[5]
-    }
-    target == "test" && /^\[  PASSED  \] [0-9]+ tests?\.$/ { in_gtest += $4 }
-    target == "test" && /^\[  (FAILED|SKIPPED) .* listed below:$/ { if (/FAILED/) failed += $4; else skipped += $4 }
-    END { printf "%d/%d/%d", passed + in_gtest, failed, skipped }' "$1"
-}
+# tests_in LOG: passed/failed/skipped
+tests_in() { awk -f "$repository/runner/tests/totals.awk" "$1" | tr ' ' /; }
 
 # row RELEASE COMMAND RESULT TESTS SECONDS
 row() {
@@ -148,10 +140,10 @@ release_test() { # RELEASE
     begun=$SECONDS code=0
     as_user "$typed" >"$log" 2>&1 || code=$?
     if ((code == 0)); then
-      row "$1" "$command" passed "$(tests_in "$log" "$target")" $((SECONDS - begun))
+      row "$1" "$command" passed "$(tests_in "$log")" $((SECONDS - begun))
     else
       tail -n 15 "$log"
-      row "$1" "$command" "exit $code" "$(tests_in "$log" "$target")" $((SECONDS - begun))
+      row "$1" "$command" "exit $code" "$(tests_in "$log")" $((SECONDS - begun))
       rm -rf "${logs:?}/$1"
       [[ ! -d $root$home/o2lab/results ]] || cp -r "$root$home/o2lab/results" "$logs/$1"
     fi
