@@ -40,6 +40,11 @@ files_of() {
   fi
 }
 
+decode_mail() { # FILE [OPTION]: leaves the files message and text
+  LC_ALL=C awk -f "$here/mail/no_html.awk" "$1" |
+    git -C "$work" -c mailinfo.scissors=false mailinfo -k --quoted-cr=strip "${@:2}" message text 2>"$work/log"
+}
+
 extract_diff() { # from standard input; prints fields of the record
   DIFF=$work/$mails.diff SECTIONS=$work/sections LC_ALL=C awk -f "$here/mail/diff.awk"
 }
@@ -53,9 +58,8 @@ read_mail() {
   if [[ -z $header ]]; then
     diff=$(extract_diff <"$1")
   else
-    info=$(LC_ALL=C awk -f "$here/mail/no_html.awk" "$1" |
-      git -C "$work" -c mailinfo.scissors=false mailinfo -k --quoted-cr=strip message text 2>"$work/log") ||
-      die 2 "$2: not readable as a mail: $(tail -n1 "$work/log")"
+    # "charset=y" is what git send-email writes for a wrong answer to its prompt. The diff needs no conversion.
+    info=$(decode_mail "$1") || info=$(decode_mail "$1" -n) || die 2 "$2: not readable as a mail: $(tail -n1 "$work/log")"
     if [[ $header == *$'\nhtml: true'* ]]; then html=yes; fi
     date=${header%%$'\n'*}
     date=${date#date_text: }

@@ -32,6 +32,7 @@ mail_in_form() {
     cr) mail_in_form plain | tr '\n' '\r' ;;
     cr_eml) mail_in_form plain | sed 1d | tr '\n' '\r' && echo ;;
     cr_body) mail_head "$subject" 1 'Content-Transfer-Encoding: base64' && mail_body 5 | tr '\n' '\r' | base64 ;;
+    unknown_charset) mail_head "$subject" 1 'Content-Type: text/plain; charset=y' && mail_body 5 ;;
     utf16) mail_in_form eml | iconv -t UTF-16 ;;
     gzip) mail_in_form plain | gzip ;;
     quoted) mail_head "$subject" 1 'Content-Transfer-Encoding: quoted-printable' && mail_body 5 | sed -e 's/=/=3D/g' -e 's/\t/=09/' -e 's/long/lo=\nng/' ;;
@@ -58,7 +59,7 @@ mail_in_form() {
 test_one_mail_in_any_form() {
   fresh one_mail_in_any_form
   local form
-  for form in plain eml cr cr_eml cr_body utf16 gzip quoted outlook base64 encoded scissors mm no_prefix attached html twice; do
+  for form in plain eml cr cr_eml cr_body unknown_charset utf16 gzip quoted outlook base64 encoded scissors mm no_prefix attached html twice; do
     mail_in_form "$form" >"$repo/my mail"
     read_mails "$repo/my mail"
     expect_same "$form" "$code $(got_diffs)" "0 $(diff_of 5)"
