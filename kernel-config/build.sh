@@ -21,7 +21,8 @@ usage() {
 usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config | --prefixes | --modules | --whole | --files DIR PATH...]
 
   KERNEL      what to build: stock (Debian's ready-made kernel, with fs/ocfs2 built anew), lab, debug, or any other of --flavours;
-              default: stock, and lab for a tree or tarball
+              default: stock, and lab for a tree or tarball. debian or debian-VERSION is Debian's unpatched kernel, whatever
+              KERNEL_SRC and SERIES say
   KERNEL_SRC  6.1, 6.12 (default) or 7.3 for Debian's kernel of that version, fetched into the cache; or a kernel tree or tarball, which is
               copied, never changed
   SERIES      another series file, a directory that holds one, or patches as mail.sh reads them (mbox, folder of git format-patch);
@@ -71,6 +72,8 @@ case ${1:-} in
     exit 0
     ;;
   --parts | --patches)
+    mode=${1#--}
+    source_resolve_debian_name
     source_identify
     series_load
     if [[ $1 == --patches ]]; then patches_of_source >/dev/null; fi
@@ -90,11 +93,12 @@ case ${1:-} in
 esac
 
 [[ ${KERNEL_LINK:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@-]*$ ]] || die 2 "KERNEL_LINK=$KERNEL_LINK: a plain name, please"
+source_resolve_debian_name
 source_identify
 flavour=${KERNEL:-$(if [[ $source_kind == debian ]]; then echo stock; else echo lab; fi)}
 known=$(flavour_names)
 [[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] ||
-  die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }"
+  die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }, and debian or debian-VERSION for Debian's unpatched kernel"
 [[ $mode-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock is configured by Debian"
 [[ $mode-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=stock has Debian's vmlinux: use KERNEL=lab"
 
@@ -116,6 +120,7 @@ main() {
   series_load
   source_choose_version
   fixes_put_first
+  fixes_announce
   flavour_fragments
   compiler=$(gcc --version)
   compiler=${compiler%%$'\n'*}
@@ -138,7 +143,7 @@ main() {
   out=$cache/$flavour-$hash
   if [[ $mode == config || ! -f $out/build.json ]]; then build "$out"; fi
   result_link "$out" "${KERNEL_LINK:-$flavour}"
-  notice "$flavour is ready: $out"
+  notice "${debian_name:-$flavour} is ready: $out"
 }
 
 build() { # DIR

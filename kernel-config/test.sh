@@ -39,6 +39,8 @@ passed=0 failed=0 skipped=0
 . "$here/test/modules.sh"
 # shellcheck source=test/fixes.sh
 . "$here/test/fixes.sh"
+# shellcheck source=test/names.sh
+. "$here/test/names.sh"
 # shellcheck source=test/posting.sh
 . "$here/test/posting.sh"
 

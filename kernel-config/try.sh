@@ -18,7 +18,7 @@ usage() {
 usage: [WHOLE=yes] try.sh apply BASE DIR SERIES_DIR
        [WHOLE=yes] try.sh build BASE DIR COUNT
 
-BASE is FLAVOUR or FLAVOUR@NAME as for variant.sh; or a version of Debian's kernel, a tree or a tarball, each as it is.
+BASE is FLAVOUR or FLAVOUR@NAME as for variant.sh; or debian, debian-VERSION, a version of Debian's kernel, a tree or a tarball, each as it is.
 apply  leaves in DIR: applied.json; and if the series applies, exact/ (each patch made anew for this base), new/ (the changed files)
        and changes.diff (all changes, without context)
 build  builds the base with the first COUNT patches, and prints its name in build/kernel
@@ -30,7 +30,7 @@ not_compiled='(Documentation|tools|samples|LICENSES)/|(MAINTAINERS|CREDITS|[.]ma
 
 # choose_base BASE: sets the variables of build.sh, and own_name if the base is a kernel that the lab knows by that name.
 choose_base() {
-  local built=${here%/*}/build/kernel/${1%%@*}/build.json
+  local built=${here%/*}/build/kernel/${1%%@*}/build.json version
   own_name=
   unset SERIES_END WITHOUT
   PATCHES=
@@ -45,12 +45,14 @@ choose_base() {
       # The same build may have been made in another checkout.
       if [[ -z ${SERIES:-} && $series != */kernel-config/patches/series ]]; then SERIES=$series; fi
     fi
+  elif version=$(debian_name_version "$1"); then
+    KERNEL=stock KERNEL_SRC=$version SERIES=none own_name=$1
   elif [[ -e $1 ]]; then
     KERNEL=lab KERNEL_SRC=$(realpath "$1") SERIES=none
   elif [[ $1 =~ ^v?[0-9]+\.[0-9]+$ ]]; then
     KERNEL=stock KERNEL_SRC=$1 SERIES=none
   else
-    die 2 "--base $1: no kernel of the lab (stock@none, stock, debug@none, ...), no version (7.3), and no tree or tarball"
+    die 2 "--base $1: no kernel of the lab (debian, stock@none, stock, debug@none, ...), no version (7.3), and no tree or tarball"
   fi
   if [[ ${WHOLE:-} == yes ]]; then
     own_name=

@@ -5,6 +5,14 @@
 # The folders whose modules can be built without the rest of a kernel, as a regular expression.
 module_folders='fs/ocfs2|fs/dlm|fs/gfs2'
 
+# The version of Debian's kernel that is built unless another is named.
+default_version=6.12
+
+# debian_name_version NAME: prints the Linux version of the kernel name debian or debian-VERSION. Fails for any other name.
+debian_name_version() {
+  [[ $1 =~ ^debian(-([0-9]+\.[0-9]+))?$ ]] && printf '%s' "${BASH_REMATCH[2]:-$default_version}"
+}
+
 # die CODE TEXT: one line on stderr, then exit. 2 bad usage or input, 3 environment.
 die() {
   local code=$1

@@ -43,6 +43,12 @@ fixes_put_first() {
   for i in "${!part_ends[@]}"; do part_ends[i]=$((part_ends[i] + fixes_end)); done
 }
 
+# fixes_announce: a user who tests a series must know that the lab's own fixes may be the reason for a pass.
+fixes_announce() {
+  if ((fixes_end == 0)) || [[ $series_file -ef $here/patches/series || $mode == files || ${SERIES_END:-} == none ]]; then return; fi
+  notice "fixes of kernel-config/fixes applied before your series: $fixes_end; set FIXES=none to leave them out"
+}
+
 # fixes_choose: takes out of fixes[] what this build has to do without, and says why.
 fixes_choose() {
   local record fix kept=() why

@@ -34,7 +34,7 @@ modules_main() {
     if [[ ! -f $full/build.json ]]; then build "$full"; fi
     vmlinux_from=$full
   fi
-  series_used=$end
+  series_used=$end patches_on_top=${#extra[@]}
   patches=("${chosen[@]}" "${extra[@]}")
   if [[ $mode == whole ]]; then
     hash=$(input_hash)

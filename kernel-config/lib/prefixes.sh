@@ -31,7 +31,8 @@ prefixes_main() {
   done
   patches=("${all[@]}")
   vmlinux_from=
-  result_link "$full" "${KERNEL_LINK:-$flavour}"
+  # The name debian must never point to a patched kernel.
+  if [[ -z $debian_name || $KERNEL_LINK != "$debian_name" ]]; then result_link "$full" "${KERNEL_LINK:-$flavour}"; fi
   prefixes_result "$full" "${dirs[@]}"
   notice "$flavour: ${#dirs[@]} prefixes are ready after $(seconds $(($(now_ms) - started))) s: $out"
 }

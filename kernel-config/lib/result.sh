@@ -85,7 +85,7 @@ result_json() { # DIR
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
     --argjson memory_mib "$(least_memory)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --argjson patches "$(patches_json)" --arg without "${WITHOUT:-}" \
+    --argjson patches "$(patches_json)" --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" \
     --argjson parts "$(parts_whole | jq -R . | jq -s .)" \
     --argjson found_parts "$(parts_found "$src" | jq -R . | jq -s .)" \
     --argjson missing_fixes "$(fixes_missing | jq -R . | jq -s .)" \
@@ -97,7 +97,7 @@ result_json() { # DIR
     done | jq -s .)" \
     '{$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
-      $found_parts, $missing_fixes, $fragments, $compiler, $modules}'
+      not_built: [$not_built | scan("\\S+")], $found_parts, $missing_fixes, $fragments, $compiler, $modules}'
 }
 
 # patches_json: name, checksum and origin (fixes, membership, planted or other) of each patch in patches[]. The contents decide the
