@@ -5,6 +5,7 @@
 #include <mutex>
 
 #include "caseapi/case_stacks.h"
+#include "cluster/kernel_name.h"
 #include "cluster/stack.h"
 
 namespace o2lab {
@@ -39,7 +40,7 @@ std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topo
   for (const auto& [node, kernel] : spec.kernels) asked[node] = kernel;
   std::map<int, std::string> out;
   for (const auto& [node, kernel] : asked) {
-    const std::string name = kernel.starts_with('@') ? rest + kernel : kernel;
+    const std::string name = kernel.starts_with('@') ? variant_of(rest, kernel) : kernel;
     if (node <= spec.nodes && !name.empty() && name != rest) out[node] = name;
   }
   return out;

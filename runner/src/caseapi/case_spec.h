@@ -104,8 +104,8 @@ inline CaseOption OnKernel(std::string flavour, std::set<std::string> also = {})
     s.also_on = also;
   };
 }
-/// Gives this node another kernel: FLAVOUR, FLAVOUR@PART, or @PART for the case's own flavour with the
-/// modules of the series up to that part ("none": the source without the series).
+/// Gives this node another kernel: FLAVOUR, debian, FLAVOUR@PART, or @PART for the case's own flavour with
+/// the modules of the series up to that part ("none": the source without the series).
 inline CaseOption KernelOf(int node, std::string kernel) {
   return [node, kernel = std::move(kernel)](CaseSpec& s) { s.kernels[node] = kernel; };
 }

@@ -19,6 +19,7 @@
 #include "cli/make_ready.h"
 #include "report/json.h"
 #include "run/ask.h"
+#include "run/kernel_choice.h"
 
 namespace o2lab {
 
@@ -159,6 +160,7 @@ std::string boot_and_measure(const BenchOptions& given, const StopFd& stop, Figu
                    [&](const BenchPart& part) { return wanted(given, part.name); }))
     return {};
   build_for_run(given.run, stop);
+  ensure_kernel_built(given.run.repository, given.run.flavour, stop, stderr);
   // The run directories of the bench are not kept.
   const TemporaryDir scratch(state_dir() / "bench");
   BenchOptions options = given;

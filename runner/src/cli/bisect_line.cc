@@ -91,8 +91,10 @@ BisectLine::~BisectLine() {
 
 /// Gets the patches from build.sh, which knows the variants for particular kernels.
 void BisectLine::ask_series() {
-  std::istringstream in(run_build_script(repository_, {"kernel-config/build.sh", "--patches"},
-                                         same_source(repository_, flavour_), stop_, nullptr));
+  std::map<std::string, std::string> environment = same_source(repository_, flavour_);
+  environment["KERNEL"] = flavour_;
+  std::istringstream in(
+      run_build_script(repository_, {"kernel-config/build.sh", "--patches"}, environment, stop_, nullptr));
   for (std::string part, file; std::getline(in, part, '\t') && std::getline(in, file);)
     patches_.push_back({file, part});
 }

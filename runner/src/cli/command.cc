@@ -97,10 +97,7 @@ void add_run_options(Args& args, RunOptions& run) {
       "Topology file of lab/ (three-node, …) or a path. kernel-defaults: the kernel's own timeouts; short: "
       "timeouts of some seconds. Default: kernel-defaults for `run` and `bisect` where idle time is skipped, "
       "else short");
-  args.add("--kernel", run.flavour,
-           "stock (Debian's ready-made kernel, with fs/ocfs2 of the series), lab, debug, kasan or gcov; "
-           "FLAVOUR@PART has the series up to that part, FLAVOUR@none the source as it is")
-      .shows_default();
+  args.add("--kernel", run.flavour, kKernelHelp).shows_default();
   add_accel_option(args, run, "auto (KVM where it works, found out by a probe), kvm or tcg");
   add_clock_option(args, run);
   args.add("--connect", run.connect,

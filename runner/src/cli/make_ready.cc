@@ -10,6 +10,8 @@
 #include "cli/inputs.h"
 #include "cli/selection.h"
 #include "cluster/builds.h"
+#include "cluster/kernel_name.h"
+#include "run/kernel_choice.h"
 #include "run/node_builds.h"
 #include "run/preflight.h"
 
@@ -52,17 +54,20 @@ void build_for_run(const RunOptions& run, const StopFd& stop, const std::string&
 }
 
 void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop) {
-  if (!is_installed()) return;
   std::set<std::string> kernels, images;
   for (const RegisteredCase& one : all_cases()) {
     if (!is_wanted(cases, one)) continue;
     kernels.merge(flavours_of(run, one.spec));
     images.insert(find_topology(topology_in(one.spec, run.topology)).image);
   }
+  kernels.erase(run.flavour);
+  for (const std::string& kernel : kernels)
+    if (is_debian_name(kernel)) ensure_kernel_built(run.repository, kernel, stop, stderr);
+  if (!is_installed()) return;
   const char* series = std::getenv("SERIES");
   const bool has_series = series == nullptr || std::string_view(series) != "none";
   for (const std::string& kernel : kernels) {
-    if (kernel == run.flavour) continue;
+    if (is_debian_name(kernel)) continue;
     const bool variant = kernel != without_variant(kernel);
     if (variant ? has_series && without_variant(kernel) == run.flavour
                 : kernel_is_built(run.repository, kernel))

@@ -12,7 +12,8 @@ void make_ready(const RunOptions& run, const StopFd& stop, const std::string& im
 /// checkout, make does this.
 void build_for_run(const RunOptions& run, const StopFd& stop, const std::string& image = "default");
 
-/// For an installed program: builds the further kernels and images of the selected cases that take seconds.
+/// Builds Debian's unpatched kernels that the selected cases name. An installed program also builds their
+/// further kernels and images that take seconds.
 /// Those are variants of the run's kernel, and new versions of what was built before. Without the others,
 /// cases are skipped.
 void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop);

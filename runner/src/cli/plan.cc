@@ -10,13 +10,16 @@
 #include <set>
 
 #include "base/error.h"
+#include "base/signals.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
 #include "cli/case_names.h"
 #include "cli/command.h"
 #include "cli/selection.h"
+#include "cluster/kernel_name.h"
 #include "report/json.h"
+#include "run/kernel_choice.h"
 #include "run/lab_context.h"
 #include "trials/balance.h"
 #include "trials/statistics.h"
@@ -86,6 +89,14 @@ class Known {
   std::map<std::pair<std::string, std::string>, std::optional<std::map<std::string, Duration>>> tables_;
 };
 
+/// A plan records the hash of each kernel, so one that a run would build on demand must exist now.
+void build_debian_kernels(const RunOptions& run, const std::vector<const RegisteredCase*>& cases) {
+  std::set<std::string> kernels{run.flavour};
+  for (const RegisteredCase* one : cases) kernels.merge(flavours_of(run, one->spec));
+  for (const std::string& kernel : kernels)
+    if (is_debian_name(kernel)) ensure_kernel_built(run.repository, kernel, SignalStop().stop(), stderr);
+}
+
 void add_cases(NightPlan& plan, const PlanOptions& options) {
   Known known;
   // Skip a case that an earlier leg runs on the same kernel and topology.
@@ -103,6 +114,7 @@ void add_cases(NightPlan& plan, const PlanOptions& options) {
       cases.push_back(&one);
       leg.cases.push_back({one.full_name(), 0, known.seconds(one.full_name(), flavour, leg.topology)});
     }
+    build_debian_kernels(of_leg.run, cases);
     leg.inputs = run_inputs(of_leg.run, cases);
   }
 }

@@ -30,6 +30,7 @@
 #include "run/case_bundle.h"
 #include "run/case_library.h"
 #include "run/host_info.h"
+#include "run/kernel_choice.h"
 #include "vm/clock_library.h"
 
 extern char** environ;
@@ -276,6 +277,7 @@ int run_remote(const OtherHost& host, const RunArguments& options, const StopFd&
          host.name);
   build_for_run(options.run, stop);
   build_for_cases(options.run, options, stop);
+  ensure_kernel_built(options.run.repository, options.run.flavour, stop, stderr);
   return RemoteRun(host, options, stop).run();
 }
 

@@ -188,8 +188,9 @@ int try_command(Args& args) {
   options.jobs = 0;
   args.add("PATCH", options.inputs,
            "A mail, mbox or diff, a folder of git format-patch, or - for standard input");
-  args.add("--base", options.base,
-           "A kernel of the lab (stock, debug@none, …), a version of Debian's kernel (7.3), or a tree")
+  args.add(
+          "--base", options.base,
+          "A kernel of the lab (debian, stock, debug@none, …), a version of Debian's kernel (7.3), or a tree")
       .shows_default();
   args.add("--cases", options.patterns,
            "Only these cases, nightly ones too: a name with * and ?, or a script; may be repeated")

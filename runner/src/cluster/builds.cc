@@ -9,10 +9,12 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <sstream>
 
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/shell_words.h"
+#include "cluster/kernel_name.h"
 
 namespace o2lab {
 
@@ -36,6 +38,28 @@ bool is_there(const fs::path& path) {
 void refuse_unknown(const fs::path& repository, const std::string& flavour) {
   if (const std::string wrong = flavour_problem(repository, flavour); !wrong.empty())
     fail(ErrorKind::input, "--kernel {}: {}", flavour, wrong);
+}
+
+/// The Linux versions in kernel-config/versions.
+std::vector<std::string> debian_versions(const fs::path& repository) {
+  std::vector<std::string> out;
+  std::istringstream lines(read_file_or_empty(repository / "kernel-config/versions"));
+  for (std::string line; std::getline(lines, line);) {
+    const std::string version = line.substr(0, line.find(' '));
+    if (!version.empty() && version[0] != '#' && std::ranges::count(out, version) == 0)
+      out.push_back(version);
+  }
+  return out;
+}
+
+std::string debian_name_problem(const fs::path& repository, const std::string& name,
+                                const std::string& base) {
+  if (name != base)
+    return fmt::format("Debian's unpatched kernel has no variants: use {} or stock{}", base,
+                       name.substr(base.size()));
+  const std::vector<std::string> versions = debian_versions(repository);
+  if (std::ranges::count(versions, debian_version_of(name)) > 0) return "";
+  return fmt::format("no such version of Debian's kernel: use debian-{}", fmt::join(versions, ", debian-"));
 }
 
 fs::path readable(const fs::path& file, const std::string& remedy) {
@@ -68,15 +92,20 @@ std::string flavour_problem(const fs::path& repository, const std::string& flavo
   if (is_there(repository / "build/kernel" / flavour / "vmlinux")) return "";
   const std::string base = flavour.substr(0, flavour.find('@'));
   if (std::find(kFlavours.begin(), kFlavours.end(), base) != kFlavours.end()) return "";
+  if (is_debian_name(base) || base.starts_with("debian-"))
+    return debian_name_problem(repository, flavour, base);
   if (!is_path && base.find_first_of("0123456789") != (base.starts_with('v') ? 1U : 0U))
-    return fmt::format("no such flavour: use one of {}", fmt::join(kFlavours, ", "));
+    return fmt::format("no such flavour: use one of {}, or debian for Debian's unpatched kernel",
+                       fmt::join(kFlavours, ", "));
   const std::string source = "KERNEL_SRC=" + shell_line({base});
   const char* built = is_path ? "lab" : "stock";
   return fmt::format(
-      "no such flavour, but a {}: {}", is_path ? "source" : "version",
+      "no such flavour, but a {}: {}{}", is_path ? "source" : "version",
       is_installed()
           ? fmt::format("put {} before the command instead", source)
-          : fmt::format("`make kernel KERNEL={0} {1}` builds the flavour {0} from it", built, source));
+          : fmt::format("`make kernel KERNEL={0} {1}` builds the flavour {0} from it", built, source),
+      std::ranges::count(debian_versions(repository), base) > 0 ? "; the unpatched kernel is debian-" + base
+                                                                : "");
 }
 
 bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
@@ -98,6 +127,10 @@ std::string default_kernel(const fs::path& repository) {
 std::string source_of(const KernelBuild& build) {
   const nlohmann::json source = build.info.value("source", nlohmann::json::object());
   return source.value(source.value("kind", "") == "debian" ? "base" : "path", "");
+}
+
+bool has_patches(const KernelBuild& build) {
+  return !build.info.value("patches", nlohmann::json::array()).empty();
 }
 
 bool image_is_built(const fs::path& repository, const std::string& flavour) {

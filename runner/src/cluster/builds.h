@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 
@@ -37,6 +38,11 @@ KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const s
 /// What the kernel was built from, in one line: "Debian 6.12.122 + 53 fixes + 30 membership patches", "Debian
 /// 6.12.122, unpatched, debug config", "Linux 7.3.0 from linux-next + mine.patch, lab config".
 std::string describe(const KernelBuild& build);
+/// The same for a cluster in which the nodes of `others` run other kernels: "…; node2: Debian 6.12.122,
+/// unpatched".
+std::string describe(const KernelBuild& build, const std::map<int, const KernelBuild*>& others);
+/// Whether the build applied any patch to its source.
+bool has_patches(const KernelBuild& build);
 /// "stock" (Debian's ready-made kernel with our fs/ocfs2), or "lab" if only that is built.
 std::string default_kernel(const fs::path& repository);
 /// The value of KERNEL_SRC that builds from the same source again: "6.12", or the path of a tree or tarball.

@@ -56,8 +56,23 @@ std::string describe(const KernelBuild& build) {
   // A user's tree may contain any change, so it is not called unpatched.
   if (groups.empty() && info.contains("patches"))
     text += source.value("kind", "") == "debian" ? ", unpatched" : ", no patches added";
+  if (const auto files = info.value("not_built", std::vector<std::string>()); !files.empty())
+    text += fmt::format(", without the changes to {}{}", files.front(),
+                        files.size() > 1 ? fmt::format(" and {} more", files.size() - 1) : "");
   if (const std::string flavour = info.value("flavour", "stock"); flavour != "stock")
     text += fmt::format(", {} config", flavour);
+  return text;
+}
+
+std::string describe(const KernelBuild& build, const std::map<int, const KernelBuild*>& others) {
+  std::string text = describe(build);
+  for (auto node = others.begin(); node != others.end();) {
+    const std::string description = describe(*node->second);
+    std::vector<std::string> names;
+    for (; node != others.end() && describe(*node->second) == description; ++node)
+      names.push_back(fmt::format("node{}", node->first));
+    text += fmt::format("; {}: {}", fmt::join(names, ", "), description);
+  }
   return text;
 }
 

@@ -45,6 +45,19 @@ TEST(KernelDescription, NamesAFixThatIsLeftOut) {
   EXPECT_EQ(describe(build), "Debian 6.12.122 + 52 fixes (without 0001)");
 }
 
+TEST(KernelDescription, NamesChangesThatTheBuildLacks) {
+  KernelBuild build = plus(debian_build(), 1, "other", "mine.patch");
+  build.info["not_built"] = {"mm/filemap.c", "mm/truncate.c"};
+  EXPECT_EQ(describe(build), "Debian 6.12.122 + mine.patch, without the changes to mm/filemap.c and 1 more");
+}
+
+TEST(KernelDescription, NamesTheNodesThatRunAnotherKernel) {
+  const KernelBuild unpatched = debian_build(), fixed = plus(debian_build(), 2, "fixes");
+  EXPECT_EQ(describe(fixed, {}), "Debian 6.12.122 + 2 fixes");
+  EXPECT_EQ(describe(fixed, {{2, &unpatched}, {3, &unpatched}}),
+            "Debian 6.12.122 + 2 fixes; node2, node3: Debian 6.12.122, unpatched");
+}
+
 TEST(KernelDescription, NamesTheFlavourAndAUsersSource) {
   KernelBuild build = debian_build();
   build.info["flavour"] = "debug";

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "run/kernel_choice.h"
 
+#include "cluster/kernel_name.h"
 #include "run/node_builds.h"
 
 namespace o2lab {
 
 void ensure_kernel_built(const fs::path& repository, const std::string& kernel, const StopFd& stop,
                          std::FILE* say) {
-  if (kernel.find('@') != std::string::npos) build_kernel(repository, kernel, stop, say);
+  // On the other host of --connect, a kernel is a folder that was sent, not a link to a build of that host.
+  std::error_code error;
+  const bool was_sent = fs::is_directory(fs::symlink_status(repository / "build/kernel" / kernel, error));
+  if (is_built_on_demand(kernel) && !was_sent && flavour_problem(repository, kernel).empty())
+    build_kernel(repository, kernel, stop, say);
   load_kernel(repository, kernel);
 }
 

@@ -11,7 +11,7 @@
 namespace o2lab {
 
 /// Makes sure that a kernel is available, named as for `o2lab run --against`. FLAVOUR must have been built
-/// already. For FLAVOUR@NAME (kernel-config/variant.sh), this builds only the modules. Throws an input error
+/// already. For FLAVOUR@NAME and for debian, this builds only the modules. Throws an input error
 /// for an invalid name, and an environment error with the remedy if the flavour is not built.
 void ensure_kernel_built(const fs::path& repository, const std::string& kernel, const StopFd& stop,
                          std::FILE* say);

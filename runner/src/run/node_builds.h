@@ -10,8 +10,8 @@
 
 namespace o2lab {
 
-/// `kernel`: FLAVOUR, or FLAVOUR@NAME as for `make kernel`. KERNEL_SRC and SERIES apply as there. Throws as
-/// run_build_script().
+/// `kernel`: FLAVOUR, FLAVOUR@NAME or debian as for `make kernel`. KERNEL_SRC and SERIES apply as there.
+/// Throws as run_build_script().
 void build_kernel(const fs::path& repository, const std::string& kernel, const StopFd& stop,
                   std::FILE* progress);
 /// `image`: the name of an images/NAME.packages. RELEASE applies as for `make image`.
