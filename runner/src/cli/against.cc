@@ -15,6 +15,7 @@
 #include "cli/selection.h"
 #include "run/admission.h"
 #include "run/ask.h"
+#include "run/first_lines.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
 #include "run/suite_case.h"
@@ -33,8 +34,13 @@ class Against : public Question {
   Against(const RunArguments& options, int labs);
   void begin(Labs& labs) override {
     run_dir_ = labs.run_dir();
-    fmt::print("o2lab: {}, kernels {} and {}, {}\n", labs.run_dir().native(), kernels_[0], kernels_[1],
-               labs.result().accel);
+    std::vector<Trial> trials;
+    for (const RegisteredCase* one : cases_)
+      for (const std::string& kernel : kernels_)
+        trials.push_back({.test = one->full_name(), .kernel = kernel});
+    print_first_lines(labs, options_.run, trials);
+    labs.result().kernel.description +=
+        " against " + describe(load_kernel(options_.run.repository, kernels_[1]));
   }
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;

@@ -21,6 +21,7 @@
 #include "cli/make_ready.h"
 #include "cli/selection.h"
 #include "run/ask.h"
+#include "run/first_lines.h"
 #include "run/lab_context.h"
 #include "trials/failure_rate.h"
 #include "trials/noisy_bisect.h"
@@ -48,7 +49,11 @@ class Bisection : public Question {
   Bisection(const BisectOptions& options, const StopFd& stop);
   int run();
 
-  void begin(Labs&) override {}
+  void begin(Labs& labs) override {
+    RunOptions options = options_.run;
+    options.topology = asked().topology;
+    print_first_lines(labs, options, {{.test = case_->full_name(), .kernel = labs.result().kernel.flavour}});
+  }
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
   Answer answer(Labs& labs) override;

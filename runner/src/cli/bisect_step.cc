@@ -9,10 +9,12 @@
 #include "cli/bisect_line.h"
 #include "cli/bisect_record.h"
 #include "cli/selection.h"
+#include "cluster/kernel_name.h"
 #include "report/json.h"
 #include "report/stored_runs.h"
 #include "report/text.h"
 #include "run/ask.h"
+#include "run/first_lines.h"
 #include "run/preflight.h"
 #include "run/series_build.h"
 #include "trials/bug.h"
@@ -63,6 +65,8 @@ class BuildLink {
 /// Builds the commit and returns the name of the build; empty if it does not build.
 std::string build(const BisectOptions& options, const std::string& flavour, const std::string& link,
                   const StopFd& stop) {
+  if (is_debian_name(flavour))
+    fail(ErrorKind::input, "bisect --step: kernel {} is not built from this tree: use --kernel lab", flavour);
   try {
     run_build_script(options.run.repository, {"kernel-config/build.sh"},
                      {{"KERNEL", flavour},
@@ -86,7 +90,7 @@ class GoodOrBad : public Question {
 
   void begin(Labs& labs) override {
     run_dir_ = labs.run_dir();
-    Question::begin(labs);
+    print_first_lines(labs, options_.run, {{.test = test_, .kernel = kernel_}});
   }
   std::optional<Trial> next(const Trial*) override {
     if (code_) return std::nullopt;

@@ -54,6 +54,7 @@ static int run_status(const LabOptions& options) {
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
     text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.what, lab.started, lab.pid,
                         lab.run_dir.native());
+    text += setup_of_lab(lab);
     if (!is_of(lab, repository_root()))
       text += fmt::format("  of the checkout {}\n", lab.repository.native());
     for (const auto& node : lab.nodes) {
@@ -71,6 +72,8 @@ static int run_status(const LabOptions& options) {
     for (const std::string& line : report_lines(states)) text += fmt::format("  {}\n", line);
     out.push_back({{"id", lab.id},
                    {"what", lab.what},
+                   {"kernel", lab.kernel},
+                   {"cluster", lab.cluster},
                    {"started", lab.started},
                    {"run_dir", lab.run_dir.native()},
                    {"nodes", nodes}});

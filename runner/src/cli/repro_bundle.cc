@@ -21,6 +21,7 @@
 #include "report/stored_runs.h"
 #include "run/ask.h"
 #include "run/bundle.h"
+#include "run/first_lines.h"
 #include "run/preflight.h"
 #include "trials/repro_trial.h"
 
@@ -84,9 +85,15 @@ RunOptions options_for(const RunOptions& given, const BundledCase& wanted, const
 /// Whether the case fails again as it did, on the kernel of the bundle, whatever kernel the case asks for.
 class SameFailure : public Question {
  public:
-  SameFailure(const BundledCase& wanted, int most)
-      : wanted_(wanted), most_(static_cast<unsigned>(most)), tally_(wanted.name, wanted.failure) {}
+  SameFailure(const BundledCase& wanted, const RunOptions& options, int most)
+      : wanted_(wanted),
+        options_(options),
+        most_(static_cast<unsigned>(most)),
+        tally_(wanted.name, wanted.failure) {}
 
+  void begin(Labs& labs) override {
+    print_first_lines(labs, options_, {{.test = wanted_.name, .kernel = wanted_.kernel}});
+  }
   std::optional<Trial> next(const Trial*) override {
     if (begun_ == most_ || tally_.ended()) return std::nullopt;
     return Trial{.test = wanted_.name, .repetition = begun_++, .kernel = wanted_.kernel};
@@ -102,6 +109,7 @@ class SameFailure : public Question {
 
  private:
   const BundledCase& wanted_;
+  const RunOptions& options_;
   const unsigned most_;
   unsigned begun_ = 0;
   ReproTrial tally_;
@@ -168,8 +176,9 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, co
   // Topologies and builds are then looked up in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
   require_host(options.results);
-  SameFailure question(wanted, most);
-  return ask(question, options_for(options, wanted, root), {}, stop);
+  const RunOptions of_bundle = options_for(options, wanted, root);
+  SameFailure question(wanted, of_bundle, most);
+  return ask(question, of_bundle, {}, stop);
 }
 
 }  // namespace o2lab

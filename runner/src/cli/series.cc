@@ -17,8 +17,10 @@
 #include "cli/selection.h"
 #include "cluster/builds.h"
 #include "report/matrix_svg.h"
+#include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "run/ask.h"
+#include "run/first_lines.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
 #include "run/series_build.h"
@@ -143,8 +145,11 @@ std::string Series::left_out(const MatrixRow& row, size_t prefix) const {
 }
 
 void Series::begin(Labs& labs) {
-  fmt::print(say_, "o2lab: {}, kernel {} {}, {}\n", labs.run_dir().native(), fmt::join(flavours_, " and "),
-             labs.result().kernel.version, labs.result().accel);
+  std::vector<Trial> trials;
+  for (const Row& row : rows_)
+    if (!row.left.empty())
+      trials.push_back({.test = row.registered->full_name(), .kernel = prefixes_build(row.spec.flavour)});
+  print_first_lines(labs, options_.run, trials, say_);
   for (const ModulePrefix& prefix : matrix_.prefixes)
     fmt::print(say_, "  {:>6}  {}\n", prefix.part, prefix.title);
 }
@@ -202,13 +207,19 @@ Question::Answer Series::answer(Labs& labs) {
   const std::string json = json_text(matrix_json(matrix_), 2) + "\n";
   if (options_.json) fmt::print("{}", json);
   const bool wrong = !problems(matrix_).empty() || counts.failed > 0;
+  // The matrix names the kernel of each cell.
+  SetupLines setup = setup_lines(labs.result());
+  setup.kernels.clear();
+  for (const std::string& flavour : flavours_)
+    setup.kernels.push_back(
+        {kernel_label(flavour, describe(load_kernel(options_.run.repository, prefixes_build(flavour)))), ""});
   return {.code = wrong                ? 1
                   : counts.passed == 0 ? 4
                                        : 0,
           .files = {{"matrix.json", json}},
           .section = matrix_html(matrix_),
           .summary = false,
-          .text = fmt::format("\n{}run       {}\n{}\n", matrix_text(matrix_),
+          .text = fmt::format("\n{}{}run       {}\n{}\n", matrix_text(matrix_), setup_summary(setup),
                               (labs.run_dir() / "index.html").native(), summary_line(counts)),
           .out = say_};
 }

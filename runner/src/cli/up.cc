@@ -16,13 +16,16 @@
 #include "base/paths.h"
 #include "base/signals.h"
 #include "base/supervisor.h"
+#include "base/valid_text.h"
 #include "caseapi/case_stacks.h"
 #include "cli/command.h"
+#include "cli/inputs.h"
 #include "cli/lab_state.h"
 #include "cli/make_ready.h"
 #include "cluster/stack.h"
 #include "run/activity_line.h"
 #include "run/ask.h"
+#include "run/kernel_choice.h"
 #include "run/manual_lab.h"
 #include "run/node_exec.h"
 #include "run/remote_command.h"
@@ -83,6 +86,12 @@ UpOptions with_topology(UpOptions options) {
   if (options.run.topology.empty()) options.run.topology = "three-node";
   if (of_stack && has_topology("stack-" + options.run.topology)) options.run.topology.insert(0, "stack-");
   return options;
+}
+
+void build_for_lab(const RunOptions& run, const CaseSpec& spec, const StopFd& stop) {
+  make_ready(run, stop, find_topology(run.topology).image);
+  for (const std::string& kernel : flavours_of(run, spec))
+    ensure_kernel_built(run.repository, kernel, stop, stderr);
 }
 
 /// Answer of the lab process to the process that the user started, in a line that begins with kAnswer. All
@@ -172,8 +181,8 @@ int hold_lab(const UpOptions& options, UniqueFd answer) {
 
 static int run_up(const UpOptions& given) {
   const UpOptions options = with_topology(given);
-  spec_of(options);  // report input errors before anything starts
-  make_ready(options.run, SignalStop().stop(), find_topology(options.run.topology).image);
+  const CaseSpec spec = spec_of(options);  // report input errors before anything starts
+  build_for_lab(options.run, spec, SignalStop().stop());
   for (const std::string& ended : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", ended);
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) fail_errno("pipe");
@@ -199,8 +208,11 @@ static int run_up(const UpOptions& given) {
   }
   const std::string id = answer.text.substr(0, answer.text.find(' '));
   fmt::print("o2lab: lab {} is up\n", answer.text);
+  const std::vector<LabRecord> labs = running_labs();
+  if (const auto lab = std::ranges::find(labs, id, &LabRecord::id); lab != labs.end())
+    fmt::print("{}", setup_of_lab(*lab));
   Caller caller{typed_program()};
-  for (const LabRecord& other : running_labs()) {
+  for (const LabRecord& other : labs) {
     if (other.id == id || !is_of(other, options.run.repository) || !(other.by_hand || other.kept)) continue;
     fmt::print("o2lab: the earlier lab {} ({}, since {}) still runs, so commands need --lab{}\n", other.id,
                other.what, other.started,
@@ -215,11 +227,12 @@ static int run_up(const UpOptions& given) {
 static int run_up_once(const UpOptions& given, const StopFd& stop) {
   const UpOptions options = with_topology(given);
   const CaseSpec spec = spec_of(options);
-  make_ready(options.run, stop, find_topology(options.run.topology).image);
+  build_for_lab(options.run, spec, stop);
   try {
     ManualLab lab(options.run, stop);
     Cluster& cluster = lab.restore(spec);
     const LabRecord record = find_lab(lab.context().id(), options.run.repository);
+    fmt::print(stderr, "o2lab: kernel {}, {}\n", one_line(record.kernel, 1000), record.cluster);
     const NodeCommand wanted{{ssh_target(record, record.nodes.front())},
                              remote_command(options.command),
                              options.limit,
@@ -249,7 +262,7 @@ int up_command(Args& args) {
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
   args.flag("--fresh", options.run.fresh, "Boot the nodes instead of letting them go on from a checkpoint");
-  args.add("--kernel", options.run.flavour, "Kernel flavour").shows_default();
+  args.add("--kernel", options.run.flavour, kKernelHelp).shows_default();
   add_host_options(args, options.run);
   args.add("--nodes", options.nodes, "Fewer nodes than the topology has").from(1, 16);
   args.add("--format", options.format, "Further options of mkfs: '-b 1024 -C 65536 --fs-features=usrquota'");

@@ -92,6 +92,15 @@ std::string ClusterSettings::timeouts() const {
                      dead_threshold, to_seconds(idle_timeout));
 }
 
+std::string ClusterSettings::setup() const {
+  if (!other_stack.empty()) return other_stack;
+  const bool user_mode = mode == name_of(HeartbeatMode::user);
+  const char* by_mode = user_mode ? "o2cb-user" : "o2cb";
+  return fmt::format("ocfs2 on {}, {}idle timeout {} s", stack_name.empty() ? by_mode : stack_name,
+                     user_mode ? "" : fmt::format("heartbeat threshold {}, ", dead_threshold),
+                     to_seconds(idle_timeout));
+}
+
 std::string ClusterSettings::text() const {
   if (!other_stack.empty())
     return fmt::format("{}, {} node{}, {}", topology, nodes, nodes == 1 ? "" : "s", other_stack);
@@ -112,7 +121,8 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes) {
           topology.idle_timeout,
           topology.keepalive_delay,
           topology.reconnect_delay,
-          stack.settings == nullptr ? "" : stack.settings(topology)};
+          stack.settings == nullptr ? "" : stack.settings(topology),
+          stack.name};
 }
 
 std::string CaseResult::reason() const {

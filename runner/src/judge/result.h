@@ -108,7 +108,10 @@ struct ClusterSettings {
   Duration heartbeat_period{};                                    ///< time between samples
   Duration idle_timeout{}, keepalive_delay{}, reconnect_delay{};  ///< o2net timeouts
   std::string other_stack{};  ///< StackRow::settings() where that stands in for the above, else empty
+  std::string stack_name{};   ///< empty if an older version stored the result
   bool operator==(const ClusterSettings&) const = default;
+  /// File system, stack and timeouts: "ocfs2 on o2cb, heartbeat threshold 31, idle timeout 30 s".
+  std::string setup() const;
   /// "threshold 4, idle 4 s": the settings that decide how long detection and recovery take.
   std::string timeouts() const;
   /// All settings in one line.
@@ -148,6 +151,9 @@ struct CaseResult {
   std::string expected;          ///< reason and link from cases/expected.toml if the case is expected to fail
   bool unexpected_pass = false;  ///< it passed although it was expected to fail; its verdict is then fail
   std::map<std::string, double> facts = {};  ///< further figures, see fact()
+  /// describe() of the kernels that the nodes ran. Empty if the case did not run or an older version stored
+  /// it.
+  std::string kernel_description = {};
   bool operator==(const CaseResult&) const = default;
 
   /// Keeps a figure in results.json, verdict.json and junit.xml; a row in report/columns.cc puts it on the
@@ -189,6 +195,7 @@ struct KernelInfo {
   std::string source;               ///< "linux-source-6.1 6.1.192-2", or the path of a tree
   std::vector<std::string> series;  ///< file names of the patches applied, in order
   std::string hash;                 ///< cache key of the kernel build
+  std::string description = {};     ///< describe() of the build; empty if an older version stored the run
   bool operator==(const KernelInfo&) const = default;
 };
 

@@ -124,6 +124,7 @@ void to_json(json& out, const ClusterSettings& c) {
          {"keepalive_ms", ms(c.keepalive_delay)},
          {"reconnect_ms", ms(c.reconnect_delay)}};
   if (!c.other_stack.empty()) out["stack"] = c.other_stack;
+  if (!c.stack_name.empty()) out["stack_name"] = c.stack_name;
 }
 void from_json(const json& in, ClusterSettings& c) {
   const auto ms = [&](const char* key) { return std::chrono::milliseconds(in.value(key, int64_t{0})); };
@@ -136,6 +137,7 @@ void from_json(const json& in, ClusterSettings& c) {
   c.keepalive_delay = ms("keepalive_ms");
   c.reconnect_delay = ms("reconnect_ms");
   c.other_stack = in.value("stack", "");
+  c.stack_name = in.value("stack_name", "");
 }
 
 void to_json(json& out, const CaseResult& c) {
@@ -166,6 +168,7 @@ void to_json(json& out, const CaseResult& c) {
   if (!c.retried_reports.empty()) out["retried_reports"] = c.retried_reports;
   if (!c.facts.empty()) out["facts"] = c.facts;
   if (c.cluster) out["cluster"] = *c.cluster;
+  if (!c.kernel_description.empty()) out["kernel_description"] = c.kernel_description;
   if (c.host_time != Duration::zero()) out["host_time_ns"] = c.host_time.count();
   for (const auto& [node, kernel] : c.kernels) out["kernels"][std::to_string(node)] = kernel;
   if (!c.expected.empty())
@@ -178,6 +181,7 @@ void from_json(const json& in, CaseResult& c) {
   c.guards = in.value("guards", "");
   c.nodes = in.value("nodes", 0);
   c.flavour = in.value("flavour", "");
+  c.kernel_description = in.value("kernel_description", "");
   const json kernels = in.value("kernels", json::object());
   for (const auto& [node, kernel] : kernels.items()) c.kernels[std::stoi(node)] = kernel;
   if (const auto at = in.find("cluster"); at != in.end()) c.cluster = at->get<ClusterSettings>();
@@ -218,6 +222,7 @@ void to_json(json& out, const KernelInfo& k) {
          {"source", k.source},
          {"series", k.series},
          {"hash", k.hash}};
+  if (!k.description.empty()) out["description"] = k.description;
 }
 void from_json(const json& in, KernelInfo& k) {
   k.flavour = in.at("flavour");
@@ -225,6 +230,7 @@ void from_json(const json& in, KernelInfo& k) {
   k.source = in.value("source", "");
   k.series = in.value("series", std::vector<std::string>{});
   k.hash = in.value("hash", "");
+  k.description = in.value("description", "");
 }
 
 void to_json(json& out, const RunResult& r) {

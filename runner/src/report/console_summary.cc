@@ -9,6 +9,7 @@
 
 #include "report/legs.h"
 #include "report/repetitions.h"
+#include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "report/text.h"
 #include "suite/test_result.h"
@@ -143,6 +144,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   const std::vector<std::string> repetitions = repetition_lines(run);
   for (const std::string& line : repetitions) out.line(&line == &repetitions.front() ? "rate" : "", line);
   if (n.failed > 0 && !run.command.empty()) out.line("repeat", run.command);
+  out.out += setup_summary(setup_lines(run));
   out.line("took", took(run));
   out.line("run", (run_dir / "index.html").native());
   if (n.errors > 0)

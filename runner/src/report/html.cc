@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "report/html.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -13,6 +13,7 @@
 #include "report/html_timeline_script.h"
 #include "report/legs.h"
 #include "report/repetitions.h"
+#include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "report/svg.h"
 #include "report/text.h"
@@ -82,6 +83,11 @@ std::string header_html(const RunResult& run) {
       "<header class=\"{}\"><h1>{}</h1><p class=\"soft\">{} in {}, started {}</p>\n", state,
       answer.empty() ? headline(n) : html(answer.front()), summary_line(n), took(run), started_text(run));
   for (size_t i = 1; i < answer.size(); ++i) out += "<p>" + html(answer[i]) + "</p>\n";
+  const SetupLines setup = setup_lines(run);
+  std::vector<std::string> lines;
+  for (const SetupLines::Line& line : setup.kernels) lines.push_back("Kernel " + html(line.with_cases()));
+  for (const SetupLines::Line& line : setup.clusters) lines.push_back(html(line.with_cases()));
+  if (!lines.empty()) out += fmt::format("<p class=\"soft\">{}</p>\n", fmt::join(lines, "<br>"));
   if (n.errors > 0)
     out +=
         fmt::format("<p>{} of the failed {} of the lab (INFRA), which says nothing about the kernel.</p>\n",
@@ -118,7 +124,7 @@ std::string topology_text(const RunResult& run) {
 }
 
 std::string kernel_text(const KernelInfo& k) {
-  std::string out = k.flavour;
+  std::string out = kernel_label(k.flavour, k.description);
   if (!k.version.empty()) out += (out.empty() ? "" : ", ") + k.version;
   if (!k.source.empty()) out += " (" + k.source + ")";
   return out;
@@ -164,11 +170,13 @@ std::string facts_html(const RunResult& run) {
   const std::vector<RunPart> parts = parts_of(run);
   std::string out = "<h2>What ran</h2><dl class=\"facts\">\n";
   if (parts.empty()) fact(out, "Kernel", kernel_text(run.kernel));
-  if (run.kernel.series.empty()) {
-    fact(out, "Series", "none: the kernel is unpatched");
-  } else {
-    out += fmt::format("<dt>Series</dt><dd><details><summary>{} patch{}</summary>", run.kernel.series.size(),
-                       run.kernel.series.size() == 1 ? "" : "es");
+  if (!run.kernel.series.empty()) {
+    const bool has_other_kernels =
+        run.statistics.contains("comparisons") ||
+        std::ranges::any_of(parts, [&](const RunPart& part) { return part.kernel.hash != run.kernel.hash; });
+    out += fmt::format("<dt>Series</dt><dd><details><summary>{} patch{}{}</summary>",
+                       run.kernel.series.size(), run.kernel.series.size() == 1 ? "" : "es",
+                       has_other_kernels ? " of the first kernel" : "");
     for (const std::string& patch : run.kernel.series) out += "<code>" + html(patch) + "</code><br>";
     out += "</details></dd>\n";
   }

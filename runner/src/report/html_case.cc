@@ -124,6 +124,9 @@ std::string story_html(const CaseResult& c, const std::vector<Event>& events,
   }
   if (c.cluster)
     out += fmt::format("<dt>Cluster</dt><dd>{}, kernel {}</dd>", html(c.cluster->text()), html(c.flavour));
+  if (!c.kernel_description.empty()) out += "<dt>Kernel</dt><dd>" + html(c.kernel_description) + "</dd>";
+  if (c.cluster && c.cluster->nodes > 0 && c.cluster->other_stack.empty() && !c.cluster->stack_name.empty())
+    out += "<dt>Stack</dt><dd>ocfs2 on " + html(c.cluster->stack_name) + "</dd>";
   if (!c.checkpoint.empty())
     out += fmt::format("<dt>Nodes</dt><dd>from checkpoint <code>{}</code></dd>", html(c.checkpoint));
   if (c.failed()) out += fmt::format("<dt>Seed</dt><dd><code>--seed {}</code></dd>", c.seed);

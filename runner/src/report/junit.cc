@@ -93,6 +93,8 @@ void add_case(pugi::xml_node suite, const std::string& classname, const CaseResu
   property(properties, "kernel_flavour", c.flavour);
   for (const auto& [number, kernel] : c.kernels)
     property(properties, fmt::format("kernel_flavour_node{}", number).c_str(), kernel);
+  if (!c.kernel_description.empty()) property(properties, "kernel_description", c.kernel_description);
+  if (c.cluster && c.cluster->nodes > 0) property(properties, "cluster", c.cluster->setup());
   if (c.attempts > 1) property(properties, "attempts", std::to_string(c.attempts));
   for (const auto& [key, value] : c.facts) property(properties, key.c_str(), fmt::format("{}", value));
 
@@ -122,6 +124,7 @@ void add_suite(pugi::xml_node root, const Suite& group, const RunResult& run) {
   property(properties, "command", run.command);
   property(properties, "seed", std::to_string(run.seed));
   property(properties, "kernel", fmt::format("{} {}", run.kernel.flavour, run.kernel.version));
+  if (!run.kernel.description.empty()) property(properties, "kernel_description", run.kernel.description);
   property(properties, "series", fmt::format("{}", fmt::join(run.kernel.series, " ")));
   property(properties, "topology", run.topology);
   property(properties, "accelerator", run.accel);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "report/legs.h"
+#include "report/setup_text.h"
 #include "report/text.h"
 
 namespace o2lab {
@@ -59,6 +60,7 @@ std::string ktap(const RunResult& run) {
   for (const RunLeg& leg : legs_of(run))
     for (Suite& one : by_suite(leg)) suites.push_back(std::move(one));
   std::string out = fmt::format("KTAP version 1\n1..{}\n", suites.size());
+  diagnose(out, "", setup_summary(setup_lines(run)));
   for (size_t i = 0; i < suites.size(); ++i) {
     const std::vector<CaseResult>& cases = suites[i].cases;
     out += fmt::format("  KTAP version 1\n  1..{}\n", cases.size());

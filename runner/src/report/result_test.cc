@@ -87,7 +87,8 @@ TEST(Result, VerdictHasTheTimeouts) {
   const nlohmann::json verdict = nlohmann::json::parse(verdict_json(c));
   EXPECT_EQ(verdict["cluster"],
             nlohmann::json::parse(R"({"topology":"kernel-defaults","nodes":2,"mode":"user",
-    "dead_threshold":31,"heartbeat_s":2.0,"idle_ms":30000,"keepalive_ms":1000,"reconnect_ms":500})"));
+    "dead_threshold":31,"heartbeat_s":2.0,"idle_ms":30000,"keepalive_ms":1000,"reconnect_ms":500,
+    "stack_name":"o2cb"})"));
   EXPECT_EQ(nlohmann::json(c).get<CaseResult>(), c);
   EXPECT_EQ(c.cluster->timeouts(), "user mode, threshold 31, idle 30 s");
 }

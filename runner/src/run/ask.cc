@@ -10,6 +10,7 @@
 #include "report/stored_runs.h"
 #include "report/summary_line.h"
 #include "report/write.h"
+#include "run/first_lines.h"
 #include "run/lab_process.h"
 #include "suite/test_result.h"
 
@@ -75,9 +76,7 @@ int publish(EndedRun& run, const Question::Answer& answer, const std::string& br
 }  // namespace
 
 void Question::begin(Labs& labs) {
-  const RunResult& run = labs.result();
-  fmt::print("o2lab: {}, kernel {} {}, {}\n", labs.run_dir().native(), run.kernel.flavour, run.kernel.version,
-             run.accel);
+  fmt::print("{}", first_lines(labs.run_dir(), labs.result()));
 }
 
 void Question::work(Labs& labs) {

@@ -133,6 +133,9 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
     const Topology topology = lab_.topology_for(spec);
     result.cluster = cluster_settings(topology, spec.nodes);
     result.kernels = kernels_in(spec, topology, lab_.options().flavour);
+    std::map<int, const KernelBuild*> others;
+    for (const auto& [node, name] : result.kernels) others[node] = &lab_.kernel(name);
+    result.kernel_description = describe(lab_.kernel(result.flavour), others);
     if (!ready) return;
     result.checkpoint = source_.bring_up(spec, case_dir, seed);
     brought_up = true;

@@ -49,6 +49,7 @@ KernelInfo kernel_info(const KernelBuild& build) {
   KernelInfo info;
   info.flavour = build.flavour;
   info.version = build.release;
+  info.description = describe(build);
   const nlohmann::json source = build.info.value("source", nlohmann::json::object());
   info.source = fmt::format("{} {}", source.value("path", ""), source.value("version", ""));
   info.hash = build.info.value("hash", "");

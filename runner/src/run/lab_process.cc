@@ -154,6 +154,8 @@ CaseResult CaseExecutor::attempt(const RegisteredCase& wanted, const Trial& tria
   begun_ = attempt.begun();
   behind_ = attempt.behind();
   if (!trial.as.empty()) result.name = trial.as;
+  if (modules_)
+    result.kernel_description = describe(read_kernel(modules_->dir, modules_->flavour, "build it again"));
   result.dir = fs::relative(case_dir, lab_.run_dir()).native();
   return result;
 }

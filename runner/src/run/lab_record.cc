@@ -34,6 +34,8 @@ nlohmann::json json_of(const LabRecord& record) {
           {"supervisor_start_time", record.supervisor_start_time},
           {"started", record.started},
           {"what", record.what},
+          {"kernel", record.kernel},
+          {"cluster", record.cluster},
           {"by_hand", record.by_hand},
           {"kept", record.kept},
           {"repository", record.repository.native()},
@@ -54,6 +56,8 @@ LabRecord record_of(const nlohmann::json& in) {
   in.at("started").get_to(record.started);
   in.at("what").get_to(record.what);
   in.at("by_hand").get_to(record.by_hand);
+  record.kernel = in.value("kernel", "");
+  record.cluster = in.value("cluster", "");
   record.kept = in.value("kept", false);
   record.repository = in.value("repository", "");
   record.events = in.value("events", "");
@@ -66,6 +70,11 @@ LabRecord record_of(const nlohmann::json& in) {
 }
 
 }  // namespace
+
+std::string setup_of_lab(const LabRecord& lab) {
+  return lab.kernel.empty() ? ""
+                            : fmt::format("  kernel {}\n  {}\n", one_line(lab.kernel, 1000), lab.cluster);
+}
 
 PublishedLab::PublishedLab(LabRecord record) : file_(published_lab_file(record.id)) {
   labs_dir();  // creates the folder

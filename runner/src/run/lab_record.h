@@ -26,6 +26,8 @@ struct LabRecord {
   unsigned long long supervisor_start_time = 0;
   std::string started;   ///< wall time
   std::string what;      ///< "up three-node", "run Fencing.DiskHung"
+  std::string kernel;    ///< name and description; empty if an older o2lab wrote the record
+  std::string cluster;   ///< ClusterSettings::setup(); empty likewise
   bool by_hand = false;  ///< started by `o2lab up`, so `o2lab down` may end it
   bool kept = false;     ///< a case has failed, and the nodes stay up for inspection (--keep)
   fs::path repository;   ///< checkout of the lab; empty if an older o2lab wrote the record
@@ -35,6 +37,9 @@ struct LabRecord {
   std::string host_public;
   std::vector<NodeEntry> nodes;
 };
+
+/// The lines of `o2lab up` and `o2lab status` with the kernel and the cluster set-up of the lab.
+std::string setup_of_lab(const LabRecord& lab);
 
 /// Writes the record atomically; the destructor deletes it.
 class PublishedLab {

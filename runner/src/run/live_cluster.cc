@@ -8,6 +8,7 @@
 #include "base/process.h"
 #include "cluster/stack.h"
 #include "judge/death.h"
+#include "report/setup_text.h"
 
 namespace o2lab {
 
@@ -102,6 +103,9 @@ void LiveCluster::publish(const CaseSpec& spec, bool kept) {
   record.start_time = start_time_of(record.pid);
   record.started = wall_time(Clock::now());
   record.what = spec.suite == "up" ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
+  const ClusterPlan& plan = cluster_->plan();
+  record.kernel = kernel_label(plan.kernel->flavour, describe(*plan.kernel, plan.kernels));
+  record.cluster = cluster_settings(plan.topology, plan.nodes).setup();
   record.by_hand = spec.suite == "up";
   record.kept = kept;
   record.repository = fs::absolute(lab_.options().repository);

@@ -25,6 +25,7 @@ CaseResult as_case(const nlohmann::json& test, const CaseResult& of) {
   out.nodes = of.nodes;
   out.flavour = of.flavour;
   out.kernels = of.kernels;
+  out.kernel_description = of.kernel_description;
   out.cluster = of.cluster;
   out.lab = of.lab;
   out.seed = of.seed;
