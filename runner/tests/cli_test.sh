@@ -159,6 +159,8 @@ refused "series: no patch at all" 2 "the series has no patch" series --series "$
 refused "series: --jobs 0" 2 "--jobs: .*0 not in range" series --jobs 0
 O2LAB_ROOT=$tmp/none refused "series: no checkout" 3 "kernel-config/build\\.sh: not there" series
 refused 'unknown flavour' 2 'no such flavour: use one of stock, lab, debug' run --kernel nope
+refused 'a version that Debian does not have' 2 "debian-5\\.10: no such version of Debian's kernel: use debian-7\\.3" run --kernel debian-5.10
+refused 'up: a variant of debian' 2 'has no variants: use debian or stock@05' up --kernel debian@05
 refused 'flavour that is not built' 3 'kernel/kasan: not built: run .make kernel KERNEL=kasan.' run --kernel kasan
 refused 'up: flavour that is not built' 3 'not built: run .make kernel KERNEL=kasan.' up --kernel kasan
 refused 'up: a command on a topology that is none' 2 '"nope": .*there are .*one-node' up nope -- true
@@ -420,14 +422,18 @@ refused 'repro: a symptom that nobody has written' 2 'symptom\.verdict: still TO
 sed -i 's/^verdict = .*/verdict = "stuck"/' "$tree/cases/bugs/try-one/bug.toml"
 lab repro >"$tmp/out"
 check 'repro lists the bugs' grep -qx try-one "$tmp/out"
+check 'new-bug starts on the unpatched kernel' grep -q 'on debian: the unpatched kernel;' "$tmp/out"
+sed -i 's/^# series_end/series_end/' "$tree/cases/bugs/try-one/bug.toml"
+refused 'repro: a part of the series on debian' 2 "bad\\.series_end: has no effect on Debian's unpatched kernel" repro try-one
+sed -i '/^series_end/d' "$tree/cases/bugs/try-one/bug.toml"
 lab new-bug begun >"$tmp/out"
 refused 'repro: a bug that is being written' 2 'begun/bug\.toml:[0-9]+: case: Bug\.Begun' repro
 check 'repro: it hides no other' grep -qx try-one "$tmp/out"
-refused 'repro: nor keeps it from being tried' 2 '--kernel kasan: try-one shows on stock' repro try-one --kernel kasan
+refused 'repro: nor keeps it from being tried' 2 '--kernel kasan: try-one shows on debian' repro try-one --kernel kasan
 rm -r "$tree/cases/bugs/begun"
 refused 'repro: unknown bug' 2 'another: no such folder in cases/bugs' repro another
-refused 'repro: a kernel on which it does not show' 2 '--kernel kasan: try-one shows on stock' repro try-one --kernel kasan
-refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one shows on stock' repro try-one --kernel stokc
+refused 'repro: a kernel on which it does not show' 2 '--kernel kasan: try-one shows on debian' repro try-one --kernel kasan
+refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one shows on debian' repro try-one --kernel stokc
 refused 'repro: --all on such a kernel' 2 '--kernel kasan: no bug of cases/bugs shows on it' repro --all --kernel kasan
 refused 'repro: --all and a name' 2 'either --all or names' repro --all try-one
 sed -i 's/^kernels = .*/kernels = "lab"/' "$tree/cases/bugs/try-one/bug.toml"

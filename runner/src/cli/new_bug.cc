@@ -24,8 +24,9 @@ title = "TODO"
 source = ["TODO"]
 # The case that makes it happen: case.cc beside this file, or one of cases/ that is there already.
 case = "Bug.@CASE@"
-# Kernel flavours on which it shows; the first is the default.
-kernels = ["stock"]
+# Kernels on which it reproduces; the first is the default. debian, debian-6.1 and debian-7.3 are Debian's
+# unpatched kernels. stock, lab, debug and kasan have the lab's fixes and membership patches, which may hide it.
+kernels = ["debian"]
 # The newest Linux that has it, if later ones do not: linux = "6.1"
 
 # At least one of them: a regular expression (ECMAScript) that one line must match, on any node's console or
@@ -34,14 +35,14 @@ kernels = ["stock"]
 # console = "BUG: unable to handle"
 verdict = "TODO"
 
-# The two kernels, each the pinned source with the series up to a part (none: without it; left out: all of it)
-# and patches of this folder on top: a fix taken back, or a fix. An empty [bad] needs no build: see first whether
-# the bug shows there. The source lies in ~/.cache/o2lab/kernel/src; patches are for `patch -p1` there, within
-# fs/ocfs2.
+# The kernel with the bug and the kernel without it. Each is the kernel named above plus patches of this folder,
+# such as a fix or the revert of one. Start with an empty [bad], which is the unpatched kernel. The source is in
+# ~/.cache/o2lab/kernel/src; patches are for `patch -p1` there, within fs/ocfs2.
 [bad]
-# series_end = "01"
-# without = ["0001"]    # of kernel-config/fixes
 # patches = ["without-fix.patch"]
+# Only for stock, lab, debug and kasan:
+# series_end = "01"     # the fixes and the series up to this part; "none": no patch; default: all
+# without = ["0001"]    # fixes of kernel-config/fixes to leave out
 
 # [good]
 # patches = ["fix.patch"]

@@ -12,12 +12,17 @@
 #include "cli/make_ready.h"
 #include "cli/repro_bundle.h"
 #include "cli/repro_each.h"
+#include "cli/unpatched_hint.h"
 #include "cluster/builds.h"
+#include "cluster/kernel_name.h"
 #include "report/json.h"
+#include "report/setup_text.h"
 #include "report/stored_runs.h"
 #include "report/text.h"
 #include "run/ask.h"
+#include "run/first_lines.h"
 #include "run/series_build.h"
+#include "trials/bug_kernel.h"
 #include "trials/repro_trial.h"
 
 namespace o2lab {
@@ -48,13 +53,14 @@ class Repro : public Question {
   Repro(const ReproOptions& options, const StopFd& stop, const Bug& bug, bool both)
       : options_(options),
         stop_(stop),
-        trial_(bug, both, options.bug_runs),
         flavour_(options.bug_kernel.empty() ? bug.kernels.front() : options.bug_kernel),
+        trial_(bug_on_kernel(bug, flavour_), both, options.bug_runs),
         most_(options.bug_runs > 0 ? options.bug_runs : 2 * bug.runs_needed()) {}
   /// Returns the exit code of BugTrial, kInterrupted, or 3 if the lab broke.
   int run();
   const BugTrial& trial() const { return trial_; }
 
+  void begin(Labs& labs) override;
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
   Answer answer(Labs& labs) override;
@@ -65,8 +71,8 @@ class Repro : public Question {
 
   const ReproOptions& options_;
   const StopFd& stop_;
-  BugTrial trial_;
   const std::string flavour_;
+  BugTrial trial_;
   const int most_;  ///< runs on each kernel
   fs::path run_dir_;
   std::array<KernelBuild, 2> kernels_;  ///< the good and the bad one
@@ -78,11 +84,17 @@ void Repro::build_kernels() {
   for (const bool bad : {true, false}) {
     if (!bad && !trial_.both()) continue;
     const BugKernel& kernel = bad ? trial_.bug().bad : trial_.bug().good;
-    build.build_modules(flavour_, link_of(trial_.bug(), flavour_, bad), kernel.series_end, kernel.without,
-                        kernel.patches, stdout,
+    build.build_modules(build_name_of(trial_.bug(), kernel, flavour_), link_of(trial_.bug(), flavour_, bad),
+                        kernel.series_end, kernel.without, kernel.patches, stdout,
                         kernel.linux_version.empty() ? trial_.bug().linux_version : kernel.linux_version);
     kernels_[bad ? 1 : 0] = load_kernel(options_.run.repository, link_of(trial_.bug(), flavour_, bad));
   }
+}
+
+void Repro::begin(Labs& labs) {
+  std::vector<Trial> trials{{.test = trial_.bug().case_name, .kernel = kernels_[1].flavour}};
+  if (trial_.both()) trials.push_back({.test = trial_.bug().case_name, .kernel = kernels_[0].flavour});
+  print_first_lines(labs, options_.run, trials);
 }
 
 std::optional<Trial> Repro::next(const Trial*) {
@@ -118,6 +130,7 @@ nlohmann::json Repro::evidence(bool bad) const {
   const BugTally& tally = trial_.tally(bad);
   return {{"kernel", (bad ? trial_.bug().bad : trial_.bug().good).what()},
           {"flavour", flavour_},
+          {"description", describe(kernel)},
           {"release", kernel.release},
           {"patches", kernel.info.value("patches", nlohmann::json::array())},
           {"shown", tally.shown},
@@ -135,7 +148,11 @@ Question::Answer Repro::answer(Labs& labs) {
       .section = fmt::format("<section><h2>{}</h2><p>{}</p><p>{}</p></section>", html(bug.title),
                              html(fmt::format("{}", fmt::join(bug.source, ", "))), html(trial_.verdict())),
       .summary = false,
-      .text = fmt::format("run   {}\n{}\n", (run_dir_ / "index.html").native(), trial_.verdict())};
+      .text = fmt::format("{}run       {}\n{}\n", setup_summary(setup_lines(labs.result())),
+                          (run_dir_ / "index.html").native(), trial_.verdict()),
+      .remark = trial_.tally(true).shown == 0 && trial_.tally(true).clean > 0
+                    ? hint_for_unreproduced_bug(bug, kernels_[1])
+                    : ""};
 }
 
 int Repro::run() {
@@ -157,7 +174,8 @@ int list_bugs(const fs::path& repository) {
   int code = 0;
   for (const std::string& id : bug_ids(repository)) {
     try {
-      const Bug bug = load_bug(repository, id);
+      Bug bug = load_bug(repository, id);
+      bug = bug_on_kernel(bug, bug.kernels.front());
       fmt::print("{}\n  {}\n  on {}: {}; not on {}; about {:.3g} % of runs of {} each, by {}\n", id,
                  bug.title, fmt::join(bug.kernels, ", "), bug.bad.what(),
                  bug.has_good ? bug.good.what() : "any that is known", 100 * bug.rate, human(bug.one_run),
@@ -181,7 +199,7 @@ std::vector<Bug> wanted_bugs(const ReproOptions& options) {
   for (const std::string& id : options.all ? bug_ids(repository) : options.patterns) {
     try {
       Bug bug = load_bug(repository, id);
-      if (shows_on(bug, options.bug_kernel))
+      if (shows_on(bug, options.bug_kernel) || (!options.all && can_run_on(bug, options.bug_kernel)))
         out.push_back(std::move(bug));
       else if (!options.all)
         fail(ErrorKind::input, "--kernel {}: {} shows on {}, says {}", options.bug_kernel, bug.id,
@@ -226,8 +244,8 @@ int repro_command(Args& args) {
   args.flag("--both", options.both,
             "Also run the kernel that does not have it, in turns with the one that has");
   args.add("--kernel", options.bug_kernel,
-           "Kernel flavour, one that bug.toml names; default: the first. With --all: only bugs that "
-           "name it");
+           "A kernel that bug.toml names; default: the first. In place of stock also debian or debian-7.3, "
+           "Debian's unpatched kernel. With --all: only bugs that name it");
   args.add("--repeat", options.bug_runs,
            "Run N times whatever shows, to measure the rate; default: until the bug shows, at most as "
            "often as gives 99 % at the rate that bug.toml expects (3 times at least); so often the other "

@@ -19,10 +19,12 @@
 #include "cli/run_remote.h"
 #include "cli/selection.h"
 #include "cli/suite.h"
+#include "cli/unpatched_hint.h"
 #include "report/summary_line.h"
 #include "report/text.h"
 #include "run/admission.h"
 #include "run/ask.h"
+#include "run/first_lines.h"
 #include "run/gtest_front.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
@@ -57,7 +59,7 @@ class Verdicts : public Question {
   Answer answer(Labs& labs) override;
 
  private:
-  void plan_rounds(const Rounds::Cases& cases);
+  void plan_rounds(Labs& labs, const Rounds::Cases& cases);
   bool answered(const RegisteredCase& one) const { return rate_ && rate_->answered(one.full_name()); }
   void print_progress(const CaseResult& result);
 
@@ -98,13 +100,12 @@ void Verdicts::begin(Labs& labs) {
     labs.journal().add_start(limits_.first_lab);
     labs.result().cases = std::move(earlier_.kept);
   }
-  Question::begin(labs);
 }
 
 void Verdicts::work(Labs& labs) {
   run_by_gtest({.cases = wanted_cases(options_),
                 .skip_reason = [this](const CaseSpec& spec) { return why_skipped(options_.run, spec); },
-                .chosen = [this](const Rounds::Cases& cases) { plan_rounds(cases); },
+                .chosen = [&](const Rounds::Cases& cases) { plan_rounds(labs, cases); },
                 .answered = [this](const RegisteredCase& one) { return answered(one); },
                 .rounds = repeat_,
                 .until_fail = options_.until_fail,
@@ -112,7 +113,11 @@ void Verdicts::work(Labs& labs) {
                labs, *this);
 }
 
-void Verdicts::plan_rounds(const Rounds::Cases& cases) {
+void Verdicts::plan_rounds(Labs& labs, const Rounds::Cases& cases) {
+  // The first line waits until here, because GoogleTest's filter decides which kernels and stacks run.
+  std::vector<Trial> trials;
+  for (const RegisteredCase* one : cases) trials.push_back({.test = one->full_name()});
+  print_first_lines(labs, options_.run, trials);
   if (rate_)
     for (const RegisteredCase* one : cases) rate_->expect(one->full_name());
   total_ = static_cast<int>(cases.size()) * repeat_;
@@ -160,6 +165,7 @@ Question::Answer Verdicts::answer(Labs& labs) {
   // Intervals for a fixed number of trials are then invalid.
   if (options_.until_fail || rate_) run.statistics["sampling"] = "outcome";
   Answer out;
+  out.remark = hint_for_passed_script(options_.run, options_.named, run.cases);
   if (rate_) {
     run.answers = rate_->texts();
     run.statistics["question"] = rate_->json();
@@ -204,8 +210,8 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   refuse_unknown(options.patterns);
   if (testing::GTEST_FLAG(list_tests)) return list_by_gtest(wanted_cases(options));
   make_ready(options.run, stop);
-  build_for_cases(options.run, options, stop);
   ensure_kernel_built(options.run.repository, options.run.flavour, stop, stdout);
+  build_for_cases(options.run, options, stop);
   const ExpectedFailures expected = known_failures_of(options);
   if (suite)
     judge_tests_by([&expected, flavour = options.run.flavour](CaseResult& test) {

@@ -12,6 +12,7 @@
 #include "base/toml_reader.h"
 #include "base/user_text.h"
 #include "caseapi/case_spec.h"
+#include "cluster/kernel_name.h"
 
 namespace o2lab {
 
@@ -73,13 +74,12 @@ void leave_out_named_fixes(Bug& bug) {
 }  // namespace
 
 std::string BugKernel::what() const {
-  std::string out = series_end.empty()      ? "the series"
-                    : series_end == "none"  ? "the source"
-                    : series_end == "fixes" ? "the fixes"
-                                            : "the series up to " + series_end;
-  if (!linux_version.empty()) out = "Linux " + linux_version + " with " + out;
+  std::string out = series_end == "none" ? "the unpatched " : series_end.empty() ? "the patched " : "the ";
+  out += linux_version.empty() ? "kernel" : linux_version + " kernel";
+  if (!series_end.empty() && series_end != "none")
+    out += series_end == "fixes" ? " with the fixes" : " patched up to part " + series_end;
   if (!without.empty()) out += fmt::format(" without fix {}", fmt::join(without, " and "));
-  for (const fs::path& patch : patches) out += ", " + patch.filename().native();
+  for (const fs::path& patch : patches) out += " + " + patch.filename().native();
   return out;
 }
 
@@ -121,6 +121,11 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
   bug.bad = kernel_at(in, "bad", dir);
   bug.good = kernel_at(in, "good", dir);
   bug.has_good = in.has("good");
+  if (std::ranges::all_of(bug.kernels, is_debian_name)) {
+    constexpr const char* kRemedy = "has no effect on Debian's unpatched kernel: set kernels = [\"stock\"]";
+    if (in.has("bad.series_end") && bug.bad.series_end != "none") in.refuse("bad.series_end", "{}", kRemedy);
+    if (in.has("bad.without")) in.refuse("bad.without", "{}", kRemedy);
+  }
   leave_out_named_fixes(bug);
   if (bug.has_good && bug.bad == bug.good) in.refuse("good", "is the same kernel as [bad]");
   in.number("expect.rate", bug.rate, 0.0001, 1);

@@ -20,7 +20,7 @@ struct BugKernel {
   /// Numbers of the patches of kernel-config/fixes that are left out, "0001".
   std::vector<std::string> without;
   bool operator==(const BugKernel&) const = default;
-  /// Description for people: "the source", "the series up to 00", "the series, revert.patch".
+  /// Description for people: "the unpatched kernel", "the patched kernel without fix 0001 + delay.patch".
   std::string what() const;
 };
 

@@ -50,8 +50,8 @@ TEST(Bug, IsRead) {
   const Bug bug = parse(kWhole);
   EXPECT_EQ(bug.id, "some-bug");
   EXPECT_EQ(bug.kernels, (std::vector<std::string>{"debug", "lab"}));
-  EXPECT_EQ(bug.bad.what(), "the source");
-  EXPECT_EQ(bug.good.what(), "the series");
+  EXPECT_EQ(bug.bad.what(), "the unpatched kernel");
+  EXPECT_EQ(bug.good.what(), "the patched kernel");
   EXPECT_EQ(bug.one_run, 40s);
 }
 
@@ -59,7 +59,7 @@ TEST(Bug, KernelsMayDifferInOneFix) {
   const std::string end = "series_end = \"none\"";
   std::string text = kWhole;
   text.replace(text.find(end), end.size(), "without = [\"0001\"]");
-  EXPECT_EQ(parse(text).bad.what(), "the series without fix 0001");
+  EXPECT_EQ(parse(text).bad.what(), "the patched kernel without fix 0001");
   EXPECT_NE(refusal(end, "without = [\"append\"]").find("bad.without: append: name a fix by its number"),
             std::string::npos);
 }
@@ -130,8 +130,9 @@ TEST(BugTrial, ShownBugPassesOnTheBadKernel) {
   EXPECT_TRUE(trial.answered());
   EXPECT_EQ(trial.exit_code(), 0);
   EXPECT_EQ(trial.verdict(),
-            "reproduced: some-bug: 1 of 1 runs, 100 % [2.5 to 100 %] on the source; 0 of 17 runs, 0 % [0 to "
-            "25.4 %] on the series");
+            "reproduced: some-bug: 1 of 1 runs, 100 % [2.5 to 100 %] on the unpatched kernel; 0 of 17 runs, "
+            "0 % [0 to "
+            "25.4 %] on the patched kernel");
 }
 
 TEST(BugTrial, CountsOtherFailuresAndErrorsSeparately) {

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/unpatched_hint.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "caseapi/case_spec.h"
+#include "cluster/kernel_name.h"
+
+namespace o2lab {
+
+namespace {
+
+bool needs_the_series(const CaseSpec& spec) {
+  return !spec.part.empty() || !spec.from_part.empty() || spec.heartbeat_mode == HeartbeatMode::user;
+}
+
+bool names_script(const std::vector<std::string>& named, const RegisteredCase& one) {
+  const std::string name = one.full_name();
+  return one.spec.file.ends_with(".sh") && std::ranges::any_of(named, [&](const std::string& given) {
+           // A case on another stack is Suite.Name/STACK.
+           return given == name || name.starts_with(given + "/");
+         });
+}
+
+bool always_passed(const std::string& name, const std::vector<CaseResult>& results) {
+  bool passed = false;
+  for (const CaseResult& result : results) {
+    if (result.full_name() != name) continue;
+    if (result.verdict == Verdict::fail) return false;
+    passed = passed || result.verdict == Verdict::pass;
+  }
+  return passed;
+}
+
+std::string script_hint(const RunOptions& run, const CaseSpec& spec) {
+  KernelBuild kernel;
+  try {
+    kernel = load_kernel(run.repository, flavour_in(spec, run.flavour));
+  } catch (const Error&) {
+    return "";  // the build was removed during the run, which must still get its reports
+  }
+  if (!has_patches(kernel)) return "";
+  return fmt::format("{} passed on a patched kernel; to test the unpatched one, use `{} {}`",
+                     fs::path(spec.file).filename().native(),
+                     spec.flavour.empty() ? "--kernel" : "# Kernel:", unpatched_name_of(kernel));
+}
+
+}  // namespace
+
+std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
+                                   const std::vector<CaseResult>& results) {
+  for (const RegisteredCase& one : all_cases()) {
+    if (!names_script(named, one) || needs_the_series(one.spec) || !always_passed(one.full_name(), results))
+      continue;
+    if (std::string hint = script_hint(run, one.spec); !hint.empty()) return hint;
+  }
+  return "";
+}
+
+std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad) {
+  const RegisteredCase* one = find_case(bug.case_name);
+  if (bug.bad.series_end == "none" || !has_patches(bad) || (one != nullptr && needs_the_series(one->spec)))
+    return "";
+  const std::string unpatched = unpatched_name_of(bad);
+  return "not reproduced on a patched kernel; to test the unpatched one, " +
+         (is_debian_name(unpatched)
+              ? fmt::format("run `{} repro {} --kernel {}`", typed_program(), bug.id, unpatched)
+              : fmt::format("set series_end = \"none\" in [bad] of {}", bug.file.native()));
+}
+
+}  // namespace o2lab

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The default kernel has the lab's fixes, so a reproducer of a real bug can pass on it. These one-line hints
+// tell the user how to run it on the unpatched kernel.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/builds.h"
+#include "judge/result.h"
+#include "run/run_options.h"
+#include "trials/bug.h"
+
+namespace o2lab {
+
+/// The hint for the first script that the user named (CaseChoice::named), and that
+/// always passed on a patched kernel; empty if there is none.
+std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
+                                   const std::vector<CaseResult>& results);
+
+/// The hint for a bug that did not reproduce on `bad`; empty if that kernel has only the bug's own patches.
+std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad);
+
+}  // namespace o2lab
