@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "cluster/kernel_name.h"
 
 namespace o2lab {
 
@@ -78,8 +79,12 @@ bool is_own_kernel(const KernelBuild& kernel) {
 
 ExpectedFailures known_failures_of(const RunArguments& options) {
   ExpectedFailures expected = listed_failures(options);
-  if (!options.expected.empty()) return expected;
   const fs::path& repository = options.run.repository;
+  expected.match_kernels_by([repository](const std::string& name, const std::string& flavour) {
+    const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
+    return kernel ? names_kernel(name, *kernel) : name == flavour;
+  });
+  if (!options.expected.empty()) return expected;
   expected.allow_bugs([repository](const std::string& flavour) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
     return kernel ? unfixed_bugs_of(*kernel, bugs_with_a_fix(repository)) : ExpectedFailures::UnfixedBugs();

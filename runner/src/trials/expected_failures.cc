@@ -144,7 +144,8 @@ bool ExpectedFailures::has_older_package(const Entry& entry) const {
 const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& full_name,
                                                            const std::string& flavour) const {
   const auto at = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
-    return pattern_matches(entry.pattern, full_name) && (entry.kernel.empty() || entry.kernel == flavour) &&
+    return pattern_matches(entry.pattern, full_name) &&
+           (entry.kernel.empty() || names_kernel_(entry.kernel, flavour)) &&
            (entry.since.empty() || is_since_(flavour, entry.since)) &&
            (entry.before.empty() || !is_since_(flavour, entry.before)) &&
            (entry.package.empty() || has_older_package(entry));

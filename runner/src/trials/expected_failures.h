@@ -38,6 +38,9 @@ class ExpectedFailures {
   using Unfixed = std::function<UnfixedBugs(const std::string& flavour)>;
   /// A case may then fail with the symptoms of the bugs that are present, and may pass as well.
   void allow_bugs(Unfixed unfixed) { unfixed_ = std::move(unfixed); }
+  /// Whether `kernel =` of an entry means the kernel of this flavour. By default the names must be equal.
+  using NamesKernel = std::function<bool(const std::string& name, const std::string& flavour)>;
+  void match_kernels_by(NamesKernel names_kernel) { names_kernel_ = std::move(names_kernel); }
   /// No failure is excused, and no pass is unexpected, in the results for which this holds.
   void exempt(std::function<bool(const CaseResult&)> is_exempt) { is_exempt_ = std::move(is_exempt); }
 
@@ -67,6 +70,7 @@ class ExpectedFailures {
   std::vector<Entry> entries_;
   Day today_{};
   IsSince is_since_;
+  NamesKernel names_kernel_ = std::equal_to();
   PackageVersion package_version_;
   Unfixed unfixed_;
   std::function<bool(const CaseResult&)> is_exempt_;
