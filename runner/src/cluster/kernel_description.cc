@@ -27,9 +27,8 @@ std::vector<std::string> patch_groups(const nlohmann::json& info) {
   for (const nlohmann::json& patch : info.value("patches", nlohmann::json::array()))
     by_origin[patch.value("origin", "other")].push_back(patch.value("name", ""));
   std::vector<std::string> groups;
-  if (const std::vector<std::string>& fixes = by_origin["fixes"]; !fixes.empty()) {
-    groups.push_back(fixes.size() == 1 ? "fix " + fixes[0].substr(0, fixes[0].find('-'))
-                                       : fmt::format("{} fixes", fixes.size()));
+  if (const size_t count = by_origin["fixes"].size(); count > 0) {
+    groups.push_back(fmt::format("{} fix{}", count, count == 1 ? "" : "es"));
     if (const auto without = info.value("without", std::vector<std::string>()); !without.empty())
       groups.back() += fmt::format(" (without {})", fmt::join(without, " and "));
   }

@@ -24,7 +24,7 @@ KernelBuild plus(KernelBuild build, int count, const char* origin, const char* n
 
 TEST(KernelDescription, CountsThePatchesOfEachOrigin) {
   EXPECT_EQ(describe(debian_build()), "Debian 6.12.122, unpatched");
-  EXPECT_EQ(describe(plus(debian_build(), 1, "fixes")), "Debian 6.12.122 + fix 0050");
+  EXPECT_EQ(describe(plus(debian_build(), 1, "fixes")), "Debian 6.12.122 + 1 fix");
   const KernelBuild fixes = plus(debian_build(), 53, "fixes");
   EXPECT_EQ(describe(fixes), "Debian 6.12.122 + 53 fixes");
   EXPECT_EQ(describe(plus(fixes, 30, "membership")), "Debian 6.12.122 + 53 fixes + 30 membership patches");
