@@ -21,6 +21,7 @@
 #include "report/text.h"
 #include "run/ask.h"
 #include "run/first_lines.h"
+#include "run/lab_context.h"
 #include "run/series_build.h"
 #include "trials/bug_kernel.h"
 #include "trials/repro_trial.h"
