@@ -32,6 +32,9 @@ constexpr const char* kIsClean =
 /// The slabs o2dlm_lockres and o2dlm_lockname, which are not empty at rmmod after refused_migrations(), with
 /// or without patches.
 constexpr const char* kLeakOfTheSource = "o2dlm_lock";
+/// Linux 6.12 adds a warning in this function, without the name of the slab. A leak in another slab still
+/// fails the case, by the BUG line that names it.
+constexpr const char* kWarningOfAnyLeak = "__kmem_cache_shutdown+";
 
 }  // namespace
 
@@ -96,7 +99,8 @@ bool SwappedCluster::empty_nodes(const CaseSpec& spec) {
     Cluster& cluster = live_.cluster();
     cluster.heal();
     on_each(cluster.running_nodes(), [&](Node& node) { node.sh("umount -i -a -t ocfs2", 20s); });
-    if (!refused_migrations_in(dir_).empty()) evidence_.record.only_note_reports(kLeakOfTheSource);
+    if (!refused_migrations_in(dir_).empty())
+      for (const char* text : {kLeakOfTheSource, kWarningOfAnyLeak}) evidence_.record.only_note_reports(text);
     on_each(cluster.running_nodes(), [&](Node& node) {
       node.sh(o2cb_script::unconfigure(cluster.topology()), 20s);
       node.sh(module_swap_script::unload(), 20s);
