@@ -126,6 +126,8 @@ check 'plan: every case has a shard' test "$(grep -c '"shard": [01],' "$tmp/plan
 refused 'run: a plan with other shards' 2 'has 2 shards, GTEST_TOTAL_SHARDS says 1' run --plan "$tmp/plan.json" --leg lab-all
 refused 'run: a leg that the plan has not' 2 'not of that plan: lab-all' run --plan "$tmp/plan.json" --leg debug-all
 refused 'run: a plan and a kernel' 2 'excludes' run --plan "$tmp/plan.json" --leg lab-all --kernel lab
+sed 's/"schema": 1/"schema": 2/' "$tmp/plan.json" >"$tmp/later-plan.json"
+refused 'plan: an unknown schema' 2 'later-plan\.json: schema 2, this program reads 1' plan --check "$tmp/later-plan.json"
 refused 'merge: no run' 2 'no such file; give a run directory' merge "$tmp"
 refused 'try: no patch named' 2 'name the patches' try
 refused 'try: no such file' 2 'nope.eml: no such file or folder' try nope.eml

@@ -39,11 +39,14 @@ struct PlanOptions : CaseChoice {
 
 using nlohmann::ordered_json;
 
+/// Version of plan.json; increase it if older readers would misread the file.
+constexpr int kPlanSchema = 1;
+
 /// Assumed duration of a case that was never measured.
 constexpr double kUnknownSeconds = 40;
 
 ordered_json json_of(const NightPlan& plan) {
-  ordered_json out{{"schema", 1}, {"id", plan.id}, {"seed", plan.seed}, {"shards", plan.shards}};
+  ordered_json out{{"schema", kPlanSchema}, {"id", plan.id}, {"seed", plan.seed}, {"shards", plan.shards}};
   for (const PlannedLeg& leg : plan.legs) {
     ordered_json cases = ordered_json::array();
     for (const PlannedCase& one : leg.cases)
@@ -164,6 +167,9 @@ int check_plan(const PlanOptions& options) {
 NightPlan read_plan(const fs::path& file) {
   try {
     const nlohmann::json in = nlohmann::json::parse(read_text(file));
+    if (const nlohmann::json schema = in.value("schema", nlohmann::json(kPlanSchema)); schema != kPlanSchema)
+      fail(ErrorKind::input, "{}: schema {}, this program reads {}: use the o2lab that made the plan",
+           file.native(), json_text(schema), kPlanSchema);
     NightPlan out{in.at("id"), in.at("seed"), in.at("shards"), {}};
     for (const auto& one : in.at("legs")) {
       PlannedLeg leg{one.at("name"),
