@@ -17,6 +17,7 @@ nights=$(realpath "$nights")
 export O2LAB=${O2LAB:-$here/../../build/o2lab}
 
 # A night whose kernels, image or cases are others by now cannot go on: what it ran is merged, and it is over.
+outdated_code=0
 end_outdated() {
   local name code=0
   [[ -s $nights/wanted ]] || return 0
@@ -25,7 +26,8 @@ end_outdated() {
   "$O2LAB" plan --check "$nights/$name/plan.json" || code=$?
   ((code == 1)) || return 0
   echo "night $name ends here"
-  "$here/night.sh" merge "$nights/$name" || echo "what it ran: exit $?"
+  "$here/night.sh" merge "$nights/$name" || outdated_code=$?
+  ((outdated_code == 0)) || echo "what it ran: exit $outdated_code"
   rm -f "$nights/wanted"
 }
 
@@ -43,7 +45,7 @@ begin() {
 go_on() {
   local name code=0
   end_outdated
-  [[ -s $nights/wanted ]] || { echo 'no night is wanted'; return 0; }
+  [[ -s $nights/wanted ]] || { echo 'no night is wanted'; return "$outdated_code"; }
   name=$(<"$nights/wanted")
   read -ra patterns <<<"${PATTERNS:-}"
   read -ra arguments <<<"${ARGS:-}"

@@ -7,7 +7,7 @@
 #        night.sh merge NIGHT_DIR [RESULTS_DIR]                         what is there of all shards into one run; exit code of the night
 #        night.sh all NIGHT_DIR [ARGUMENT of `o2lab run`…]              all of it here
 # O2LAB: the program (build/o2lab). LEGS: runs of the night, "KERNEL:SELECTION …" (stock:all debug:all stock:nightly).
-# Exit: as o2lab's: 0 all passed, 1 a case failed or is lost, 2 usage, 3 this host could not carry it, 4 nothing ran.
+# Exit: as o2lab's: 0 all passed, 1 a case failed or is lost or a shard did not finish, 2 usage, 3 this host could not carry it, 4 nothing ran.
 set -euo pipefail
 
 fail() {

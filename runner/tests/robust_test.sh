@@ -159,6 +159,7 @@ signals() {
     code_is "SIG${signal%:*}: ends within 10 s with ${signal#*:}" "${signal#*:}" "$code"
     reports_written "SIG${signal%:*}"
     check "SIG${signal%:*}: it says how to go on" grep -qF "to go on: $O2LAB run --resume $results/" "$results.err"
+    check "SIG${signal%:*}: junit.xml has an error" grep -q 'message="[^"]*did not finish: interrupted' "$results/latest/junit.xml"
     clean "SIG${signal%:*}"
   done
   start up two-node --ready booted

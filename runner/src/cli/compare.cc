@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cmath>
 #include <nlohmann/json.hpp>
 
@@ -141,12 +142,21 @@ static int run_compare(const CompareOptions& options) {
   const std::vector<Sample> b =
       samples_of(b_history, pattern_of(b_history, options.runs.at(1)), cases, b_ids);
   const Comparison c = compare(a, b);
-  if (options.json)
-    fmt::print("{}\n", json_text(json_of(c, a_ids, b_ids), 2));
-  else
+  std::vector<StoredRun> b_runs = b_history.stored_runs();
+  std::erase_if(b_runs,
+                [&](const StoredRun& run) { return std::ranges::find(b_ids, run.id) == b_ids.end(); });
+  const std::vector<std::string> unfinished = unfinished_runs(b_runs);
+  if (options.json) {
+    ordered_json out = json_of(c, a_ids, b_ids);
+    out["b_unfinished"] = unfinished;
+    fmt::print("{}\n", json_text(out, 2));
+  } else {
     print(c, a_ids.size(), b_ids.size());
+    for (const std::string& id : unfinished) fmt::print("run {} did not finish\n", id);
+  }
   if (c.in_both == 0) return 4;
-  return c.new_failures.empty() ? 0 : 1;
+  if (!c.new_failures.empty()) return 1;
+  return unfinished.size() == b_ids.size() ? 4 : 0;
 }
 
 int compare_command(Args& args) {
@@ -159,7 +169,7 @@ int compare_command(Args& args) {
   args.flag("--json", options.json, "Machine-readable");
   args.footer(
       "Exit: 0 no case fails in the second that never failed in the first, 1 one does, 4 no case is in "
-      "both.\n"
+      "both,\nor there is no new failure but the second did not finish.\n"
       "The interval is that of Hodges and Lehmann at 95 %; it needs 4 measurements on each side, which\n"
       "`o2lab run --repeat 4 CASE` makes.\n"
       "\n"

@@ -123,7 +123,7 @@ static int run_history(const HistoryOptions& options) {
       try {
         is_new = why.empty() && import_run(history, dir);
       } catch (const Error& error) {
-        // results/* also matches folders that are no runs, and runs that were killed.
+        // results/* also matches folders that are no runs.
         if (options.runs.size() == 1 || error.kind() != ErrorKind::input) throw;
         why = error.what();
       }

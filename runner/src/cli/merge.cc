@@ -13,7 +13,7 @@
 #include "cli/plan.h"
 #include "report/console_summary.h"
 #include "report/json.h"
-#include "report/summary_line.h"
+#include "report/outcome.h"
 #include "report/write.h"
 
 namespace o2lab {
@@ -98,9 +98,7 @@ static int run_merge(const MergeOptions& options) {
 
   fmt::print("{}", console_summary(merged.run, dir, ::isatty(STDOUT_FILENO) == 1));
   for (const std::string& line : merged.lost) fmt::print(stderr, "o2lab: {}\n", line);
-  const Counts n = count(merged.run.cases);
-  if (n.failed > 0) return 1;
-  return n.passed + n.expected == 0 ? 4 : 0;
+  return exit_code_of(merged.run);
 }
 
 int merge_command(Args& args) {
@@ -110,11 +108,13 @@ int merge_command(Args& args) {
   add_results_option(args, options.results, "Folder for the new run directory");
   args.footer(
       "Runs on one kernel and topology are shards of a leg, which may hold a case once: cases that two of\n"
-      "them have are named, and nothing is written. A case that should be there and is not is lost: it is\n"
-      "named, has the verdict error, and the exit code is 1. Parts that are still on their way can be "
-      "merged\n"
-      "too, and again with those that come late: the history has each case once. Files of cases are linked\n"
-      "into the new directory, or copied from another file system; the parts may be removed afterwards.");
+      "them have are named, and nothing is written. A case or a round of --repeat that should be there and\n"
+      "is not is lost: it is named and has the verdict error. The exit code is 1 if a result is lost, a "
+      "part\n"
+      "did not finish, or a part failed, also by --no-skips or --rate. Parts that are still running can be\n"
+      "merged too, and again with those that come late: the history has each case once. Files of cases are\n"
+      "linked into the new directory, or copied from another file system; the parts may be removed "
+      "afterwards.");
   if (!args.parse()) return 0;
   return run_merge(options);
 }

@@ -54,6 +54,18 @@ std::string why_nothing_ran(const std::vector<StoredRun>& all, bool night_is_the
       wall_time(from_ns(newest.ended_ns - wall_offset_ns())).substr(0, 16) + "Z", newest.id);
 }
 
+std::vector<std::string> unfinished_tonight(const std::vector<StoredRun>& night,
+                                            const MorningOptions& options) {
+  const std::vector<std::string> stored = unfinished_runs(night);
+  std::set<std::string> ids(stored.begin(), stored.end());
+  if (options.runs.empty()) {
+    const int64_t end = std::ranges::max(night, {}, &StoredRun::ended_ns).ended_ns;
+    const int64_t begin = std::min(night.front().started_ns, end - Duration(24h).count());
+    for (const std::string& id : unfinished_runs_in(options.results, begin)) ids.insert(id);
+  }
+  return {ids.begin(), ids.end()};
+}
+
 void write_page(const fs::path& file, const std::string& text) {
   std::error_code error;
   fs::create_directories(fs::absolute(file).parent_path(), error);
@@ -84,8 +96,9 @@ static int run_morning(const MorningOptions& options) {
     return 4;
   }
   const int64_t begin = night.front().started_ns;
-  const Morning morning = morning_of(night, tonight, history.earlier_cases(begin, options.against_runs),
-                                     history.reports_before(begin));
+  Morning morning = morning_of(night, tonight, history.earlier_cases(begin, options.against_runs),
+                               history.reports_before(begin));
+  morning.unfinished = unfinished_tonight(night, options);
   const fs::path page =
       fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
   write_page(page, morning_html(morning, MorningLinks(all, page)));
@@ -141,8 +154,8 @@ int morning_command(Args& args) {
       "  fixed, still failing, failing as expected, did not run: known, and no reason for exit 1\n"
       "\n"
       "Of nights in which nothing changed, at most 2 in 100 name a time or a rate all the same.\n"
-      "Exit: 0 nothing new, 1 a new failure, slower time or kernel report, or a case that lost its verdict,\n"
-      "4 nothing ran, or nothing for a day (--max-age).\n"
+      "Exit: 0 nothing new; 1 a new failure, slower time or kernel report, a case that lost a verdict, or a\n"
+      "run that did not finish; 4 nothing ran, or nothing for a day (--max-age).\n"
       "\n"
       "  0 7 * * *  o2lab morning --mail --out /srv/www/o2lab.html       in a crontab: mails the paragraph\n"
       "  o2lab morning --night results/latest --against 50\n"

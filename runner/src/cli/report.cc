@@ -9,10 +9,9 @@
 #include "report/console_summary.h"
 #include "report/history.h"
 #include "report/html.h"
-#include "report/json.h"
+#include "report/outcome.h"
 #include "report/run_events.h"
 #include "report/stored_runs.h"
-#include "report/summary_line.h"
 #include "report/write.h"
 
 namespace o2lab {
@@ -42,7 +41,7 @@ void judge_again(CaseResult& c) {
 }  // namespace
 
 RunResult report_anew(const fs::path& dir) {
-  RunResult run = read_results(dir);
+  RunResult run = read_run(dir);
   // If cases were meant to fail, times out of their bounds may be correct.
   if (no_ordinary_run(dir).empty())
     for (CaseResult& c : run.cases) judge_again(c);
@@ -61,9 +60,7 @@ RunResult report_anew(const fs::path& dir) {
 static int run_report(const fs::path& dir) {
   const RunResult run = report_anew(dir);
   fmt::print("{}", console_summary(run, dir, ::isatty(STDOUT_FILENO) == 1));
-  const Counts n = count(run.cases);
-  if (n.failed > 0) return 1;
-  return n.passed + n.expected == 0 ? 4 : 0;
+  return exit_code_of(run);
 }
 
 int report_command(Args& args) {

@@ -2,6 +2,7 @@
 #include "cli/resume.h"
 
 #include <fmt/format.h>
+#include <gtest/gtest.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -70,6 +71,10 @@ void recall_resumed_run(CommandLine& line) {
   const RunProgress progress = RunProgress::read(run_dir);
   const RunRequest& asked = progress.asked();
   set_shard(asked.shard);
+  if (asked.gtest) {
+    testing::GTEST_FLAG(filter) = asked.gtest->filter;
+    testing::GTEST_FLAG(repeat) = asked.gtest->repeat;
+  }
   // A run on another host is resumed there, through this host.
   const bool sent = asked.typed && !typed_on_other_host();
   const std::string& where = sent ? asked.typed->dir : asked.dir;
@@ -103,6 +108,7 @@ RunRequest asked_of(const RunArguments& options) {
   out.plan = options.plan_id;
   out.leg = options.leg;
   out.typed = typed_on_other_host();
+  out.gtest = {testing::GTEST_FLAG(filter), testing::GTEST_FLAG(repeat)};
   return out;
 }
 

@@ -13,7 +13,8 @@ namespace o2lab {
 
 /// Replaces `o2lab run --resume DIR` by the command line that began that run; leaves any other. Changes the
 /// working directory and the variables GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX of this process to those of
-/// the original start. Throws an input error if there are other arguments than DIR, or nothing to resume.
+/// the original start, and restores its GoogleTest filter and repeat count. Throws an input error if there
+/// are other arguments than DIR, or nothing to resume.
 void recall_resumed_run(CommandLine& line);
 
 /// Environment variable in which `o2lab run --connect` passes the command as typed to o2lab on the other

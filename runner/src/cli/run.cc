@@ -20,7 +20,8 @@
 #include "cli/selection.h"
 #include "cli/suite.h"
 #include "cli/unpatched_hint.h"
-#include "report/summary_line.h"
+#include "report/outcome.h"
+#include "report/request_options.h"
 #include "report/text.h"
 #include "run/admission.h"
 #include "run/ask.h"
@@ -43,9 +44,7 @@ std::function<Duration(const RegisteredCase&)> expected_in(const RunArguments& o
 }
 
 int rounds_of(const RunArguments& options) {
-  constexpr int64_t many = 1000000;
-  const int by_gtest = testing::GTEST_FLAG(repeat);
-  return static_cast<int>(by_gtest < 0 ? many : std::min(many, int64_t{options.repeat} * by_gtest));
+  return count_rounds(options.repeat, testing::GTEST_FLAG(repeat));
 }
 
 class Verdicts : public Question {
@@ -98,6 +97,8 @@ void Verdicts::begin(Labs& labs) {
   } else {
     labs.journal() = std::move(earlier_.progress);
     labs.journal().add_start(limits_.first_lab);
+    for (const CaseResult& one : earlier_.kept)
+      if (!one.has_verdict()) labs.journal().add(one);  // given up by this sitting
     labs.result().cases = std::move(earlier_.kept);
   }
 }
@@ -164,18 +165,16 @@ Question::Answer Verdicts::answer(Labs& labs) {
   if (!options_.resume.empty()) merge_into_resumed(labs.journal(), run);
   // Intervals for a fixed number of trials are then invalid.
   if (options_.until_fail || rate_) run.statistics["sampling"] = "outcome";
+  if (rate_) add_rate_answer(run, *rate_);
+  // GoogleTest can end a round by itself, as --gtest_fail_fast does at a failure from before --resume.
+  const ptrdiff_t ran =
+      std::ranges::count_if(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
+  if (run.unfinished.empty() && !options_.until_fail && !rate_ && ran < total_)
+    run.unfinished = fmt::format("it has {} of {} results", ran, total_);
+  run.unmet = unmet_conditions(run, options_.no_skips && run.unfinished.empty());
   Answer out;
   out.remark = hint_for_passed_script(options_.run, options_.named, run.cases);
-  if (rate_) {
-    run.answers = rate_->texts();
-    run.statistics["question"] = rate_->json();
-    if (std::ranges::none_of(run.cases, &CaseResult::unexpected_pass)) out.code = rate_->exit_code();
-  }
-  if (const int skipped = count(run.cases).skipped;
-      options_.no_skips && skipped > 0 && labs.stopped().empty()) {
-    out.remark = fmt::format("--no-skips: {} of the cases did not run; the summary says why", skipped);
-    out.code = 1;
-  }
+  if (!run.unmet.empty()) out.remark = run.unmet.front();
   if (labs.interrupted())
     out.remark = fmt::format("to go on: {} run --resume {}", typed_program(), shell_line({labs.run_dir()}));
   return out;

@@ -225,6 +225,10 @@ struct RunResult {
   std::vector<std::string> answers;  ///< results of repetitions, comparisons or bisections, one line each
   /// The same in machine-readable form; null if there is none.
   nlohmann::json statistics;
+  /// Why the run stopped before it had all its results; empty if it finished. Such a run never passes.
+  std::string unfinished = {};
+  /// Conditions of the command line (--no-skips, --rate) that the run does not meet, one line each.
+  std::vector<std::string> unmet = {};
   bool operator==(const RunResult&) const = default;
 
   /// Converts a time of this run to wall time: "2026-11-22T15:50:03.123Z".

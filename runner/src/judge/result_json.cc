@@ -252,6 +252,8 @@ void to_json(json& out, const RunResult& r) {
          {"cases", r.cases}};
   if (!r.answers.empty()) out["answers"] = r.answers;
   if (!r.statistics.is_null()) out["statistics"] = r.statistics;
+  if (!r.unfinished.empty()) out["unfinished"] = r.unfinished;
+  if (!r.unmet.empty()) out["unmet"] = r.unmet;
 }
 void from_json(const json& in, RunResult& r) {
   if (const int schema = in.at("schema"); schema != RunResult::schema)
@@ -272,6 +274,8 @@ void from_json(const json& in, RunResult& r) {
   r.cases = in.at("cases").get<std::vector<CaseResult>>();
   r.answers = in.value("answers", std::vector<std::string>{});
   r.statistics = in.value("statistics", json());
+  r.unfinished = in.value("unfinished", "");
+  r.unmet = in.value("unmet", std::vector<std::string>{});
 }
 
 }  // namespace o2lab

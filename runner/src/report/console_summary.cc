@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "report/legs.h"
+#include "report/outcome.h"
 #include "report/repetitions.h"
 #include "report/setup_text.h"
 #include "report/summary_line.h"
@@ -150,7 +151,9 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   if (n.errors > 0)
     out.line("note", fmt::format("{} of the failed {} an error of the lab, not a verdict", n.errors,
                                  n.errors == 1 ? "is" : "are"));
-  const char* color_code = n.failed > 0 ? "31" : n.passed > 0 ? "32" : "33";
+  const std::vector<std::string> problems = run_problems(run);
+  for (const std::string& problem : problems) out.alarm("problem", one_line(problem, 400));
+  const char* color_code = n.failed > 0 || !problems.empty() ? "31" : n.passed > 0 ? "32" : "33";
   out.out += out.paint(color_code, summary_line(n)) + "\n";
   return out.out;
 }

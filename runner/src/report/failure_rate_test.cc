@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "report/json.h"
+#include "report/outcome.h"
 #include "report/repetitions.h"
 
 namespace o2lab {
@@ -111,6 +112,12 @@ TEST(ShouldGiveUp, LaterIfAnEarlierRunGaveInformation) {
   EXPECT_TRUE(should_give_up(10, true));
 }
 
+std::vector<std::string> unmet_by(const RateQuestion& question) {
+  RunResult run;
+  add_rate_answer(run, question);
+  return unmet_conditions(run, false);
+}
+
 TEST(RateQuestion, BelowAndAbove) {
   RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
   question.expect("Fencing.Hung");
@@ -118,12 +125,12 @@ TEST(RateQuestion, BelowAndAbove) {
   for (; !question.answered("Fencing.Hung"); ++trials) question.add(result(Verdict::pass));
   EXPECT_EQ(trials, 116);
   EXPECT_THAT(question.texts(), ElementsAre("Fencing.Hung: 0 of 116 failed, below 5 % with 95 % confidence"));
-  EXPECT_EQ(question.exit_code(), 0);
+  EXPECT_THAT(unmet_by(question), testing::IsEmpty());
   RateQuestion other({.confidence = 0.95, .within = 0.1, .rate = 0.05});
   for (trials = 0; trials == 0 || !other.answered("Fencing.Hung"); ++trials) other.add(result(Verdict::fail));
   EXPECT_EQ(trials, 2);
   EXPECT_EQ(other.answer("Fencing.Hung"), Answer::above);
-  EXPECT_EQ(other.exit_code(), 1);
+  EXPECT_THAT(unmet_by(other), testing::SizeIs(1));
   EXPECT_EQ(other.json()["cases"][0]["answer"], "above");
 }
 
@@ -134,7 +141,7 @@ TEST(RateQuestion, Narrow) {
   EXPECT_GT(trials, 10);
   EXPECT_LT(trials, 40);
   EXPECT_EQ(question.answer("Fencing.Hung"), Answer::narrow);
-  EXPECT_FALSE(question.exit_code()) << "without a rate, failures decide";
+  EXPECT_THAT(unmet_by(question), testing::IsEmpty()) << "without a rate, failures decide";
 }
 
 TEST(RateQuestion, AnswersEachCaseSeparately) {
@@ -157,7 +164,7 @@ TEST(RateQuestion, GivesUpCasesWithoutVerdict) {
   question.add(result(Verdict::error));
   EXPECT_EQ(question.answer("Fencing.Hung"), Answer::no_verdict);
   EXPECT_TRUE(question.answered("Fencing.Hung"));
-  EXPECT_EQ(question.exit_code(), 1);
+  EXPECT_THAT(unmet_by(question), testing::SizeIs(1));
 }
 
 }  // namespace failure_rate_test

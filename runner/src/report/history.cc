@@ -8,8 +8,8 @@
 
 #include "base/error.h"
 #include "base/paths.h"
-#include "report/json.h"
 #include "report/merge.h"
+#include "report/outcome.h"
 #include "report/run_events.h"
 #include "report/summary_line.h"
 #include "report/text.h"
@@ -42,7 +42,7 @@ CREATE INDEX intervals_by_case ON intervals(case_id);
 CREATE TABLE times(case_id INTEGER NOT NULL REFERENCES cases(id) ON DELETE CASCADE, what TEXT, seconds REAL);
 CREATE INDEX times_by_case ON times(case_id);
 )sql",
-    // Column `whole` is unused.
+    // Column `whole` is 0 for a run that did not finish.
     R"sql(
 ALTER TABLE runs ADD COLUMN host TEXT;
 ALTER TABLE runs ADD COLUMN whole INTEGER;
@@ -95,7 +95,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
   Transaction all(db_);
   for (const std::string& id : replaces) db_.prepare("DELETE FROM runs WHERE id = ?").bind(id).run();
   const Counts n = count(run.cases);
-  db_.prepare("INSERT OR IGNORE INTO runs VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,1)")
+  db_.prepare("INSERT OR IGNORE INTO runs VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)")
       .bind(run.id)
       // Resolve links such as "latest", which will point to another run later.
       .bind(fs::weakly_canonical(run_dir).native())
@@ -113,6 +113,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
       .bind(n.failed)
       .bind(n.skipped)
       .bind(host_of(run))
+      .bind(run.unfinished.empty() ? 1 : 0)
       .run();
   if (db_.changes() == 0) return false;
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
@@ -211,12 +212,20 @@ std::map<std::string, Duration> RunHistory::durations(const std::string& flavour
 }
 
 bool import_run(RunHistory& history, const fs::path& run_dir) {
-  return import_run(history, read_results(run_dir), run_dir);
+  return import_run(history, read_run(run_dir), run_dir);
 }
 
 bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir) {
   const std::vector<CaseEvents> parts = split_events(run, read_events(run_dir));
-  return parts_of(run).empty() ? history.add(run, run_dir, parts) : add_merged(history, run, run_dir, parts);
+  if (!parts_of(run).empty()) return add_merged(history, run, run_dir, parts);
+  // An unfinished run may have gone on since it was stored, and older versions stored it as finished.
+  std::vector<std::string> outdated;
+  for (const StoredRun& stored : history.stored_runs())
+    if (stored.id == run.id &&
+        (stored.finished != run.unfinished.empty() ||
+         (!stored.finished && stored.ended_ns - stored.started_ns < run.duration.count())))
+      outdated.push_back(run.id);
+  return history.add(run, run_dir, parts, outdated);
 }
 
 }  // namespace o2lab

@@ -97,7 +97,8 @@ std::vector<StoredRun> RunHistory::stored_runs() {
   std::vector<StoredRun> out;
   Statement found = db_.prepare(
       "SELECT id, dir, started_ns, started_ns + duration_ns, started, flavour, version, kernel_hash, accel, "
-      "topology, host, command, passed, failed, skipped FROM runs ORDER BY started_ns, id");
+      "topology, host, command, passed, failed, skipped, coalesce(whole, 1) FROM runs "
+      "ORDER BY started_ns, id");
   while (found.step()) {
     StoredRun one;
     one.id = found.text(0);
@@ -115,6 +116,7 @@ std::vector<StoredRun> RunHistory::stored_runs() {
     one.passed = found.integer(12);
     one.failed = found.integer(13);
     one.skipped = found.integer(14);
+    one.finished = found.integer(15) != 0;
     out.push_back(std::move(one));
   }
   return out;

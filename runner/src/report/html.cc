@@ -12,6 +12,7 @@
 #include "report/html_style.h"
 #include "report/html_timeline_script.h"
 #include "report/legs.h"
+#include "report/outcome.h"
 #include "report/repetitions.h"
 #include "report/setup_text.h"
 #include "report/summary_line.h"
@@ -61,8 +62,11 @@ std::string cases_word(size_t n) {
   return fmt::format("{} case{}", n, n == 1 ? "" : "s");
 }
 
-std::string headline(const Counts& n) {
+std::string headline(const RunResult& run) {
+  const Counts n = count(run.cases);
   const size_t ran = size_t(n.passed) + size_t(n.failed) + size_t(n.expected);
+  if (n.failed == 0 && !run.unfinished.empty()) return "The run did not finish";
+  if (n.failed == 0 && !run.unmet.empty()) return "The run does not meet its conditions";
   if (ran == 0) return "Nothing ran";
   if (n.failed == 0 && n.expected > 0) return fmt::format("{} as expected", cases_word(ran));
   if (n.failed > 0) return fmt::format("{} of {} failed", n.failed, cases_word(ran));
@@ -77,11 +81,15 @@ std::string started_text(const RunResult& run) {
 
 std::string header_html(const RunResult& run) {
   const Counts n = count(run.cases);
-  const char* state = n.failed > 0 ? "fail" : n.passed + n.expected > 0 ? "pass" : "none";
+  const std::vector<std::string> problems = run_problems(run);
+  const char* state = n.failed > 0 || !problems.empty() ? "fail"
+                      : n.passed + n.expected > 0       ? "pass"
+                                                        : "none";
   const std::vector<std::string> answer = comparison_answer(run);
   std::string out = fmt::format(
       "<header class=\"{}\"><h1>{}</h1><p class=\"soft\">{} in {}, started {}</p>\n", state,
-      answer.empty() ? headline(n) : html(answer.front()), summary_line(n), took(run), started_text(run));
+      answer.empty() ? headline(run) : html(answer.front()), summary_line(n), took(run), started_text(run));
+  for (const std::string& problem : problems) out += "<p><b>Problem:</b> " + html(problem) + "</p>\n";
   for (size_t i = 1; i < answer.size(); ++i) out += "<p>" + html(answer[i]) + "</p>\n";
   const SetupLines setup = setup_lines(run);
   std::vector<std::string> lines;
@@ -314,7 +322,7 @@ std::string index_html(const RunResult& run, const std::vector<CaseEvents>& part
       "script-src 'unsafe-inline'\">\n"
       "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
       "<title>{} - o2lab {}</title>\n<style>{}</style></head><body>\n",
-      headline(count(run.cases)), html(run.id), html_style);
+      headline(run), html(run.id), html_style);
   std::vector<Timing> times;
   for (const CaseEvents& part : parts) times.insert(times.end(), part.times.begin(), part.times.end());
   out += timeline_symbols() + header_html(run) + section_begin + extras.section + section_end +

@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "report/legs.h"
+#include "report/outcome.h"
 #include "report/summary_line.h"
 #include "report/text.h"
 #include "suite/test_result.h"
@@ -143,10 +144,14 @@ std::string junit_xml(const RunResult& run) {
   attribute(declaration, "encoding", "UTF-8");
   pugi::xml_node root = document.append_child("testsuites");
   attribute(root, "name", "o2lab " + run.id);
-  counts(root, run.cases);
+  const std::optional<Suite> problems = run_problems_suite(run);
+  std::vector<CaseResult> all = run.cases;
+  if (problems) all.insert(all.end(), problems->cases.begin(), problems->cases.end());
+  counts(root, all);
 
   for (const RunLeg& leg : legs_of(run))
     for (const Suite& group : by_suite(leg)) add_suite(root, group, leg.run);
+  if (problems) add_suite(root, *problems, run);
   std::ostringstream out;
   document.save(out, "  ");
   return out.str();

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "report/legs.h"
+#include "report/outcome.h"
 #include "report/setup_text.h"
 #include "report/text.h"
 
@@ -59,6 +60,7 @@ std::string ktap(const RunResult& run) {
   std::vector<Suite> suites;
   for (const RunLeg& leg : legs_of(run))
     for (Suite& one : by_suite(leg)) suites.push_back(std::move(one));
+  if (std::optional<Suite> problems = run_problems_suite(run)) suites.push_back(std::move(*problems));
   std::string out = fmt::format("KTAP version 1\n1..{}\n", suites.size());
   diagnose(out, "", setup_summary(setup_lines(run)));
   for (size_t i = 0; i < suites.size(); ++i) {

@@ -14,6 +14,7 @@
 #include "base/sha256.h"
 #include "report/clock_offset.h"
 #include "report/json.h"
+#include "report/outcome.h"
 #include "report/run_events.h"
 #include "report/text.h"
 #include "report/write.h"
@@ -101,31 +102,13 @@ RunPart part_of(const MergePart& from, const std::string& leg) {
           from.run.command,  static_cast<int>(from.run.cases.size())};
 }
 
-CaseResult lost_case(const ExpectedCase& expected, const std::string& leg, const std::string& why,
-                     TimePoint at) {
-  CaseResult out;
-  const size_t dot = expected.name.find('.');
-  out.suite = expected.name.substr(0, dot);
-  out.name = expected.name.substr(dot + 1);
-  out.verdict = Verdict::error;
-  out.failure = FailureClass::infra;
-  out.dir = case_dir_name(expected.name) + (leg.empty() ? "" : "@" + leg);
-  out.messages.push_back({why, "", 0});
-  out.started = out.ended = at;
-  return out;
-}
-
 /// Cases that the parts were asked to run, to find lost ones.
-std::vector<ExpectedCase> requested_cases(const std::vector<MergePart>& parts) {
+std::vector<ExpectedCase> cases_asked_of(const std::vector<MergePart>& parts) {
   std::vector<ExpectedCase> out;
   std::set<std::pair<std::string, std::string>> seen;
-  for (const MergePart& part : parts) {
-    const auto filters = [](const std::string& arg) { return arg.rfind("--gtest_filter", 0) == 0; };
-    // Only GoogleTest knows which cases --gtest_filter selected.
-    if (std::any_of(part.asked.args.begin(), part.asked.args.end(), filters)) continue;
-    for (const std::string& name : part.asked.cases)
-      if (seen.emplace(key_of(part), name).second) out.push_back({key_of(part), name, part.run.shard.index});
-  }
+  for (const MergePart& part : parts)
+    for (ExpectedCase& one : requested_cases(part.asked, key_of(part)))
+      if (seen.emplace(one.leg, one.name).second) out.push_back(std::move(one));
   return out;
 }
 
@@ -146,10 +129,14 @@ class Merger {
     run.shard = {};
     run.answers.clear();
     run.statistics = {};
+    run.unmet.clear();
     for (const MergePart& part : parts_) add(part);
     sort_events(out_.events);
-    if (expected_.empty()) expected_ = requested_cases(parts_);
-    add_lost();
+    if (expected_.empty()) expected_ = cases_asked_of(parts_);
+    add_lost_cases();
+    if (!out_.lost.empty())
+      unfinished_.push_back(fmt::format("cases with lost results: {}", out_.lost.size()));
+    run.unfinished = fmt::format("{}", fmt::join(unfinished_, "; "));
     order();
     for (const CaseResult& one : run.cases)
       run.duration = std::max<Duration>(run.duration, one.ended - run.started);
@@ -160,7 +147,6 @@ class Merger {
   void add(const MergePart& part) {
     const Duration by = clock_difference(part.run.wall_offset, out_.run.wall_offset);
     const std::string& leg = legs_.at(key_of(part));
-    out_.run.statistics["parts"].push_back(json_of(part_of(part, leg)));
     int highest = 0;
     for (CaseResult one : part.run.cases) {
       const std::string before = one.folder();
@@ -184,17 +170,43 @@ class Merger {
       out_.events.push_back(std::move(event));
     }
     labs_ += highest + 1;
+    add_outcome(part, leg);
   }
 
-  void add_lost() {
+  /// Takes over what decides the exit code of the part, besides the verdicts.
+  void add_outcome(const MergePart& part, const std::string& leg) {
+    RunResult& run = out_.run;
+    run.statistics["parts"].push_back(json_of(part_of(part, leg)));
+    if (part.run.statistics.contains("question"))
+      run.statistics["parts"].back()["question"] = part.run.statistics["question"];
+    if (sampling_of(part.run) == Sampling::outcome) run.statistics["sampling"] = "outcome";
+    for (const std::string& line : part.run.answers)
+      run.answers.push_back(leg.empty() ? line : fmt::format("{}: {}", leg, line));
+    for (const std::string& line : part.run.unmet)
+      run.unmet.push_back(fmt::format("part {}: {}", part.run.id, line));
+    if (!part.run.unfinished.empty())
+      unfinished_.push_back(fmt::format("part {}: {}", part.run.id, part.run.unfinished));
+    for (const auto& [name, why] : lost_rounds(part.asked, part.run))
+      add_lost(name, case_dir_name(name) + ".lost", leg, why).flavour = part.run.kernel.flavour;
+  }
+
+  CaseResult& add_lost(const std::string& name, const std::string& folder, const std::string& leg,
+                       const std::string& why) {
+    out_.lost.push_back(name + ": " + why);
+    CaseResult& lost = out_.run.cases.emplace_back(lost_case(name, why, out_.run.started));
+    lost.dir = leg.empty() ? folder : folder + "@" + leg;
+    return lost;
+  }
+
+  void add_lost_cases() {
     for (const ExpectedCase& one : expected_) {
       if (have_.count({one.leg, one.name}) > 0) continue;
       const auto named = legs_.find(one.leg);
       const std::string leg = named == legs_.end() ? one.leg : named->second;
-      const std::string why = fmt::format("lost: it should have run in shard {}{}, but no part has a result",
-                                          one.shard, leg.empty() ? "" : " of " + leg);
-      out_.lost.push_back(one.name + ": " + why);
-      out_.run.cases.push_back(lost_case(one, leg, why, out_.run.started));
+      add_lost(one.name, case_dir_name(one.name), leg,
+               fmt::format("lost: it should have run in {}{}, but no part has a result",
+                           one.shard ? fmt::format("shard {}", *one.shard) : "one of the shards",
+                           leg.empty() ? "" : " of " + leg));
     }
   }
 
@@ -217,6 +229,7 @@ class Merger {
   std::vector<ExpectedCase> expected_;
   const std::map<std::string, std::string> legs_;
   std::set<std::pair<std::string, std::string>> have_;
+  std::vector<std::string> unfinished_;
   MergedRun out_;
   int labs_ = 1;
 };
@@ -230,7 +243,7 @@ MergePart read_part(const fs::path& dir) {
   if (error) fail(ErrorKind::input, "{}: {}", dir.native(), error.message());
   if (fs::exists(out.dir / RunProgress::name, error)) {
     const RunProgress progress = RunProgress::read(out.dir);
-    out.run = progress.run();
+    out.run = run_from_progress(progress);
     out.asked = progress.asked();
     out.events = gather_events(out.dir, &progress);
   } else {

@@ -9,6 +9,7 @@
 #include "report/case_events.h"
 #include "report/history.h"
 #include "report/legs.h"
+#include "report/lost_cases.h"
 #include "report/progress.h"
 
 namespace o2lab {
@@ -28,13 +29,6 @@ struct MergePart {
 /// Reads a finished or unfinished run directory. Throws an input error if it holds no run or a merged one.
 MergePart read_part(const fs::path& dir);
 
-/// A case that one of the parts must have.
-struct ExpectedCase {
-  std::string leg;
-  std::string name;
-  int shard = 0;  ///< shard that should have run it
-};
-
 struct MergedRun {
   RunResult run;
   std::vector<Event> events;
@@ -45,9 +39,9 @@ struct MergedRun {
 
 /// Merges runs into one, on the clock of the one that started first. Parts belong to the same leg if they
 /// name the same leg or, without a name, have the same kernel and topology. Each leg may have a case only
-/// once. Lost cases get the verdict error. `expected`: all planned cases in order; empty: the cases that the
-/// parts were asked to run. Throws an input error if a part is given twice or if two parts of a leg have the
-/// same cases.
+/// once. Lost cases and rounds get the verdict error; they and unfinished parts make the merged run
+/// unfinished. `expected`: all planned cases in order; empty: the cases that the parts were asked to run.
+/// Throws an input error if a part is given twice or if two parts of a leg have the same cases.
 MergedRun merge_runs(const std::vector<MergePart>& parts, const std::vector<ExpectedCase>& expected = {});
 
 /// Writes verdict.json and timing.json of each case to its folder below `run_dir`, with the paths that are

@@ -126,6 +126,7 @@ TEST(Merge, ReportsLostCases) {
   EXPECT_THAT(merged.lost[0], HasSubstr("S.B: lost: it should have run in shard 1"));
   EXPECT_THAT(names(merged.run),
               ElementsAre("cases/S.B@lab-all", "cases/S.A@lab-all", "cases/S.A@debug-all"));
+  EXPECT_EQ(merged.run.unfinished, "cases with lost results: 2");
   EXPECT_EQ(merged.run.cases[0].verdict, Verdict::error);
   EXPECT_EQ(merged.run.cases[1].verdict, Verdict::pass);
 }
@@ -135,7 +136,7 @@ TEST(Merge, ReportsRequestedCasesThatAreLost) {
   parts[0].asked.cases = {"S.A", "S.B"};
   EXPECT_THAT(merge_runs(parts).lost, SizeIs(1));
   parts[0].asked.args = {"run", "--gtest_filter=S.A"};
-  EXPECT_THAT(merge_runs(parts).lost, SizeIs(0)) << "the selection of GoogleTest is unknown";
+  EXPECT_THAT(merge_runs(parts).lost, SizeIs(0));
 }
 
 TEST(Merge, SamePartsGiveTheSameId) {

@@ -213,11 +213,13 @@ std::string header_html(const Morning& morning) {
     const std::string from = day_of(morning.night.front().started), to = day_of(morning.night.back().started);
     size_t passing = 0;
     for (const MorningCase& one : morning.cases)
-      passing += one.tonight.ran > 0 && one.tonight.failed == 0 ? 1 : 0;
+      passing += one.standing != Standing::no_verdict && one.tonight.failed == 0 ? 1 : 0;
     out += fmt::format("<p class=\"soft\">{} of {} cases passed in {} run{}, started {} UTC</p>", passing,
                        morning.cases.size(), morning.night.size(), morning.night.size() == 1 ? "" : "s",
                        html(from == to ? from : from + " to " + to));
   }
+  for (const std::string& id : morning.unfinished)
+    out += fmt::format("<p>Run {} did not finish.</p>", html(id));
   const Overall& overall = morning.times.overall;
   if (overall.pairs > 1)
     out += fmt::format(

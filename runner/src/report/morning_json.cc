@@ -98,6 +98,7 @@ ordered_json morning_json(const Morning& morning) {
     if (one.standing != Standing::passes) cases.push_back(json_of(one));
   return {{"new", morning.anything_new()},
           {"runs", array_of(morning.night)},
+          {"unfinished", morning.unfinished},
           {"ran", morning.cases.size()},
           {"cases", std::move(cases)},
           {"times",

@@ -78,6 +78,7 @@ std::string morning_headline(const Morning& morning) {
   const auto add = [&](size_t n, const char* one, const char* several) {
     if (n > 0) parts.push_back(counted(n, one, several));
   };
+  add(morning.unfinished.size(), "run did not finish", "runs did not finish");
   add(morning.of(Standing::new_failure).size(), "new failure", "new failures");
   add(cases_without_verdict(morning).size(), "case lost its verdict", "cases lost their verdict");
   add(new_ones(morning.times.slower).size(), "time slower", "times slower");
@@ -87,6 +88,7 @@ std::string morning_headline(const Morning& morning) {
 
 std::string morning_lines(const Morning& morning) {
   std::string out;
+  for (const std::string& id : morning.unfinished) out += fmt::format("{:<14}{}\n", "unfinished", id);
   add_lines(out, "new failure", morning.of(Standing::new_failure));
   add_lines(out, "no verdict", morning.of(Standing::no_verdict));
   for (const auto* times : {&morning.times.slower, &morning.times.faster})
@@ -115,6 +117,7 @@ std::string morning_lines(const Morning& morning) {
 std::string morning_mail(const Morning& morning, const std::string& page) {
   std::string out = morning_headline(morning);
   std::vector<std::string> named;
+  if (!morning.unfinished.empty()) named.push_back("unfinished: " + first_few(morning.unfinished));
   if (const auto failures = morning.of(Standing::new_failure); !failures.empty())
     named.push_back("failing: " + first_few(names_of(failures)));
   if (const auto without = cases_without_verdict(morning); !without.empty())

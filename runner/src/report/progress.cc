@@ -34,10 +34,13 @@ json json_of(const RunRequest& asked) {
       {"cases", asked.cases}, {"kernels", asked.kernels}, {"image", asked.image},
       {"plan", asked.plan},   {"leg", asked.leg}};
   if (asked.typed) out["typed"] = *asked.typed;
+  if (asked.gtest) out["gtest"] = {{"filter", asked.gtest->filter}, {"repeat", asked.gtest->repeat}};
   return out;
 }
 
 RunRequest asked_of(const json& in) {
+  std::optional<GtestChoice> gtest;
+  if (const auto at = in.find("gtest"); at != in.end()) gtest = {at->at("filter"), at->at("repeat")};
   return {in.at("args"),
           in.at("dir"),
           {in.at("shard").at(0), in.at("shard").at(1)},
@@ -46,7 +49,20 @@ RunRequest asked_of(const json& in) {
           in.at("image"),
           in.at("plan"),
           in.at("leg"),
-          in.contains("typed") ? std::optional<TypedCommand>(in.at("typed")) : std::nullopt};
+          in.contains("typed") ? std::optional<TypedCommand>(in.at("typed")) : std::nullopt,
+          gtest};
+}
+
+std::ifstream open_progress(const fs::path& file) {
+  std::ifstream in(file);
+  if (!in)
+    fail(ErrorKind::input, "{}: not there: only a run whose first lab had started can be resumed",
+         file.native());
+  return in;
+}
+
+[[noreturn]] void refuse_progress(const fs::path& file, const std::exception& bad) {
+  fail(ErrorKind::input, "{}: not a progress.jsonl of this program: {}", file.native(), bad.what());
 }
 
 /// Removes an incomplete last line, so that the next line does not continue it.
@@ -72,10 +88,8 @@ RunProgress RunProgress::read(const fs::path& run_dir) {
   RunProgress out;
   out.run_dir_ = run_dir;
   const fs::path file = run_dir / name;
-  std::ifstream in(file);
-  if (!in)
-    fail(ErrorKind::input, "{}: not there: only a run whose first lab had started can be resumed",
-         file.native());
+  std::ifstream in = open_progress(file);
+  Reading reading;
   bool first = true;
   try {
     for (std::string text; std::getline(in, text); first = false) {
@@ -85,32 +99,74 @@ RunProgress RunProgress::read(const fs::path& run_dir) {
         out.asked_ = asked_of(line.at("asked"));
         out.run_ = line.at("run");
       } else {
-        out.read_line(line);
+        out.read_line(line, reading);
       }
     }
   } catch (const std::exception& bad) {
-    fail(ErrorKind::input, "{}: not a progress.jsonl of this program: {}", file.native(), bad.what());
+    refuse_progress(file, bad);
   }
   if (out.starts_.empty()) fail(ErrorKind::input, "{}: has no start of a run: run it again", file.native());
+  std::vector<CaseResult> all = std::exchange(out.run_.cases, {});
+  for (size_t i = 0; i < all.size(); ++i)
+    if (!reading.replaced.contains(i)) out.run_.cases.push_back(std::move(all[i]));
   return out;
 }
 
-void RunProgress::read_line(const json& line) {
-  ended_ = line.contains("ended");
-  if (const auto at = line.find("sitting"); at != line.end()) {
-    starts_.push_back({at->at("first_lab"), at->at("wall_offset_ns")});
-  } else if (const auto found = line.find("case"); found != line.end()) {
-    CaseResult result = found->get<CaseResult>();
-    shift(result, clock_difference(starts_.back().wall_offset, run_.wall_offset));
-    const std::string of = result.full_name();
-    discarded_[of] += result.attempts - 1;
-    // The case was run again because it had no verdict; keep only the new result.
-    std::erase_if(run_.cases, [&](const CaseResult& before) {
-      return !before.has_verdict() && before.suite == result.suite && before.name == result.name;
-    });
-    set_file_clock(run_, result.folder(), clock_difference(starts_.back().wall_offset, run_.wall_offset));
-    run_.cases.push_back(std::move(result));
+RunRequest RunProgress::read_request(const fs::path& run_dir) {
+  std::ifstream in = open_progress(run_dir / name);
+  std::string text;
+  std::getline(in, text);
+  try {
+    return asked_of(json::parse(text).at("asked"));
+  } catch (const json::exception& bad) {
+    refuse_progress(run_dir / name, bad);
   }
+}
+
+bool RunProgress::is_unfinished(const fs::path& run_dir) {
+  constexpr std::streamoff kTail = 256;  // longer than the line that end() writes
+  std::ifstream in(run_dir / name, std::ios::ate);
+  if (!in) return false;
+  in.seekg(std::max<std::streamoff>(in.tellg() - kTail, 0));
+  std::string last;
+  for (std::string text; std::getline(in, text);) last = text;
+  return !json::parse(last, nullptr, false).contains("ended");
+}
+
+void RunProgress::read_line(const json& line, Reading& reading) {
+  ended_ = line.contains("ended");
+  if (ended_) {
+    // The last sitting needed no result in their place, as with --until-confident.
+    for (const auto& [full_name, indices] : std::exchange(reading.earlier, {}))
+      reading.replaced.insert(indices.begin(), indices.end());
+  } else if (const auto at = line.find("sitting"); at != line.end()) {
+    starts_.push_back({at->at("first_lab"), at->at("wall_offset_ns")});
+    for (const auto& [full_name, indices] : std::exchange(reading.current, {}))
+      std::ranges::copy(indices, std::back_inserter(reading.earlier[full_name]));
+  } else if (const auto found = line.find("case"); found != line.end()) {
+    if (starts_.empty()) throw std::invalid_argument("a result comes before the start of the run");
+    read_result(found->get<CaseResult>(), reading);
+  }
+}
+
+void RunProgress::read_result(CaseResult result, Reading& reading) {
+  const Duration clock = clock_difference(starts_.back().wall_offset, run_.wall_offset);
+  shift(result, clock);
+  set_file_clock(run_, result.folder(), clock);
+  const std::string full_name = result.full_name();
+  discarded_[full_name] += result.attempts - 1;
+  // The seed identifies the round. Skips have none, nor have the errors of lost labs in older versions.
+  std::vector<size_t>& earlier = reading.earlier[full_name];
+  auto same = std::ranges::find_if(earlier, [&](size_t i) { return run_.cases[i].seed == result.seed; });
+  if (same == earlier.end())
+    same =
+        std::ranges::find_if(earlier, [&](size_t i) { return run_.cases[i].seed == 0 || result.seed == 0; });
+  if (same != earlier.end()) {
+    reading.replaced.insert(*same);
+    earlier.erase(same);
+  }
+  if (!result.has_verdict()) reading.current[full_name].push_back(run_.cases.size());
+  run_.cases.push_back(std::move(result));
 }
 
 void RunProgress::add_start(int first_lab) {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,14 @@ struct TypedCommand {
 void to_json(nlohmann::json& out, const TypedCommand& typed);
 void from_json(const nlohmann::json& in, TypedCommand& typed);
 
+/// The GoogleTest flags that select what runs. They may come from the environment, so the command line does
+/// not always show them.
+struct GtestChoice {
+  std::string filter;
+  int repeat = 1;
+  bool operator==(const GtestChoice&) const = default;
+};
+
 /// Everything about the request for a run that is needed to resume it.
 struct RunRequest {
   std::vector<std::string> args;   ///< command line without the program name, with the seed
@@ -33,6 +42,7 @@ struct RunRequest {
   std::string plan;                   ///< id of the nightly plan (cli/plan.h); empty if there is none
   std::string leg;                    ///< leg of that plan
   std::optional<TypedCommand> typed;  ///< empty if it was typed on this host
+  std::optional<GtestChoice> gtest;   ///< empty in files of older versions
   bool operator==(const RunRequest&) const = default;
 };
 
@@ -50,6 +60,11 @@ class RunProgress {
   /// Reads the file of an earlier sitting; ignores an incomplete last line. Throws an input error if there is
   /// no such file.
   static RunProgress read(const fs::path& run_dir);
+  /// Reads only the request. Throws like read().
+  static RunRequest read_request(const fs::path& run_dir);
+  /// True if the directory has this file and the file does not record the end of the run. Reads only its last
+  /// line.
+  static bool is_unfinished(const fs::path& run_dir);
 
   /// Starts a new sitting in this process, with labs numbered from `first_lab`. Throws an environment error
   /// if another process, on this or another host, is running this run.
@@ -60,8 +75,8 @@ class RunProgress {
   void end();
 
   const RunRequest& asked() const { return asked_; }
-  /// The run with its finished cases, on the clock of the first sitting. A case that ran again has only its
-  /// last result.
+  /// The run with its finished cases, on the clock of the first sitting. A round of a case that ran again in
+  /// a later sitting has only its last result.
   const RunResult& run() const { return run_; }
   /// True if the last sitting finished the run.
   bool ended() const { return ended_; }
@@ -80,7 +95,14 @@ class RunProgress {
     int64_t wall_offset;
   };
   void append(const nlohmann::json& line);
-  void read_line(const nlohmann::json& line);
+  /// Results without a verdict: their indices in run_.cases, by full name.
+  using Unjudged = std::map<std::string, std::vector<size_t>>;
+  struct Reading {
+    Unjudged earlier, current;  ///< of earlier sittings, which a later one runs again; of the last sitting
+    std::set<size_t> replaced;
+  };
+  void read_line(const nlohmann::json& line, Reading& reading);
+  void read_result(CaseResult result, Reading& reading);
 
   UniqueFd lock_;  ///< held while this process or one of its labs runs
   fs::path run_dir_;

@@ -31,6 +31,7 @@ class ProgressTest : public testing::Test {
     asked.cases = {"Fencing.A"};
     asked.kernels = {{"lab", "abc"}};
     asked.plan = "night";
+    asked.gtest = {"Fencing.*", 2};
     return RunProgress(dir_, asked, run_);
   }
   /// Changes the wall offset of all later starts by `later`, as if another boot had made them.
@@ -115,6 +116,9 @@ TEST_F(ProgressTest, KeepsTheLastResultOfARepeatedCase) {
   CaseResult one = run_.cases[0];
   one.verdict = Verdict::error;
   progress.add(one);
+  progress = RunProgress();
+  progress = RunProgress::read(dir_);
+  progress.add_start(progress.next_lab());
   one.verdict = Verdict::pass;
   progress.add(one);
   one.seed += 1;  // next repetition

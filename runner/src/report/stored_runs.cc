@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "report/stored_runs.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/paths.h"
-#include "report/json.h"
 #include "report/legs.h"
 #include "report/merge.h"
+#include "report/outcome.h"
 #include "report/progress.h"
 
 namespace o2lab {
@@ -16,6 +18,11 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kHistoryName = "history.db";
+
+bool is_run_dir(const fs::path& dir) {
+  std::error_code error;
+  return fs::exists(dir / "results.json", error) || fs::exists(dir / RunProgress::name, error);
+}
 
 }  // namespace
 
@@ -29,7 +36,7 @@ std::string no_ordinary_run(const fs::path& run_dir) {
 bool is_a_part(const fs::path& run_dir) {
   std::error_code error;
   if (fs::exists(run_dir / kMergedName, error)) return true;
-  return fs::exists(run_dir / RunProgress::name, error) && !RunProgress::read(run_dir).asked().plan.empty();
+  return fs::exists(run_dir / RunProgress::name, error) && !RunProgress::read_request(run_dir).plan.empty();
 }
 
 RunHistory history_of(const fs::path& results) {
@@ -47,14 +54,12 @@ RunHistory history_of(const fs::path& results) {
 RunHistory history_with(const std::string& runs, const fs::path& results) {
   std::error_code error;
   const fs::path there = fs::canonical(runs, error).parent_path() / kHistoryName;
-  if (!error && fs::exists(fs::path(runs) / "results.json", error) && fs::exists(there, error))
-    return RunHistory(there);
+  if (!error && !runs.empty() && is_run_dir(runs) && fs::exists(there, error)) return RunHistory(there);
   return history_of(results);
 }
 
 std::string pattern_of(RunHistory& history, const std::string& runs) {
-  std::error_code error;
-  if (!fs::exists(fs::path(runs) / "results.json", error)) return runs;
+  if (!is_run_dir(runs)) return runs;
   if (is_a_part(runs))
     fail(ErrorKind::input,
          "{}: its cases count in the run that it is merged into: name that one, or merge it first (o2lab "
@@ -62,7 +67,7 @@ std::string pattern_of(RunHistory& history, const std::string& runs) {
          runs);
   if (const std::string why = no_ordinary_run(runs); !why.empty())
     fail(ErrorKind::input, "{}: {}, so it says nothing beside other runs", runs, why);
-  const RunResult run = read_results(runs);
+  const RunResult run = read_run(runs);
   import_run(history, run, runs);
   // A run with several legs is stored as separate runs "ID-LEG".
   return history.runs(run.id).empty() ? run.id + "-*" : run.id;
@@ -77,8 +82,28 @@ std::vector<std::string> known_runs(RunHistory& history, const std::string& patt
   return ids;
 }
 
-Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
-              bool went_on) {
+std::vector<std::string> unfinished_runs(const std::vector<StoredRun>& runs) {
+  std::vector<std::string> out;
+  for (const StoredRun& run : runs)
+    if (!run.finished || RunProgress::is_unfinished(run.dir)) out.push_back(run.id);
+  return out;
+}
+
+std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t since_ns) {
+  std::vector<std::string> out;
+  std::error_code error;
+  for (const fs::directory_entry& entry : fs::directory_iterator(results, error)) {
+    const fs::path& dir = entry.path();
+    struct stat progress {};
+    if (entry.is_symlink(error) || ::stat((dir / RunProgress::name).c_str(), &progress) != 0) continue;
+    if (progress.st_mtime >= since_ns / 1'000'000'000 && RunProgress::is_unfinished(dir) &&
+        !fs::exists(dir / kMergedName, error))
+      out.push_back(dir.filename());
+  }
+  return out;
+}
+
+Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts) {
   try {
     // Merged runs and their parts belong to the user's history, wherever the parts are stored.
     const bool merges = is_a_part(run_dir) || !parts_of(run).empty();
@@ -90,8 +115,7 @@ Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<C
         std::ranges::any_of(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
     if (any_ran && run.command.find("--no-faults") == std::string::npos && no_ordinary_run(run_dir).empty() &&
         !merges)
-      history.add(run, run_dir, parts,
-                  went_on ? std::vector<std::string>{run.id} : std::vector<std::string>{});
+      history.add(run, run_dir, parts, {run.id});
     return past;
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: this run is not in the history: {}\n", error.what());

@@ -32,9 +32,15 @@ std::string pattern_of(RunHistory& history, const std::string& runs);
 std::vector<std::string> known_runs(RunHistory& history, const std::string& pattern);
 
 /// Stores `run` in the history and returns what earlier runs say about its cases, for its report. `parts`:
-/// from split_events(). `went_on`: the run was resumed, so a part of it that is already stored is replaced.
-/// Errors of the history are printed to stderr and do not affect the run.
-Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
-              bool went_on = false);
+/// from split_events(). Replaces what is stored of the run, which may date from before it finished. Errors of
+/// the history are printed to stderr and do not affect the run.
+Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts);
+
+/// Returns the IDs of the runs that did not finish. Older versions did not store that in the history, so this
+/// also checks the run directories that still exist.
+std::vector<std::string> unfinished_runs(const std::vector<StoredRun>& runs);
+/// Returns the IDs of the unfinished runs in `results` that were at work at or after `since_ns` (wall time)
+/// and have not been merged. A killed run is only found this way: it is in no history.
+std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t since_ns);
 
 }  // namespace o2lab

@@ -5,10 +5,9 @@
 #include <unistd.h>
 
 #include "report/console_summary.h"
-#include "report/json.h"
+#include "report/outcome.h"
 #include "report/run_events.h"
 #include "report/stored_runs.h"
-#include "report/summary_line.h"
 #include "report/write.h"
 #include "run/first_lines.h"
 #include "run/lab_process.h"
@@ -21,7 +20,6 @@ namespace {
 struct EndedRun {
   RunResult result;
   fs::path dir;
-  bool resumed = false;  ///< the history may have earlier results of it
   std::vector<Event> events = {};
   std::vector<std::string> unwritten = {};  ///< what is missing in its directory, and why
 };
@@ -42,19 +40,11 @@ void write_reports(EndedRun& run, const Question::Answer& answer) {
     extras.section = answer.section;
     const std::vector<CaseEvents> parts = split_events(run.result, run.events);
     // The files of an answer tell the history that this is no ordinary run.
-    if (complete) extras.past = remember(run.result, run.dir, parts, run.resumed);
+    if (complete) extras.past = remember(run.result, run.dir, parts);
     write_run_reports(run.result, parts, run.dir, std::move(extras));
   } catch (const std::exception& error) {
     run.unwritten.emplace_back(error.what());
   }
-}
-
-int code_by_verdicts(const RunResult& run) {
-  const Counts counts = count(run.cases);
-  if (counts.failed > 0) return 1;
-  // As GoogleTest documents: with more shards than cases, some shards are empty, which is no error.
-  if (run.cases.empty() && run.shard.total > 1) return 0;
-  return counts.passed + counts.expected == 0 ? 4 : 0;
 }
 
 /// Writes and prints the answer. Returns its exit code, or 3: verdicts do not count without a complete
@@ -70,7 +60,7 @@ int publish(EndedRun& run, const Question::Answer& answer, const std::string& br
   if (!broken.empty()) fmt::print(stderr, "o2lab: {}\n", broken);
   if (!answer.remark.empty()) fmt::print(stderr, "o2lab: {}\n", answer.remark);
   if (!answer.stands && (!broken.empty() || !run.unwritten.empty())) return 3;
-  return answer.code ? *answer.code : code_by_verdicts(run.result);
+  return answer.code ? *answer.code : exit_code_of(run.result);
 }
 
 }  // namespace
@@ -91,23 +81,25 @@ int ask(Question& question, RunOptions options, Labs::Limits limits, const StopF
   question.begin(labs);
   std::fflush(stdout);
   question.work(labs);
-  const bool to_its_end = labs.stopped().empty();
+  const std::string stopped = labs.stopped();
   labs.finish(question);
+  labs.result().unfinished = stopped.empty() && !labs.broken().empty() ? labs.stopped() : stopped;
   const Question::Answer answer = question.answer(labs);
 
   RunProgress& journal = labs.journal();
-  EndedRun run{std::move(labs.result()), labs.run_dir(), journal.starts() > 1};
+  EndedRun run{std::move(labs.result()), labs.run_dir()};
   std::string why = join_events(run.dir, run.events, journal.starts() > 0 ? &journal : nullptr);
   if (why.empty()) why = labs.unwritten();
   if (!why.empty())
     run.unwritten.push_back(fmt::format("{}: not complete: {}", (run.dir / "events.jsonl").native(), why));
   const int code = publish(run, answer, labs.interrupted() ? "" : labs.broken());
-  if (to_its_end && code != 3) journal.end();  // 3: reports are incomplete, and --resume writes them
+  // 3: reports are incomplete, and --resume writes them.
+  if (run.result.unfinished.empty() && code != 3) journal.end();
   return labs.interrupted() ? kInterrupted : code;
 }
 
 int answer_again(const fs::path& run_dir) {
-  EndedRun run{read_results(run_dir), run_dir, true, read_events(run_dir)};
+  EndedRun run{read_run(run_dir), run_dir, read_events(run_dir)};
   return publish(run, {}, "");
 }
 

@@ -231,6 +231,10 @@ void Labs::lost(Lab& lab) {
     CaseResult result = result_without_run(find_case(lab.runs->test)->spec);
     if (!lab.runs->as.empty()) result.name = lab.runs->as;
     result.lab = lab.number;
+    result.seed = result_.seed + lab.runs->repetition;
+    // Results are stored by folder, so this one must not take the place of an earlier round.
+    if (std::error_code none; fs::exists(run_dir_ / result.folder() / "verdict.json", none))
+      result.dir = fmt::format("{}.lab{}", result.folder(), lab.number);
     result.verdict = Verdict::error;
     result.failure = FailureClass::infra;
     result.started = lab.since;

@@ -133,6 +133,15 @@ TEST_F(LabsTest, WorkPausesWhenThereIsEnoughAndWhatRunsStillEnds) {
   EXPECT_THAT(question.heard, ElementsAre("Passes", "Other"));
 }
 
+TEST_F(LabsTest, LostTrialKeepsItsRoundAndAFolderOfItsOwn) {
+  Listed question{"Dies", "Dies"};
+  question.left.back().repetition = 1;
+  const auto& results = run(question);
+  ASSERT_EQ(results.size(), 2U);
+  EXPECT_EQ(results[1].seed, results[0].seed + 1);
+  EXPECT_NE(results[1].folder(), results[0].folder());
+}
+
 TEST_F(LabsTest, OneThatDiesIsAnErrorOfThatTrialAndIsReplaced) {
   Listed question{"Dies", "Passes"};
   question.left.front().as = "Dies/05";

@@ -154,11 +154,4 @@ nlohmann::json RateQuestion::json() const {
   return out;
 }
 
-std::optional<int> RateQuestion::exit_code() const {
-  if (!options_.rate || asked_.empty()) return std::nullopt;
-  const bool below = std::all_of(asked_.begin(), asked_.end(),
-                                 [&](const auto& one) { return of(one.second) == Answer::below; });
-  return below ? 0 : 1;
-}
-
 }  // namespace o2lab

@@ -75,8 +75,6 @@ class RateQuestion {
   /// One line per case: "Suite.Name: 0 of 116 failed, below 5 % with 95 % confidence".
   std::vector<std::string> texts() const;
   nlohmann::json json() const;
-  /// Exit code of the run if `Options::rate` is set: 0 if all cases are below it, otherwise 1.
-  std::optional<int> exit_code() const;
 
  private:
   struct Case {

@@ -93,7 +93,7 @@ std::vector<const MorningCase*> Morning::of(Standing standing) const {
 
 bool Morning::anything_new() const {
   const auto is_new = [](const auto& one) { return one.is_new; };
-  return std::any_of(cases.begin(), cases.end(), is_new) ||
+  return !unfinished.empty() || std::any_of(cases.begin(), cases.end(), is_new) ||
          std::any_of(times.slower.begin(), times.slower.end(), is_new) ||
          std::any_of(reports.begin(), reports.end(), is_new);
 }

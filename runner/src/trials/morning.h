@@ -98,6 +98,7 @@ struct Morning {
   std::vector<MorningReport> reports;   ///< new ones first
   std::vector<MorningMissing> missing;  ///< single cases
   std::vector<MorningMissing> not_run;  ///< whole flavours and topologies; their keys have no name
+  std::vector<std::string> unfinished;  ///< IDs of tonight's runs that did not finish
   std::vector<const MorningCase*> of(Standing standing) const;
   bool anything_new() const;
 };

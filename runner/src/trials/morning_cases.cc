@@ -144,6 +144,23 @@ void judge_passing(MorningCase& c, double alpha) {
   c.why = text_of(all_of(c)) + (one_kernel ? "; the same kernel passed and failed it" : "");
 }
 
+/// A case whose other rounds passed must not hide the rounds that ended in an error or were lost.
+void judge_errors(MorningCase& c, const Endings& endings) {
+  const auto is_error = [](const StoredCase* one) { return one->verdict == "error"; };
+  const ptrdiff_t errors = std::ranges::count_if(endings.tonight, is_error);
+  if (errors == 0) return;
+  c.standing = Standing::no_verdict;
+  if (c.tonight.ran > 0) c.why = fmt::format("{} of {} results are errors", errors, endings.tonight.size());
+  // New unless the run before had errors too. Losing every verdict is new unless that run had none either.
+  bool had_error = false, had_verdict = false;
+  for (const StoredCase* one : endings.earlier)
+    if (one->run == endings.earlier.back()->run) {
+      had_error = had_error || is_error(one);
+      had_verdict = had_verdict || one->has_verdict();
+    }
+  c.is_new = !had_error || (c.tonight.ran == 0 && had_verdict);
+}
+
 const StoredCase& result_to_show(const Endings& endings, Standing standing) {
   const auto last_failed = [](const std::vector<const StoredCase*>& all) -> const StoredCase* {
     const auto found =
@@ -210,11 +227,9 @@ std::vector<MorningCase> morning_cases(const std::vector<StoredCase>& tonight,
     const bool as_expected =
         std::all_of(endings.tonight.begin(), endings.tonight.end(),
                     [](const StoredCase* one) { return one->verdict != "fail" || !one->expected.empty(); });
-    if (c.tonight.ran == 0) {
-      c.standing = Standing::no_verdict;
-      c.is_new = endings.earlier.empty() || endings.earlier.back()->verdict != "error";
-    } else if (c.tonight.failed == 0) {
-      judge_passing(c, alpha);
+    if (c.tonight.failed == 0) {
+      judge_errors(c, endings);
+      if (c.standing == Standing::passes) judge_passing(c, alpha);
     } else if (as_expected) {
       c.standing = Standing::known_failure;
       c.why = text_of(c.tonight);

@@ -93,6 +93,16 @@ TEST(Morning, ExpectedFailureIsKnown) {
   EXPECT_FALSE(nights.morning().anything_new());
 }
 
+TEST(Morning, ErrorsBesideAPassAreReportedOnce) {
+  Nights nights;
+  nights.story("A.a", "ppp").story("A.a", "--E");
+  EXPECT_EQ(nights.morning().cases.at(0).why, "1 of 2 results are errors");
+  EXPECT_TRUE(nights.morning().anything_new());
+  nights.story("A.a", "---p").story("A.a", "---E");
+  EXPECT_EQ(nights.morning().cases.at(0).standing, Standing::no_verdict);
+  EXPECT_FALSE(nights.morning().anything_new());
+}
+
 TEST(Morning, WithoutAVerdict) {
   const MorningCase c = standing_of("pppE");
   EXPECT_EQ(c.standing, Standing::no_verdict);

@@ -27,6 +27,7 @@ struct StoredRun {
   int64_t passed = 0;
   int64_t failed = 0;
   int64_t skipped = 0;
+  bool finished = true;  ///< always true for runs stored by older versions
 };
 
 struct StoredReport {

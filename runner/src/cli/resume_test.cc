@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/resume.h"
+
+#include <gtest/gtest.h>
+
+#include "base/temporary_dir.h"
+#include "cli/gtest_flags.h"
+
+namespace o2lab {
+namespace resume_test {
+
+TEST(Resume, RestoresTheGoogleTestChoiceOfTheFirstStart) {
+  const TemporaryDir dir(testing::TempDir());
+  RunRequest request;
+  request.args = {"run"};
+  request.dir = fs::current_path();
+  request.shard = gtest_shard();
+  request.gtest = {"Fencing.*", 20};
+  const RunProgress progress(dir.path(), request, RunResult());
+  CommandLine line{"o2lab", {"run", "--resume", dir.path()}, {}, {}};
+  // GoogleTest restores its flags after each test.
+  recall_resumed_run(line);
+  EXPECT_EQ(testing::GTEST_FLAG(filter), "Fencing.*");
+  EXPECT_EQ(testing::GTEST_FLAG(repeat), 20);
+}
+
+}  // namespace resume_test
+}  // namespace o2lab

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/lost_cases.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "report/request_options.h"
+
+namespace o2lab {
+
+std::vector<ExpectedCase> requested_cases(const RunRequest& request, const std::string& leg) {
+  const RequestOptions options = parse_request(request);
+  // Without a plan, GoogleTest assigns the cases to shards and does not record how.
+  const bool knows_shard = !request.plan.empty() || request.shard.total == 1;
+  std::vector<ExpectedCase> out;
+  for (const std::string& name : request.cases)
+    if (options.selects(name))
+      out.push_back({leg, name, knows_shard ? std::optional(request.shard.index) : std::nullopt});
+  return out;
+}
+
+std::map<std::string, std::string> lost_rounds(const RunRequest& request, const RunResult& run) {
+  const RequestOptions options = parse_request(request);
+  if (options.ends_by_outcome()) return {};
+  std::map<std::string, int> results;
+  std::set<std::string> skipped;  // a case that cannot run is not always skipped in every round
+  for (const CaseResult& one : run.cases) {
+    ++results[one.full_name()];
+    if (one.verdict == Verdict::skip) skipped.insert(one.full_name());
+  }
+  std::map<std::string, std::string> out;
+  for (const auto& [name, count] : results)
+    if (count < options.rounds && !skipped.contains(name))
+      out[name] =
+          fmt::format("lost: no result for {} of its {} rounds", options.rounds - count, options.rounds);
+  return out;
+}
+
+CaseResult lost_case(const std::string& full_name, const std::string& why, TimePoint at) {
+  CaseResult out;
+  const size_t dot = full_name.find('.');
+  out.suite = full_name.substr(0, dot);
+  out.name = full_name.substr(dot + 1);
+  out.verdict = Verdict::error;
+  out.failure = FailureClass::infra;
+  out.messages.push_back({why, "", 0});
+  out.started = out.ended = at;
+  return out;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/outcome.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "report/json.h"
+#include "report/request_options.h"
+#include "report/summary_line.h"
+#include "suite/test_result.h"
+
+namespace o2lab {
+namespace {
+
+/// progress.jsonl does not record why its last line is missing.
+constexpr const char* kNoEndRecorded = "it was stopped or killed, or is still running";
+
+/// Returns the cases of `holder["question"]` with their answers to --rate; empty without that option.
+nlohmann::json rate_answers(const nlohmann::json& holder) {
+  const auto question = holder.find("question");
+  return question != holder.end() && question->contains("rate") ? question->at("cases")
+                                                                : nlohmann::json::array();
+}
+
+bool is_below_rate(const nlohmann::json& answer) {
+  return answer.at("answer") == name_of(RateQuestion::Answer::below);
+}
+
+/// Returns leg and full name of each case whose failure rate is below --rate.
+std::set<std::pair<std::string, std::string>> cases_below_rate(const RunResult& run) {
+  std::set<std::pair<std::string, std::string>> out;
+  const auto add = [&](const nlohmann::json& holder, const std::string& leg) {
+    for (const nlohmann::json& answer : rate_answers(holder))
+      if (is_below_rate(answer)) out.emplace(leg, answer.at("case"));
+  };
+  add(run.statistics, "");
+  if (run.statistics.contains("parts"))
+    for (const nlohmann::json& part : run.statistics["parts"]) add(part, part.at("leg"));
+  return out;
+}
+
+ptrdiff_t count_verdicts(const RunResult& run) {
+  return std::ranges::count_if(run.cases,
+                               [](const CaseResult& one) { return one.has_verdict() && !is_test(one); });
+}
+
+}  // namespace
+
+void add_rate_answer(RunResult& run, const RateQuestion& question) {
+  run.answers = question.texts();
+  run.statistics["question"] = question.json();
+}
+
+std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips) {
+  std::vector<std::string> out;
+  const ptrdiff_t skipped = std::ranges::count_if(
+      run.cases, [](const CaseResult& one) { return one.verdict == Verdict::skip && !is_test(one); });
+  if (no_skips && skipped > 0)
+    out.push_back(fmt::format("--no-skips: {} of the cases did not run; the summary says why", skipped));
+  for (const nlohmann::json& answer : rate_answers(run.statistics))
+    if (!is_below_rate(answer))
+      out.push_back(fmt::format("--rate: the failure rate of {} was not shown to be below {} %",
+                                answer.at("case").get<std::string>(),
+                                percent(run.statistics["question"]["rate"])));
+  return out;
+}
+
+RunResult run_from_progress(const RunProgress& progress) {
+  RunResult run = progress.run();
+  const RequestOptions options = parse_request(progress.asked());
+  for (const CaseResult& one : run.cases)
+    run.duration = std::max<Duration>(run.duration, one.ended - run.started);
+  if (options.ends_by_outcome()) run.statistics["sampling"] = "outcome";
+  if (options.question) {
+    RateQuestion question(*options.question);
+    for (const CaseResult& one : run.cases)
+      if (one.verdict != Verdict::skip) question.add(one);
+    add_rate_answer(run, question);
+  }
+  if (!progress.ended()) run.unfinished = kNoEndRecorded;
+  run.unmet = unmet_conditions(run, options.no_skips);
+  return run;
+}
+
+RunResult read_run(const fs::path& run_dir) {
+  std::error_code error;
+  if (!fs::exists(run_dir / RunProgress::name, error)) return read_results(run_dir);
+  if (!fs::exists(run_dir / "results.json", error))
+    return with_tests(run_from_progress(RunProgress::read(run_dir)), run_dir);
+  RunResult run = read_results(run_dir);
+  if (!RunProgress::is_unfinished(run_dir)) {
+    run.unmet = unmet_conditions(run, parse_request(RunProgress::read_request(run_dir)).no_skips);
+    return run;
+  }
+  // A run that was resumed and then killed still has the results.json of its earlier start.
+  const RunProgress progress = RunProgress::read(run_dir);
+  if (count_verdicts(run) < count_verdicts(progress.run()))
+    return with_tests(run_from_progress(progress), run_dir);
+  if (run.unfinished.empty()) run.unfinished = kNoEndRecorded;
+  return run;
+}
+
+std::vector<std::string> run_problems(const RunResult& run) {
+  std::vector<std::string> out = run.unmet;
+  if (!run.unfinished.empty()) out.insert(out.begin(), "the run did not finish: " + run.unfinished);
+  return out;
+}
+
+std::optional<Suite> run_problems_suite(const RunResult& run) {
+  Suite suite{"o2lab", {}};
+  for (const std::string& problem : run_problems(run)) {
+    const bool unfinished = suite.cases.empty() && !run.unfinished.empty();
+    CaseResult& one = suite.cases.emplace_back();
+    one.suite = suite.name;
+    one.name = unfinished ? "RunFinished" : "ConditionMet";
+    one.verdict = unfinished ? Verdict::error : Verdict::fail;
+    one.failure = unfinished ? FailureClass::infra : FailureClass::expectation;
+    one.started = one.ended = run.started;
+    one.messages.push_back({problem});
+  }
+  return suite.cases.empty() ? std::nullopt : std::optional(std::move(suite));
+}
+
+int exit_code_of(const RunResult& run) {
+  if (!run_problems(run).empty()) return 1;
+  const auto tolerated = cases_below_rate(run);
+  for (const CaseResult& one : run.cases) {
+    if (!one.failed()) continue;
+    const std::string name = one.full_name();
+    const std::string of_case = is_test(one) ? name.substr(0, name.find('/')) : name;
+    if (one.unexpected_pass || !tolerated.contains({leg_of(one), of_case})) return 1;
+  }
+  // As GoogleTest documents: with more shards than cases, some shards are empty, which is no error.
+  if (run.cases.empty() && run.shard.total > 1) return 0;
+  const Counts counts = count(run.cases);
+  return counts.passed + counts.expected == 0 ? 4 : 0;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/request_options.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <sstream>
+
+#include "base/pattern.h"
+
+namespace o2lab {
+namespace {
+
+/// Returns the last value of "NAME VALUE" or "NAME=VALUE".
+std::optional<std::string> option_value(const std::vector<std::string>& args, const std::string& name) {
+  std::optional<std::string> value;
+  for (size_t i = 0; i < args.size() && args[i] != "--"; ++i) {
+    if (args[i] == name) value = i + 1 < args.size() ? args[i + 1] : "";
+    if (args[i].starts_with(name + "=")) value = args[i].substr(name.size() + 1);
+  }
+  return value;
+}
+
+std::optional<double> option_number(const std::vector<std::string>& args, const std::string& name) {
+  const std::optional<std::string> value = option_value(args, name);
+  return value ? std::optional(std::strtod(value->c_str(), nullptr)) : std::nullopt;
+}
+
+/// CLI11 also accepts a flag with a value, such as --no-skips=true.
+bool has_flag(const std::vector<std::string>& args, const std::string& name) {
+  return std::ranges::any_of(args, [&](const std::string& arg) {
+    if (!arg.starts_with(name + "=")) return arg == name;
+    const std::string value = arg.substr(name.size() + 1);
+    return value != "false" && value != "0" && value != "no" && value != "off";
+  });
+}
+
+bool any_pattern_matches(const std::string& patterns, const std::string& name) {
+  std::istringstream list(patterns);
+  for (std::string pattern; std::getline(list, pattern, ':');)
+    if (pattern_matches(pattern, name)) return true;
+  return false;
+}
+
+}  // namespace
+
+int count_rounds(int64_t repeat, int64_t gtest_repeat) {
+  return static_cast<int>(gtest_repeat < 0 ? kMaxRounds : std::min(kMaxRounds, repeat * gtest_repeat));
+}
+
+bool RequestOptions::selects(const std::string& full_name) const {
+  const size_t minus = filter.find('-');
+  if (minus == std::string::npos) return any_pattern_matches(filter, full_name);
+  return (minus == 0 || any_pattern_matches(filter.substr(0, minus), full_name)) &&
+         !any_pattern_matches(filter.substr(minus + 1), full_name);
+}
+
+RequestOptions parse_request(const RunRequest& request) {
+  const std::vector<std::string>& args = request.args;
+  const auto count = [&](const char* name) {
+    return static_cast<int64_t>(option_number(args, name).value_or(1));
+  };
+  const GtestChoice gtest = request.gtest.value_or(GtestChoice{
+      option_value(args, "--gtest_filter").value_or("*"), static_cast<int>(count("--gtest_repeat"))});
+  RequestOptions out;
+  out.rounds = count_rounds(count("--repeat"), gtest.repeat);
+  out.filter = gtest.filter;
+  out.no_skips = has_flag(args, "--no-skips");
+  out.until_fail = has_flag(args, "--until-fail");
+  if (const std::optional<double> confidence = option_number(args, "--until-confident"))
+    out.question = {*confidence, option_number(args, "--within").value_or(RateQuestion::Options().within),
+                    option_number(args, "--rate")};
+  return out;
+}
+
+}  // namespace o2lab
