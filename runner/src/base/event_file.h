@@ -1,17 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The lines of events.jsonl.
 #pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "base/event_log.h"
 
 namespace o2lab {
 
-/// Reads the events of a file, including their lab numbers. Skips a line that is incomplete because its
-/// writer was killed. Returns no events when the file does not exist.
-std::vector<Event> read_event_file(const fs::path& file);
-/// Sorts by time; events with the same time keep their order.
-void sort_events(std::vector<Event>& events);
-/// Like write_events(file, events), for events of another boot or host: `wall_offset` is wall clock minus
-/// their monotonic clock, in ns.
-void write_events(const fs::path& file, const std::vector<Event>& events, int64_t wall_offset);
+/// Returns the line of an event, with its newline. `wall_offset`: wall clock minus the event's clock, in ns.
+std::string format_event(const Event& event, int64_t wall_offset);
+/// Returns nullopt for a line that is no event, such as one that is incomplete because its writer was killed.
+std::optional<Event> parse_event(std::string_view line);
+
+/// The members of a line before "fields". The views point into the line.
+struct EventHead {
+  int64_t ns = 0;
+  int lab = 0;
+  int node = 0;
+  std::string_view wall, source, kind;
+  std::string_view fields;  ///< JSON text
+  std::string_view tail;    ///< the line from the key "node" on
+};
+/// Reads the head of a line without parsing JSON, which takes many times as long. Returns nullopt unless the
+/// line is laid out as format_event() writes it. Does not check "fields".
+std::optional<EventHead> scan_event(std::string_view line);
+/// Appends the line to `out` with another time and lab number, and the same wall time.
+void append_moved_event(std::string& out, const EventHead& head, int64_t ns, int lab);
 
 }  // namespace o2lab

@@ -1,33 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/event_log.h"
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 
 #include "base/error.h"
 #include "base/event_file.h"
-#include "base/valid_text.h"
 
 namespace o2lab {
-
-namespace {
-
-std::string line_of(const Event& event, int64_t wall_offset) {
-  nlohmann::ordered_json line;
-  line["ns"] = to_ns(event.at);
-  line["wall"] = wall_time(event.at + Duration(wall_offset - wall_offset_ns()));
-  if (event.lab != 0) line["lab"] = event.lab;
-  line["node"] = event.node;
-  line["source"] = event.source;
-  line["kind"] = event.kind;
-  line["fields"] = event.fields;
-  // Console text may contain any bytes: json_text() replaces invalid UTF-8 instead of throwing.
-  return json_text(line) + "\n";
-}
-
-}  // namespace
 
 EventLog::EventLog(const fs::path& file) : file_(std::fopen(file.c_str(), "ae"), &std::fclose) {
   if (!file_) fail_errno(fmt::format("create {}", file.native()));
@@ -35,7 +15,7 @@ EventLog::EventLog(const fs::path& file) : file_(std::fopen(file.c_str(), "ae"),
 }
 
 void EventLog::add(const Event& event) {
-  const std::string text = line_of(event, wall_offset_ns());
+  const std::string text = format_event(event, wall_offset_ns());
   {
     const std::lock_guard lock(mutex_);
     if (file_) {
@@ -65,32 +45,9 @@ std::string EventLog::write_error() const {
   return write_error_;
 }
 
-std::vector<Event> read_event_file(const fs::path& file) {
-  std::vector<Event> out;
-  std::ifstream in(file);
-  for (std::string line; std::getline(in, line);) {
-    const auto parsed = nlohmann::json::parse(line, nullptr, false);
-    if (!parsed.is_object() || !parsed.contains("ns")) continue;
-    Event event{from_ns(parsed.value("ns", int64_t{0})), parsed.value("node", 0), parsed.value("source", ""),
-                parsed.value("kind", "")};
-    if (parsed.contains("fields")) event.fields = parsed["fields"];
-    event.lab = parsed.value("lab", 0);
-    out.push_back(std::move(event));
-  }
-  return out;
-}
-
-void sort_events(std::vector<Event>& events) {
-  std::stable_sort(events.begin(), events.end(), [](const Event& a, const Event& b) { return a.at < b.at; });
-}
-
 void write_events(const fs::path& file, const std::vector<Event>& events) {
-  write_events(file, events, wall_offset_ns());
-}
-
-void write_events(const fs::path& file, const std::vector<Event>& events, int64_t wall_offset) {
   std::string text;
-  for (const Event& event : events) text += line_of(event, wall_offset);
+  for (const Event& event : events) text += format_event(event, wall_offset_ns());
   write_file(file, text);
 }
 

@@ -15,6 +15,7 @@
 #include <random>
 
 #include "base/error.h"
+#include "base/file_writer.h"
 
 namespace o2lab {
 
@@ -138,20 +139,33 @@ static void write_all(const UniqueFd& fd, std::string_view text, const fs::path&
   }
 }
 
+FileWriter::FileWriter(fs::path path, unsigned mode)
+    : path_(std::move(path)),
+      temporary_(path_.parent_path() / fmt::format(".o2lab-{:08x}.new", std::random_device()())),
+      fd_(::open(temporary_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)) {
+  if (!fd_) fail_errno(fmt::format("create {}", path_.native()));
+}
+
+FileWriter::~FileWriter() {
+  if (!temporary_.empty()) ::unlink(temporary_.c_str());
+}
+
+void FileWriter::write(std::string_view text) {
+  write_all(fd_, text, path_);
+}
+
+void FileWriter::commit() {
+  // NFS reports a full disk only now.
+  if (::close(fd_.release()) != 0) fail_errno(fmt::format("write {}", path_.native()));
+  if (::rename(temporary_.c_str(), path_.c_str()) != 0)
+    fail_errno(fmt::format("rename to {}", path_.native()));
+  temporary_.clear();
+}
+
 void write_file(const fs::path& path, std::string_view text, unsigned mode) {
-  const fs::path temporary = path.parent_path() / fmt::format(".o2lab-{:08x}.new", std::random_device()());
-  UniqueFd fd(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
-  if (!fd) fail_errno(fmt::format("create {}", path.native()));
-  try {
-    write_all(fd, text, path);
-    // NFS reports a full disk only now.
-    if (::close(fd.release()) != 0) fail_errno(fmt::format("write {}", path.native()));
-    if (::rename(temporary.c_str(), path.c_str()) != 0)
-      fail_errno(fmt::format("rename to {}", path.native()));
-  } catch (const Error&) {
-    ::unlink(temporary.c_str());
-    throw;
-  }
+  FileWriter writer(path, mode);
+  writer.write(text);
+  writer.commit();
 }
 
 void write_output(const fs::path& path, std::string_view text) {

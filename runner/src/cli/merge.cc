@@ -2,12 +2,12 @@
 #include "report/merge.h"
 
 #include <fmt/format.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 
 #include "base/error.h"
-#include "base/event_file.h"
 #include "base/paths.h"
 #include "cli/command.h"
 #include "cli/plan.h"
@@ -70,6 +70,11 @@ void remember_merged(const MergedRun& merged, const std::vector<MergePart>& part
 }  // namespace
 
 static int run_merge(const MergeOptions& options) {
+  // The event files of all parts stay open.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
   std::vector<MergePart> parts;
   for (const std::string& dir : options.runs) parts.push_back(read_part(dir));
   std::vector<ExpectedCase> expected;
@@ -80,7 +85,7 @@ static int run_merge(const MergeOptions& options) {
         fail(ErrorKind::input, "{}: not a part of that plan", part.dir.native());
     expected = expected_of(plan);
   }
-  const MergedRun merged = merge_runs(parts, expected);
+  MergedRun merged = merge_runs(parts, expected);
   const fs::path dir = options.results / merged.run.id;
   std::error_code error;
   fs::remove_all(dir, error);
@@ -88,8 +93,8 @@ static int run_merge(const MergeOptions& options) {
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
   for (const auto& [from, to] : merged.folders) take_over(from, dir / to);
   write_merged_verdicts(merged.run, dir);
-  write_events(dir / "events.jsonl", merged.events, merged.run.wall_offset);
-  const std::vector<CaseEvents> events = split_events(merged.run, merged.events);
+  merged.events.write(dir / "events.jsonl", merged.run.wall_offset);
+  const std::vector<CaseEvents> events = split_events(merged.run, std::move(merged.events));
   ReportExtras extras;
   remember_merged(merged, parts, dir, events, extras);
   write_run_reports(merged.run, events, dir, std::move(extras));

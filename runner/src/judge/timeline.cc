@@ -95,8 +95,8 @@ class Spans {
 /// A clock step lasts until a step back undoes it; the span covers the time in which the clock is wrong.
 void clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& off) {
   if (e.is("lab", "gone")) off.erase(e.node);  // the clock is right after a restart
-  const std::string key = fmt::format("node {} clock", e.node);
   if (e.kind != "clock_step") return;
+  const std::string key = fmt::format("node {} clock", e.node);
   off[e.node] += e.fields.value("seconds", int64_t{0});
   spans.end(key, e.at);
   if (off[e.node] == 0) return;
@@ -112,6 +112,7 @@ void clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& off) {
 
 void faults(Spans& spans, const Event& e) {
   for (const FaultWords& words : kFaults) {
+    if (e.kind != words.begin && e.kind != words.end) continue;
     const std::string kind = fmt::format("fault {} {} ", e.node, words.begin);
     if (e.kind == words.begin)
       spans.begin(kind + json_text(e.fields),
@@ -124,6 +125,7 @@ void faults(Spans& spans, const Event& e) {
 }
 
 void relations(Spans& spans, const Event& e) {
+  if (e.kind != "o2hb_node_event" && e.kind != "o2net_connection") return;
   const int peer = std::atoi(text_field(e, "node").c_str());
   const std::string what = text_field(e, "event");
   if (e.kind == "o2hb_node_event" && text_field(e, "class") == "global" && peer != e.node) {
@@ -157,6 +159,7 @@ void recoveries(Spans& spans, const Event& e) {
        {std::tuple{"Begin replay journal", "End replay journal", "journal replay"},
         std::tuple{"Begin recovery on domain", "End recovery on domain", "lock domain recovery"},
         std::tuple{": Replaying journal...", ": Journal replayed in ", "GFS2 journal replay"}}) {
+    if (!has(begin) && !has(end)) continue;
     const std::string key = fmt::format("node {} {}", e.node, label);
     if (has(begin))
       spans.begin(key, {Span::Kind::recovery, e.node, node_recovered(text), e.at, {}, true, label, e.source});
@@ -229,10 +232,10 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
   std::map<int, int64_t> off;  // seconds by node
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
-    const std::string node = fmt::format("node {} ", e.node);
+    const auto node = [&] { return fmt::format("node {} ", e.node); };
     if (e.is("lab", "power_on"))
-      spans.begin(node, {Span::Kind::alive, e.node, 0, e.at, {}, true, {}, e.source});
-    if (e.is("lab", "gone")) spans.end_all(node, e.at);
+      spans.begin(node(), {Span::Kind::alive, e.node, 0, e.at, {}, true, {}, e.source});
+    if (e.is("lab", "gone")) spans.end_all(node(), e.at);
     if (e.kind == "expected_death")
       spans.add({Span::Kind::expected, e.node, 0, e.at + Duration(e.fields.value("from_ns", int64_t{0})),
                  std::min(to, e.at + Duration(e.fields.value("to_ns", int64_t{0}))), false,
@@ -249,7 +252,6 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
 std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint from, TimePoint to) {
   std::vector<DeathTimes> out;
   std::map<int, bool> by_lab;  // by node: powered off by the lab
-  const std::vector<Span> spans = spans_of(events, from, to);
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
     if (e.is("lab", "power_off")) by_lab[e.node] = true;
@@ -266,6 +268,8 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
       out.push_back(death);
     }
   }
+  if (out.empty()) return out;
+  const std::vector<Span> spans = spans_of(events, from, to);
   const auto ends_with_its_node = [&](const Span& s) {
     return std::any_of(events.begin(), events.end(), [&](const Event& e) {
       return e.node == s.node && e.is("lab", "gone") && e.at == s.to;

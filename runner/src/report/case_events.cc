@@ -28,19 +28,19 @@ std::string timeouts_of(const CaseResult& result, const std::string& topology) {
   return result.cluster ? result.cluster->timeouts() : topology;
 }
 
-std::vector<CaseEvents> split_events(const RunResult& run, const std::vector<Event>& events) {
-  const std::vector<Event> all = on_host_clock(events);
+std::vector<CaseEvents> split_events(const RunResult& run, EventIndex events) {
+  const auto index = std::make_shared<const EventIndex>(std::move(events));
   std::vector<CaseEvents> out(run.cases.size());
   const std::vector<CaseKey> keys = keys_of(run);
   for (size_t i = 0; i < run.cases.size(); ++i) {
     const CaseResult& c = run.cases[i];
     if (is_test(c)) continue;  // they are those of the whole suite
-    const auto first = std::lower_bound(all.begin(), all.end(), c.started,
-                                        [](const Event& e, TimePoint t) { return e.at < t; });
-    for (auto e = first; e != all.end() && e->at <= c.ended; ++e)
-      if (e->lab == c.lab) out[i].events.push_back(*e);
-    out[i].spans = spans_of(out[i].events, c.started, c.ended);
-    out[i].times = times_taken(c, deaths_of(out[i].events, c.started, c.ended));
+    out[i].read = [index, lab = c.lab, from = c.started, to = c.ended] { return index->read(lab, from, to); };
+    // In most cases no node dies, which a small part of the events shows.
+    std::vector<DeathTimes> deaths =
+        deaths_of(index->read_node_fates(c.lab, c.started, c.ended), c.started, c.ended);
+    if (!deaths.empty()) deaths = deaths_of(out[i].read(), c.started, c.ended);
+    out[i].times = times_taken(c, deaths);
     for (Timing& one : out[i].times) one.timeouts = timeouts_of(c, keys[i].topology);
   }
   return out;

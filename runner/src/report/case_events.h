@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "base/event_log.h"
 #include "judge/result.h"
 #include "judge/timeline.h"
+#include "report/event_index.h"
 
 namespace o2lab {
 
@@ -29,12 +31,12 @@ std::string timeouts_of(const CaseResult& result, const std::string& topology);
 
 /// The part of the timeline that belongs to one case.
 struct CaseEvents {
-  std::vector<Event> events;  ///< on_host_clock(), oldest first
-  std::vector<Span> spans;
+  /// Reads the events from their files: on_host_clock(), oldest first.
+  std::function<std::vector<Event>()> read = [] { return std::vector<Event>(); };
   std::vector<Timing> times;
 };
 
 /// Splits the timeline of a run by case. The result has the same order as run.cases.
-std::vector<CaseEvents> split_events(const RunResult& run, const std::vector<Event>& events);
+std::vector<CaseEvents> split_events(const RunResult& run, EventIndex events);
 
 }  // namespace o2lab

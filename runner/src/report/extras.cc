@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "base/parse_json.h"
 #include "report/clock_offset.h"
 #include "suite/test_result.h"
 
@@ -37,7 +38,7 @@ void read_case_files(const RunResult& run, const fs::path& run_dir, ReportExtras
       extras.consoles[c.folder()][node] = dir / fmt::format("node{}.console", node);
     try {
       auto& beats = extras.beats[c.folder()];
-      add_beats(nlohmann::json::parse(read_file_or_empty(dir / "heartbeat.json"), nullptr, false), 0, beats);
+      add_beats(try_parse_json(read_file_or_empty(dir / "heartbeat.json")), 0, beats);
       for (auto& [node, times] : beats) {
         for (TimePoint& at : times) at += file_clock(run, c.folder());
         std::sort(times.begin(), times.end());

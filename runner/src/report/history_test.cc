@@ -225,7 +225,7 @@ TEST_F(HistoryTest, ImportsARunDirectory) {
   RunHistory history(file_);
   EXPECT_TRUE(import_run(history, results));
   EXPECT_FALSE(import_run(history, results));
-  EXPECT_THAT(read_events(results), SizeIs(example_events().size()));
+  EXPECT_THAT(read_events(results).read(0, TimePoint(), one.started + 24h), SizeIs(example_events().size()));
   EXPECT_THROW(import_run(history, dir_ / "nothing"), Error);
 }
 

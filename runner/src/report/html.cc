@@ -9,54 +9,17 @@
 #include "report/columns.h"
 #include "report/distribution_svg.h"
 #include "report/html_case.h"
-#include "report/html_style.h"
-#include "report/html_timeline_script.h"
+#include "report/html_pages.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/repetitions.h"
 #include "report/setup_text.h"
 #include "report/summary_line.h"
-#include "report/svg.h"
 #include "report/text.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
 namespace {
-
-/// Optional features: the page is complete without JavaScript.
-constexpr char html_script[] = R"js(
-'use strict';
-const button = document.getElementById('copy');
-if (button) {
-  const command = document.getElementById('command');
-  button.hidden = false;
-  button.addEventListener('click', async () => {
-    try {
-      await navigator.clipboard.writeText(command.textContent);
-      button.textContent = 'Copied';
-    } catch {
-      getSelection().selectAllChildren(command);
-      button.textContent = document.execCommand('copy') ? 'Copied' : 'Selected';
-    }
-    setTimeout(() => { button.textContent = 'Copy'; }, 1500);
-  });
-}
-const only = document.getElementById('only-failed');
-if (only) {
-  only.parentElement.hidden = false;
-  only.addEventListener('change', () => document.body.classList.toggle('only-failed', only.checked));
-}
-function unfold() {
-  const target = location.hash.length > 1 && document.getElementById(decodeURIComponent(location.hash.slice(1)));
-  if (!target || target.tagName !== 'DETAILS') return;
-  document.body.classList.remove('only-failed');
-  if (only) only.checked = false;
-  target.open = true;
-  target.scrollIntoView();
-}
-addEventListener('hashchange', unfold);
-unfold();
-)js";
 
 std::string cases_word(size_t n) {
   return fmt::format("{} case{}", n, n == 1 ? "" : "s");
@@ -79,7 +42,7 @@ std::string started_text(const RunResult& run) {
   return wall.substr(0, 10) + " " + wall.substr(11, 8) + " UTC";
 }
 
-std::string header_html(const RunResult& run) {
+std::string header_html(const RunResult& run, const CaseSections& sections) {
   const Counts n = count(run.cases);
   const std::vector<std::string> problems = run_problems(run);
   const char* state = n.failed > 0 || !problems.empty() ? "fail"
@@ -104,7 +67,7 @@ std::string header_html(const RunResult& run) {
   out += "<ul>";
   for (const CaseResult& c : run.cases) {
     if (c.failed())
-      out += fmt::format("<li><a href=\"#{}\">{}</a><br>{}</li>\n", href(anchor_of(c)),
+      out += fmt::format("<li><a href=\"{}\">{}</a><br>{}</li>\n", sections.link_to(c),
                          html(name_in_run(c, run)), html(one_line(full_reason(c), 300)));
   }
   return out + "</ul></header>\n";
@@ -247,37 +210,7 @@ std::string progress_html(const RunResult& run, const Past& past) {
                    runs.size(), before.passed, before.failed, before.skipped);
 }
 
-std::string legend_html() {
-  return "<div class=\"legend\">"
-         "<span><svg width=\"12\" height=\"12\"><path class=\"fault\" d=\"M6 0l6 6l-6 6l-6 "
-         "-6z\"/></svg>fault begins or ends</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"band\" width=\"16\" height=\"12\"/></svg>fault "
-         "in "
-         "force</span>"
-         "<span><svg width=\"12\" height=\"12\"><rect class=\"bad\" x=\"1\" y=\"1\" width=\"10\" "
-         "height=\"10\"/></svg>death, fence, kernel report</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"expected\" x=\"1\" y=\"1\" width=\"14\" "
-         "height=\"10\"/></svg>death expected</span>"
-         "<span><svg width=\"12\" height=\"12\"><circle class=\"good\" cx=\"6\" cy=\"6\" "
-         "r=\"5\"/></svg>up, connected, recovered</span>"
-         "<span><svg width=\"12\" height=\"12\"><circle class=\"info\" cx=\"6\" cy=\"6\" r=\"3.5\"/></svg>"
-         "down, silence, quorum</span>"
-         "<span><svg width=\"12\" height=\"14\"><rect class=\"step\" x=\"4\" width=\"3\" "
-         "height=\"14\"/></svg>step of the case</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"recovery\" width=\"16\" "
-         "height=\"12\"/></svg>recovery</span>"
-         "<span><svg width=\"16\" height=\"12\"><path class=\"beats\" d=\"M3 3v6M8 3v6M13 "
-         "3v6\"/></svg>heartbeat "
-         "write</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"member\" y=\"4\" width=\"16\" "
-         "height=\"2\"/><rect "
-         "class=\"connected\" y=\"6\" width=\"16\" height=\"2\"/></svg>a row for each peer: counted as up, "
-         "connected</span></div>\n"
-         "<p class=\"soft zoomhelp\" hidden>Timelines: zoom with Ctrl and the mouse wheel or with the "
-         "buttons, drag to move, double-click to reset. Point at anything for its exact time.</p>\n";
-}
-
-std::string table_html(const RunResult& run, const Past& past) {
+std::string table_html(const RunResult& run, const Past& past, const CaseSections& sections) {
   const Counts n = count(run.cases);
   std::string out = "<h2>Cases";
   if (n.failed > 0 && n.failed < static_cast<int>(run.cases.size()))
@@ -298,9 +231,12 @@ std::string table_html(const RunResult& run, const Past& past) {
     for (const Column& column : columns)
       cells +=
           fmt::format("<td{} data-title=\"{}\">{}</td>", kind(column), column.title, html(column.text(c)));
+    const std::string link = sections.link_to(c);
+    // Links to index.html#ID lead to the row if the section is on another page.
+    const std::string id = link.starts_with('#') || is_test(c) ? "" : " id=\"" + html(anchor_of(c)) + "\"";
     out += fmt::format(
-        "<tr{}><td>{}</td><td><a href=\"#{}\">{}</a>{}</td>{}<td>{}</td></tr>\n",
-        c.failed() ? "" : " class=\"quiet\"", badge_html(c) + earlier_html(past, keys[i]), href(anchor_of(c)),
+        "<tr{}{}><td>{}</td><td><a href=\"{}\">{}</a>{}</td>{}<td>{}</td></tr>\n",
+        c.failed() ? "" : " class=\"quiet\"", id, badge_html(c) + earlier_html(past, keys[i]), link,
         html(c.suite) + ".<wbr>" + html(c.name),
         (leg_of(c).empty() ? "" : fmt::format(" <span class=\"soft\">{}</span>", html(leg_of(c)))) +
             (c.attempts > 1 ? fmt::format(" <span class=\"soft\">attempt {}</span>", c.attempts) : ""),
@@ -314,33 +250,21 @@ std::string table_html(const RunResult& run, const Past& past) {
 
 }  // namespace
 
-std::string index_html(const RunResult& run, const std::vector<CaseEvents>& parts,
-                       const ReportExtras& extras) {
-  std::string out = fmt::format(
-      "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
-      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; "
-      "script-src 'unsafe-inline'\">\n"
-      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
-      "<title>{} - o2lab {}</title>\n<style>{}</style></head><body>\n",
-      headline(run), html(run.id), html_style);
+std::string index_html(const RunResult& run, const std::vector<CaseEvents>& parts, const ReportExtras& extras,
+                       const FurtherPages& further) {
+  const CaseSections sections(run, parts, extras, further);
+  std::string out = html_page_begin(headline(run), run);
   std::vector<Timing> times;
   for (const CaseEvents& part : parts) times.insert(times.end(), part.times.begin(), part.times.end());
-  out += timeline_symbols() + header_html(run) + section_begin + extras.section + section_end +
-         repetitions_html(run) + progress_html(run, extras.past) + facts_html(run) +
-         table_html(run, extras.past) + distributions_html(times, extras.past.times);
-  if (!run.cases.empty()) out += "<h2>Case by case</h2>\n" + legend_html();
-  // Show failed cases first.
-  for (const bool failed : {true, false})
-    for (size_t i = 0; i < run.cases.size(); ++i)
-      if (run.cases[i].failed() == failed)
-        out += is_test(run.cases[i]) ? test_html(run.cases[i])
-                                     : case_html(run.cases[i], parts[i].events, parts[i].spans, extras);
+  out += header_html(run, sections) + section_begin + extras.section + section_end + repetitions_html(run) +
+         progress_html(run, extras.past) + facts_html(run) + table_html(run, extras.past, sections) +
+         distributions_html(times, extras.past.times) + sections.first_page();
   out +=
       "<p class=\"soft\">Files: <a href=\"events.jsonl\">events.jsonl</a>, <a "
       "href=\"run.json\">run.json</a>, "
       "<a href=\"results.json\">results.json</a>, <a href=\"junit.xml\">junit.xml</a>, "
       "<a href=\"results.ktap\">results.ktap</a></p>\n";
-  return out + fmt::format("<script>{}{}</script></body></html>\n", html_script, html_timeline_script);
+  return out + html_page_end();
 }
 
 }  // namespace o2lab

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "report/html.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -36,6 +37,23 @@ CaseView view_of(std::vector<Event> shown) {
 
 std::string example_page() {
   return index_html(example_run(), split_events(example_run(), example_events()));
+}
+
+TEST(Html, CasesThatDoNotFitGoToFurtherPages) {
+  const RunResult run = example_run();
+  std::map<std::string, std::string> pages;
+  const FurtherPages further{1,
+                             [&](const std::string& name, const std::string& text) { pages[name] = text; }};
+  const std::string index = index_html(run, split_events(run, example_events()), {}, further);
+  EXPECT_EQ(times(index, "<details class=\"case\""), 1U) << "a failed case comes first";
+  EXPECT_EQ(pages.size(), run.cases.size() - 1);
+  for (const auto& [name, page] : pages) {
+    const size_t begin = page.find("id=\"", page.find("<details class=\"case")) + 4;
+    const std::string id = page.substr(begin, page.find('"', begin) - begin);
+    EXPECT_THAT(index, HasSubstr(fmt::format("href=\"{}#{}\"", name, id)));
+    EXPECT_EQ(times(index, "id=\"" + id + "\""), 1U) << "other pages link to index.html#" << id;
+    EXPECT_THAT(page, HasSubstr("href=\"index.html\""));
+  }
 }
 
 TEST(Html, VerdictComesFirst) {

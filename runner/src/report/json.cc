@@ -2,6 +2,7 @@
 #include "report/json.h"
 
 #include "base/error.h"
+#include "base/parse_json.h"
 #include "base/valid_text.h"
 #include "report/summary_line.h"
 #include "trials/failure_rate.h"
@@ -23,7 +24,9 @@ std::string results_json(const RunResult& run) {
 }
 
 std::string run_json(const RunResult& run) {
-  nlohmann::json out = run;
+  RunResult head = run;
+  head.cases.clear();
+  nlohmann::json out = head;
   out.erase("cases");
   return dump(out);
 }
@@ -49,7 +52,8 @@ RunResult read_results(const fs::path& path) {
   if (!fs::exists(file, error))
     fail(ErrorKind::input, "{}: no such file; give a run directory such as results/latest", file.native());
   try {
-    return nlohmann::json::parse(read_file(file)).get<RunResult>();
+    const nlohmann::json in = parse_json(read_file(file));
+    return in.get<RunResult>();
   } catch (const nlohmann::json::exception& bad) {
     fail(ErrorKind::input, "{}: not a results.json of this program: {}", file.native(), bad.what());
   } catch (const std::invalid_argument& bad) {

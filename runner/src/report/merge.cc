@@ -10,7 +10,6 @@
 #include <set>
 
 #include "base/error.h"
-#include "base/event_file.h"
 #include "base/sha256.h"
 #include "report/clock_offset.h"
 #include "report/json.h"
@@ -131,7 +130,6 @@ class Merger {
     run.statistics = {};
     run.unmet.clear();
     for (const MergePart& part : parts_) add(part);
-    sort_events(out_.events);
     if (expected_.empty()) expected_ = cases_asked_of(parts_);
     add_lost_cases();
     if (!out_.lost.empty())
@@ -147,7 +145,7 @@ class Merger {
   void add(const MergePart& part) {
     const Duration by = clock_difference(part.run.wall_offset, out_.run.wall_offset);
     const std::string& leg = legs_.at(key_of(part));
-    int highest = 0;
+    int highest = part.events.highest_lab();
     for (CaseResult one : part.run.cases) {
       const std::string before = one.folder();
       const std::string after = leg.empty() ? before : fmt::format("{}@{}", before, leg);
@@ -163,12 +161,7 @@ class Merger {
       have_.emplace(key_of(part), one.full_name());
       out_.run.cases.push_back(std::move(one));
     }
-    for (Event event : part.events) {
-      shift(event, by);
-      highest = std::max(highest, event.lab);
-      event.lab += labs_;
-      out_.events.push_back(std::move(event));
-    }
+    out_.events.add(part.events, by, labs_);
     labs_ += highest + 1;
     add_outcome(part, leg);
   }
@@ -221,8 +214,11 @@ class Merger {
       const auto known = place.find({leg_of(one), one.full_name()});
       return known == place.end() ? place.size() : known->second;
     };
-    std::stable_sort(out_.run.cases.begin(), out_.run.cases.end(),
-                     [&](const CaseResult& a, const CaseResult& b) { return place_of(a) < place_of(b); });
+    std::vector<CaseResult> cases = std::exchange(out_.run.cases, {});
+    std::vector<std::pair<size_t, size_t>> order;
+    for (size_t i = 0; i < cases.size(); ++i) order.emplace_back(place_of(cases[i]), i);
+    std::ranges::sort(order);
+    for (const auto& [planned, i] : order) out_.run.cases.push_back(std::move(cases[i]));
   }
 
   const std::vector<MergePart>& parts_;

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/event_log.h"
 #include "report/case_events.h"
 #include "report/history.h"
 #include "report/legs.h"
@@ -22,7 +21,7 @@ struct MergePart {
   fs::path dir;
   RunResult run;              ///< with the finished cases
   RunRequest asked;           ///< empty if an older version made the run, without progress.jsonl
-  std::vector<Event> events;  ///< on the clock of the run
+  EventIndex events;          ///< on the clock of the run
   std::string merged_before;  ///< id of the run that it was already merged into; empty if none
 };
 
@@ -31,7 +30,7 @@ MergePart read_part(const fs::path& dir);
 
 struct MergedRun {
   RunResult run;
-  std::vector<Event> events;
+  EventIndex events;
   /// Folders of the cases: current path, and name in the new run directory.
   std::vector<std::pair<fs::path, fs::path>> folders;
   std::vector<std::string> lost;  ///< cases that should have run but did not, one line each

@@ -40,7 +40,7 @@ MergePart part(const std::string& id, const std::string& kernel, const std::vect
   out.run.kernel.flavour = kernel;
   out.run.kernel.hash = kernel + "-hash";
   for (const std::string& name : names) out.run.cases.push_back(passed(name, out.run.started + 1s));
-  out.events.push_back({out.run.started + 1500ms, 1, "lab", "here", {{"of", id}}, 1});
+  out.events = std::vector<Event>{{out.run.started + 1500ms, 1, "lab", "here", {{"of", id}}, 1}};
   return out;
 }
 
@@ -65,8 +65,8 @@ TEST(Merge, EventsStayWithTheirHost) {
   const std::vector<CaseEvents> events = split_events(merged.run, merged.events);
   ASSERT_THAT(events, SizeIs(2));
   for (size_t i = 0; i < 2; ++i) {
-    ASSERT_THAT(events[i].events, SizeIs(1)) << "on both hosts, the lab had the number 1";
-    EXPECT_EQ(events[i].events[0].fields["of"], parts[i].run.id);
+    ASSERT_THAT(events[i].read(), SizeIs(1)) << "on both hosts, the lab had the number 1";
+    EXPECT_EQ(events[i].read()[0].fields["of"], parts[i].run.id);
   }
 }
 
@@ -76,7 +76,7 @@ TEST(Merge, KeepsWallTimesOfOtherHosts) {
   const MergedRun merged = merge_runs(parts);
   EXPECT_EQ(merged.run.wall(merged.run.cases[1].started), parts[1].run.wall(parts[1].run.cases[0].started));
   EXPECT_EQ(file_clock(merged.run, "cases/S.B"), Duration(1h));
-  EXPECT_EQ(merged.events[1].at, parts[1].events[0].at + 1h);
+  EXPECT_EQ(split_events(merged.run, merged.events)[1].read().at(0).at, parts[1].run.started + 1500ms + 1h);
 }
 
 TEST(Merge, LegsMayHaveTheSameCase) {

@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "base/error.h"
+#include "base/parse_json.h"
 #include "base/valid_text.h"
 #include "report/clock_offset.h"
 #include "report/run_events.h"
@@ -93,7 +94,7 @@ RunProgress RunProgress::read(const fs::path& run_dir) {
   bool first = true;
   try {
     for (std::string text; std::getline(in, text); first = false) {
-      const json line = json::parse(text, nullptr, !in.eof());
+      const json line = in.eof() ? try_parse_json(text) : parse_json(text);
       if (!line.is_object()) break;  // incomplete last line
       if (first) {
         out.asked_ = asked_of(line.at("asked"));

@@ -91,24 +91,26 @@ TEST_F(ProgressTest, ConvertsClocksAfterAReboot) {
 
   write_events(dir_ / "events.jsonl", {{later.started, 1, "lab", "before"}});
   write_events(dir_ / fmt::format("events-{}.jsonl", lab), {{later.started, 1, "lab", "after"}});
-  std::vector<Event> events;
+  EventIndex events;
   EXPECT_EQ(join_events(dir_, events, &read), "");
-  ASSERT_THAT(events, SizeIs(2));
-  EXPECT_EQ(events[1].at, later.started + 1h);
-  EXPECT_EQ(events[1].lab, lab);
   EXPECT_TRUE(lab_event_files(dir_).empty());
-  EXPECT_THAT(read_events(dir_), SizeIs(2)) << "the events were joined twice";
+  for (const EventIndex& index : {events, read_events(dir_)}) {
+    EXPECT_THAT(index.read(0, later.started, later.started + 2h), SizeIs(1));
+    const std::vector<Event> after = index.read(lab, later.started, later.started + 2h);
+    ASSERT_THAT(after, SizeIs(1));
+    EXPECT_EQ(after[0].at, later.started + 1h);
+  }
 }
 
 TEST_F(ProgressTest, JoinsEventsOnce) {
   begin();
   write_events(dir_ / "events-1.jsonl", {{Clock::now(), 1, "lab", "one"}});
   const std::string part = read_file(dir_ / "events-1.jsonl");
-  std::vector<Event> events;
+  EventIndex events;
   join_events(dir_, events);
   write_file(dir_ / "events-1.jsonl", part);  // as if the process was killed before removing it
   join_events(dir_, events);
-  EXPECT_THAT(events, SizeIs(1));
+  EXPECT_THAT(events.read(1, TimePoint(), Clock::now()), SizeIs(1));
 }
 
 TEST_F(ProgressTest, KeepsTheLastResultOfARepeatedCase) {

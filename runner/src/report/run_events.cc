@@ -3,12 +3,9 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 #include <string_view>
 
 #include "base/error.h"
-#include "base/event_file.h"
-#include "report/clock_offset.h"
 
 namespace o2lab {
 
@@ -27,34 +24,29 @@ std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir) {
   return out;
 }
 
-std::vector<Event> gather_events(const fs::path& run_dir, const RunProgress* progress) {
-  std::vector<Event> out = read_event_file(run_dir / "events.jsonl");
-  std::set<int> joined;
-  for (const Event& event : out) joined.insert(event.lab);
-  for (const auto& [lab, file] : lab_event_files(run_dir)) {
+EventIndex gather_events(const fs::path& run_dir, const RunProgress* progress) {
+  EventIndex out;
+  out.add_file(run_dir / "events.jsonl");
+  for (const auto& [lab, file] : lab_event_files(run_dir))
     // A sitting may have been killed after joining them but before deleting the file.
-    if (joined.count(lab) > 0) continue;
-    for (Event& event : read_event_file(file)) {
-      event.lab = lab;
-      if (progress != nullptr) shift(event, progress->clock_of_lab(lab));
-      out.push_back(std::move(event));
-    }
-  }
-  sort_events(out);
+    if (!out.has_lab(lab))
+      out.add_file(file, lab, progress != nullptr ? progress->clock_of_lab(lab) : Duration());
   return out;
 }
 
-std::vector<Event> read_events(const fs::path& run_dir) {
+EventIndex read_events(const fs::path& run_dir) {
   std::error_code error;
-  if (!fs::exists(run_dir / RunProgress::name, error)) return gather_events(run_dir, nullptr);
+  // Only the files of single labs need their clocks converted.
+  if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / RunProgress::name, error))
+    return gather_events(run_dir, nullptr);
   const RunProgress progress = RunProgress::read(run_dir);
   return gather_events(run_dir, &progress);
 }
 
-std::string join_events(const fs::path& run_dir, std::vector<Event>& events, const RunProgress* progress) {
-  events = gather_events(run_dir, progress);
+std::string join_events(const fs::path& run_dir, EventIndex& events, const RunProgress* progress) {
   try {
-    write_events(run_dir / "events.jsonl", events,
+    events = gather_events(run_dir, progress);
+    events.write(run_dir / "events.jsonl",
                  progress != nullptr ? progress->run().wall_offset : wall_offset_ns());
   } catch (const Error& error) {
     return error.what();

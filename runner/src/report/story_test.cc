@@ -14,7 +14,7 @@ namespace story_test {
 using testing::HasSubstr;
 
 std::vector<Event> events_of(size_t number) {
-  return split_events(example_run(), example_events())[number].events;
+  return split_events(example_run(), example_events())[number].read();
 }
 
 TEST(Story, FirstProblemIsTheEarliestFinding) {

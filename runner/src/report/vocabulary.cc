@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "base/valid_text.h"
 #include "report/text.h"
@@ -144,10 +145,16 @@ bool holds(const Event& e, std::string_view condition) {
 }
 
 const Rule* rule_of(const Event& e) {
-  const auto found = std::find_if(std::begin(kRules), std::end(kRules), [&](const Rule& rule) {
-    return e.source == rule.source && e.kind == rule.kind && holds(e, rule.condition);
-  });
-  return found == std::end(kRules) ? nullptr : found;
+  static const auto by_kind = [] {
+    std::unordered_map<std::string, std::vector<const Rule*>> out;
+    for (const Rule& rule : kRules) out[rule.kind].push_back(&rule);
+    return out;
+  }();
+  const auto rules = by_kind.find(e.kind);
+  if (rules == by_kind.end()) return nullptr;
+  for (const Rule* rule : rules->second)
+    if (e.source == rule->source && holds(e, rule->condition)) return rule;
+  return nullptr;
 }
 
 std::string filled(const Event& e, std::string_view words) {

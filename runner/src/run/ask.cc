@@ -20,7 +20,7 @@ namespace {
 struct EndedRun {
   RunResult result;
   fs::path dir;
-  std::vector<Event> events = {};
+  EventIndex events = {};
   std::vector<std::string> unwritten = {};  ///< what is missing in its directory, and why
 };
 
@@ -38,7 +38,7 @@ void write_reports(EndedRun& run, const Question::Answer& answer) {
   try {
     ReportExtras extras;
     extras.section = answer.section;
-    const std::vector<CaseEvents> parts = split_events(run.result, run.events);
+    const std::vector<CaseEvents> parts = split_events(run.result, std::move(run.events));
     // The files of an answer tell the history that this is no ordinary run.
     if (complete) extras.past = remember(run.result, run.dir, parts);
     write_run_reports(run.result, parts, run.dir, std::move(extras));

@@ -45,13 +45,11 @@ std::string text_of(const FailureRate& rate, Sampling sampling) {
 
 std::vector<CaseRate> repeated_case_rates(const std::vector<CaseResult>& cases) {
   std::vector<CaseRate> out;
+  std::map<std::pair<std::string, std::string>, size_t> places;
   for (const CaseResult& one : cases) {
-    const std::string test = one.full_name();
-    auto at = std::find_if(out.begin(), out.end(), [&](const CaseRate& known) {
-      return known.test == test && known.kernel == one.flavour;
-    });
-    if (at == out.end()) at = out.insert(out.end(), {test, one.flavour, {}});
-    at->rate.add(one);
+    const auto [place, is_new] = places.try_emplace({one.full_name(), one.flavour}, out.size());
+    if (is_new) out.push_back({one.full_name(), one.flavour, {}});
+    out[place->second].rate.add(one);
   }
   std::erase_if(out, [](const CaseRate& one) { return one.rate.ran < 2; });
   return out;

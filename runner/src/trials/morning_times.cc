@@ -68,23 +68,22 @@ size_t first_compared_run(const Runs& runs, size_t first_tonight, double confide
   return best;
 }
 
-/// Change of the duration of every other case from the runs before `from` to those up to `until` (both start
-/// times), as logarithms.
-std::vector<double> changes_of_other_cases(const AllTimes& all, const TimeKey& key, const std::string& from,
-                                           const std::string& until) {
-  std::vector<double> out;
-  for (const auto& [other, m] : all) {
-    if (std::get<2>(other) != kWholeCase || std::get<1>(other) != std::get<1>(key) ||
-        std::get<0>(other) == std::get<0>(key))
-      continue;
+/// Change of the duration of each case from the runs before `from` to those up to `until` (both start times),
+/// as logarithms.
+std::map<CaseKey, double> changes_of_cases(const AllTimes& all, const std::string& accel,
+                                           const std::string& from, const std::string& until) {
+  std::map<CaseKey, double> out;
+  for (const auto& [key, m] : all) {
+    if (std::get<2>(key) != kWholeCase || std::get<1>(key) != accel) continue;
     std::vector<double> before, now;
     for (const MorningTime::Run& run : m.runs) {
       if (run.started > until) continue;
       std::vector<double>& side = run.started < from ? before : now;
       side.insert(side.end(), run.seconds.begin(), run.seconds.end());
     }
-    if (!before.empty() && !now.empty() && median(before) > 0 && median(now) > 0)
-      out.push_back(std::log(median(now) / median(before)));
+    if (before.empty() || now.empty()) continue;
+    const double was = median(before), is = median(now);
+    if (was > 0 && is > 0) out[std::get<0>(key)] = std::log(is / was);
   }
   return out;
 }
@@ -107,6 +106,36 @@ double host_factor(const std::vector<double>& others, size_t runs, bool slower) 
   return std::exp(slower ? std::max(out, 0.0) : std::min(out, 0.0));
 }
 
+/// Caches host_factor(). On a busy host every case needs it, and each call looks at all cases.
+class HostFactors {
+ public:
+  explicit HostFactors(const AllTimes& all) : all_(all) {}
+
+  double of(const TimeKey& key, const std::string& from, const std::string& until, size_t runs, bool slower) {
+    const std::string& accel = std::get<1>(key);
+    const auto [at, is_new] = periods_.try_emplace({accel, from, until});
+    Period& period = at->second;
+    if (is_new) period.changes = changes_of_cases(all_, accel, from, until);
+    // Among many cases, one more does not move a median, so they share their factor.
+    const bool shared = period.changes.size() > kManyCases;
+    const std::pair<bool, bool> kind{runs < few_runs, slower};
+    if (shared && period.factors.contains(kind)) return period.factors[kind];
+    std::vector<double> others;
+    for (const auto& [other, change] : period.changes)
+      if (shared || other != std::get<0>(key)) others.push_back(change);
+    return period.factors[kind] = host_factor(others, runs, slower);
+  }
+
+ private:
+  static constexpr size_t kManyCases = 200;
+  struct Period {
+    std::map<CaseKey, double> changes;
+    std::map<std::pair<bool, bool>, double> factors;
+  };
+  const AllTimes& all_;
+  std::map<std::tuple<std::string, std::string, std::string>, Period> periods_;
+};
+
 struct RunComparison {
   size_t first;
   std::vector<double> before, now;
@@ -121,7 +150,7 @@ bool is_relevant(const Shift& shift, const std::vector<double>& before) {
 
 /// Compares the runs from about `first_tonight` on with those before; nullopt if there are too few
 /// measurements.
-std::optional<RunComparison> compare_runs(const AllTimes& all, const TimeKey& key, const Runs& runs,
+std::optional<RunComparison> compare_runs(HostFactors& hosts, const TimeKey& key, const Runs& runs,
                                           size_t first_tonight, double confidence) {
   const size_t first = first_compared_run(runs, first_tonight, confidence);
   if (first == runs.size()) return std::nullopt;
@@ -129,8 +158,7 @@ std::optional<RunComparison> compare_runs(const AllTimes& all, const TimeKey& ke
   out.shift = shift_of(out.before, out.now, confidence);
   if (!is_relevant(out.shift, out.before)) return out;
   const bool slower = out.shift.median > 0;
-  const double host = host_factor(changes_of_other_cases(all, key, runs[first].started, runs.back().started),
-                                  runs.size() - first, slower);
+  const double host = hosts.of(key, runs[first].started, runs.back().started, runs.size() - first, slower);
   std::vector<double> without_host = out.now;
   for (double& seconds : without_host) seconds /= host;
   const Shift own = shift_of(out.before, without_host, confidence);
@@ -139,11 +167,11 @@ std::optional<RunComparison> compare_runs(const AllTimes& all, const TimeKey& ke
 }
 
 /// True if the report of the morning before could already show this change.
-bool was_reported_before(const AllTimes& all, const TimeKey& key, const Measured& m, double confidence,
+bool was_reported_before(HostFactors& hosts, const TimeKey& key, const Measured& m, double confidence,
                          bool slower) {
   if (m.first_tonight < 2) return false;
   const Runs runs(m.runs.begin(), m.runs.begin() + static_cast<std::ptrdiff_t>(m.first_tonight));
-  const std::optional<RunComparison> seen = compare_runs(all, key, runs, runs.size() - 1, confidence);
+  const std::optional<RunComparison> seen = compare_runs(hosts, key, runs, runs.size() - 1, confidence);
   return seen && seen->moved && (seen->shift.median > 0) == slower;
 }
 
@@ -171,8 +199,9 @@ MorningTimes morning_times(const std::vector<StoredCase>& tonight, const std::ve
   out.looked_at = all.size();
   out.confidence = 1 - (1 - kMorningConfidence) / static_cast<double>(std::max<size_t>(all.size(), 1));
   out.overall = overall_of(all);
+  HostFactors hosts(all);
   for (const auto& [key, m] : all) {
-    std::optional<RunComparison> seen = compare_runs(all, key, m.runs, m.first_tonight, out.confidence);
+    std::optional<RunComparison> seen = compare_runs(hosts, key, m.runs, m.first_tonight, out.confidence);
     if (!seen) ++out.too_few;
     if (!seen || !seen->moved) continue;
     const bool slower = seen->shift.median > 0;
@@ -186,7 +215,7 @@ MorningTimes morning_times(const std::vector<StoredCase>& tonight, const std::ve
     found.shift = seen->shift;
     found.shown_run = m.last->run;
     found.shown_folder = m.last->folder;
-    found.is_new = !was_reported_before(all, key, m, out.confidence, slower);
+    found.is_new = !was_reported_before(hosts, key, m, out.confidence, slower);
     (slower ? out.slower : out.faster).push_back(std::move(found));
   }
   return out;

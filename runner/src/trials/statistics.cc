@@ -5,6 +5,7 @@
 #include <cmath>
 #include <limits>
 #include <numbers>
+#include <numeric>
 
 #include "base/error.h"
 
@@ -81,6 +82,25 @@ size_t trimmed_pair_count(size_t n) {
     if (below > 0.025) return k;
   }
   return half;
+}
+
+/// Of the means of all pairs of the sorted values (a value also pairs with itself), returns the one at
+/// `rank`, from 0. Bisects by value, as listing the means would take quadratic time and memory.
+double pair_mean_at(const std::vector<double>& sorted, size_t rank) {
+  const auto count_up_to = [&](double limit) {
+    size_t count = 0, end = sorted.size();
+    for (size_t i = 0; i < end; ++i) {
+      while (end > i && (sorted[i] + sorted[end - 1]) / 2 > limit) --end;
+      count += end - i;
+    }
+    return count;
+  };
+  double low = sorted.front(), high = sorted.back();
+  if (count_up_to(low) > rank) return low;
+  for (double middle = std::midpoint(low, high); low < middle && middle < high;
+       middle = std::midpoint(low, high))
+    (count_up_to(middle) > rank ? high : low) = middle;
+  return high;
 }
 
 /// The median of `all`, and the interval that remains with k values left out at each end.
@@ -184,10 +204,16 @@ size_t shift_slack(size_t m, size_t n, double confidence) {
 
 Shift shift_of_pairs(const std::vector<double>& differences) {
   if (differences.empty()) return {};
-  std::vector<double> means;
-  for (size_t i = 0; i < differences.size(); ++i)
-    for (size_t j = i; j < differences.size(); ++j) means.push_back((differences[i] + differences[j]) / 2);
-  return from_sorted(std::move(means), trimmed_pair_count(differences.size()));
+  std::vector<double> sorted = differences;
+  std::sort(sorted.begin(), sorted.end());
+  const size_t means = sorted.size() * (sorted.size() + 1) / 2, k = trimmed_pair_count(sorted.size());
+  constexpr double far = std::numeric_limits<double>::infinity();
+  Shift out;
+  out.median = median({pair_mean_at(sorted, (means - 1) / 2), pair_mean_at(sorted, means / 2)});
+  out.known = k > 0;
+  out.interval =
+      out.known ? Range{pair_mean_at(sorted, k - 1), pair_mean_at(sorted, means - k)} : Range{-far, far};
+  return out;
 }
 
 }  // namespace o2lab

@@ -129,6 +129,16 @@ TEST(Statistics, PairsByHand) {
   EXPECT_FALSE(shift_of_pairs({}).known);
 }
 
+TEST(Statistics, PairedShiftIsTheMedianOfAllPairMeans) {
+  for (const int count : {1, 2, 7, 60}) {
+    std::vector<double> values, means;
+    for (int i = 0; i < count; ++i) values.push_back((i * 37 % 23 - 9) / 7.0);
+    for (size_t i = 0; i < values.size(); ++i)
+      for (size_t j = i; j < values.size(); ++j) means.push_back((values[i] + values[j]) / 2);
+    EXPECT_EQ(shift_of_pairs(values).median, median(means)) << count;
+  }
+}
+
 TEST(Statistics, ManyValuesAgreeWithTheNormalApproximation) {
   std::vector<double> a, b;
   for (int i = 0; i < 50; ++i) a.push_back(i);

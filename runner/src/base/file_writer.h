@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <string_view>
+
+#include "base/fd.h"
+
+namespace o2lab {
+
+/// Replaces a file atomically like write_file(), for a text that is too large to hold in memory. Without
+/// commit(), the file stays as it was. Throws an infra error that names the file.
+class FileWriter {
+ public:
+  explicit FileWriter(fs::path path, unsigned mode = 0644);
+  ~FileWriter();
+  FileWriter(const FileWriter&) = delete;
+  FileWriter& operator=(const FileWriter&) = delete;
+
+  /// Not buffered.
+  void write(std::string_view text);
+  void commit();
+
+ private:
+  const fs::path path_;
+  fs::path temporary_;
+  UniqueFd fd_;
+};
+
+}  // namespace o2lab

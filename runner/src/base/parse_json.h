@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// nlohmann::json::parse() for large input. This folder is compiled with optimisation, and most callers are
+// not.
+#pragma once
+
+#include <nlohmann/json.hpp>
+#include <string_view>
+
+namespace o2lab {
+
+/// Throws nlohmann::json::exception.
+nlohmann::json parse_json(std::string_view text);
+/// Returns a value with is_discarded() for text that is not JSON.
+nlohmann::json try_parse_json(std::string_view text);
+
+}  // namespace o2lab

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/event_index.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <queue>
+#include <span>
+
+#include "base/error.h"
+#include "base/event_file.h"
+#include "base/file_writer.h"
+#include "judge/timeline.h"
+#include "report/clock_offset.h"
+
+namespace o2lab {
+namespace {
+
+constexpr size_t kEventChunk = 1 << 20;  ///< bytes that are read or written at once
+/// How long after a case a trace event may arrive and still be found to have happened during the case.
+constexpr Duration kLongestTraceDelay = 60s;
+
+/// Returns the entries, sorted by `ns`, from `from` to `to` inclusive.
+template <class Entry>
+std::span<const Entry> entries_between(const std::vector<Entry>& all, int64_t from, int64_t to) {
+  const auto first = std::ranges::lower_bound(all, from, {}, &Entry::ns);
+  return {first, std::ranges::upper_bound(first, all.end(), to, {}, &Entry::ns)};
+}
+
+}  // namespace
+
+EventIndex::EventIndex(const std::vector<Event>& events) {
+  const auto text = std::make_shared<std::string>();
+  sources_.push_back({nullptr, text});
+  for (const Event& event : events) {
+    const std::string line = format_event(event, wall_offset_ns());
+    add_line(line, true, text->size(), {});
+    *text += line;
+  }
+  sort();
+}
+
+void EventIndex::add_file(const fs::path& file, std::optional<int> lab, Duration by) {
+  const auto fd = std::make_shared<const UniqueFd>(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!*fd && errno == ENOENT) return;
+  if (!*fd) fail_errno(fmt::format("read {}", file.native()));
+  sources_.push_back({fd, nullptr, by});
+  std::string text;     // what has been read and not yet indexed
+  uint64_t offset = 0;  // of `text` in the file
+  for (std::vector<char> chunk(kEventChunk);;) {
+    const ssize_t n = ::read(fd->get(), chunk.data(), chunk.size());
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) fail_errno(fmt::format("read {}", file.native()));
+    if (n == 0) break;
+    text.append(chunk.data(), static_cast<size_t>(n));
+    size_t begin = 0;
+    for (size_t end = 0; (end = text.find('\n', begin)) != std::string::npos; begin = end + 1)
+      add_line({text.data() + begin, end - begin}, true, offset + begin, lab);
+    text.erase(0, begin);
+    offset += begin;
+  }
+  add_line(text, false, offset, lab);
+  sort();
+}
+
+void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset, std::optional<int> lab) {
+  std::optional<EventHead> head = complete ? scan_event(line) : std::nullopt;
+  const std::optional<Event> event = head ? std::nullopt : parse_event(line);
+  if (event) head = {to_ns(event->at), event->lab, event->node, {}, event->source, event->kind, {}, {}};
+  if (!head) return;
+  Type type = Type::other;
+  if (head->source == "trace")
+    type = head->kind == "guest_clock" ? Type::guest_clock : Type::trace;
+  else if (head->source == "lab" || head->source == "judge" || head->source == "fault")
+    type = head->source == "lab" && head->kind == "power_on" ? Type::power_on : Type::fate;
+  const Entry entry{head->ns + sources_.back().by.count(), offset,
+                    static_cast<uint32_t>(line.size()),    static_cast<uint16_t>(sources_.size() - 1),
+                    static_cast<uint8_t>(head->node),      type};
+  LabEvents& events = labs_[lab.value_or(head->lab)];
+  if (!events.entries.empty() && entry.ns < events.entries.back().ns) events.sorted = false;
+  events.entries.push_back(entry);
+  if (type == Type::guest_clock || type == Type::power_on) events.clock_changes[entry.node].push_back(entry);
+}
+
+void EventIndex::add(const EventIndex& other, Duration by, int first_lab) {
+  const size_t first_source = sources_.size();
+  if (first_source + other.sources_.size() > UINT16_MAX)
+    fail(ErrorKind::input, "more than {} event files: merge fewer runs", UINT16_MAX);
+  for (const Source& source : other.sources_) sources_.push_back({source.fd, source.text, source.by + by});
+  const auto append = [&](const std::vector<Entry>& from, std::vector<Entry>& to) {
+    to.reserve(to.size() + from.size());
+    for (Entry entry : from) {
+      entry.ns += by.count();
+      entry.source = static_cast<uint16_t>(entry.source + first_source);
+      to.push_back(entry);
+    }
+  };
+  for (const auto& [lab, events] : other.labs_) {
+    LabEvents& own = labs_[lab + first_lab];
+    append(events.entries, own.entries);
+    for (const auto& [node, changes] : events.clock_changes) append(changes, own.clock_changes[node]);
+    own.sorted = own.entries.size() == events.entries.size();
+  }
+  sort();
+}
+
+void EventIndex::sort() {
+  const auto earlier = [](const Entry& a, const Entry& b) { return a.ns < b.ns; };
+  for (auto& [lab, events] : labs_) {
+    if (std::exchange(events.sorted, true)) continue;
+    std::stable_sort(events.entries.begin(), events.entries.end(), earlier);
+    for (auto& [node, changes] : events.clock_changes)
+      std::stable_sort(changes.begin(), changes.end(), earlier);
+  }
+}
+
+void EventIndex::read_line(const Entry& entry, std::string& out) const {
+  const Source& source = sources_[entry.source];
+  if (source.text) {
+    out.assign(*source.text, entry.offset, entry.length);
+    return;
+  }
+  out.resize(entry.length);
+  const ssize_t n = ::pread(source.fd->get(), out.data(), out.size(), static_cast<off_t>(entry.offset));
+  if (n < 0) fail_errno("read an event file of the run");
+  out.resize(static_cast<size_t>(n));
+}
+
+void EventIndex::parse_into(std::vector<Event>& out, int lab, const Entry& entry) const {
+  std::string line;
+  read_line(entry, line);
+  std::optional<Event> event = parse_event(line);
+  if (!event) return;
+  event->lab = lab;
+  if (const Duration by = sources_[entry.source].by; by != Duration::zero()) shift(*event, by);
+  out.push_back(std::move(*event));
+}
+
+std::vector<Event> EventIndex::read(int lab, TimePoint from, TimePoint to) const {
+  const auto events = labs_.find(lab);
+  if (events == labs_.end()) return {};
+  const std::vector<Entry>& entries = events->second.entries;
+  std::vector<Event> out;
+  for (const Entry& entry : entries_between(entries, to_ns(from), to_ns(to))) parse_into(out, lab, entry);
+  // A node that outlives the case reports its clock later, and its last trace events may arrive later.
+  for (const auto& [node, changes] : events->second.clock_changes) {
+    const auto next = std::ranges::upper_bound(changes, to_ns(to), {}, &Entry::ns);
+    if (next == changes.end() || next->type != Type::guest_clock) continue;
+    const int64_t last = std::min(next->ns, to_ns(to + kLongestTraceDelay));
+    for (const Entry& entry : entries_between(entries, to_ns(to) + 1, last))
+      if (entry.type == Type::trace && entry.node == node) parse_into(out, lab, entry);
+    parse_into(out, lab, *next);
+  }
+  out = on_host_clock(std::move(out));
+  std::erase_if(out, [&](const Event& event) { return event.at < from || event.at > to; });
+  return out;
+}
+
+std::vector<Event> EventIndex::read_node_fates(int lab, TimePoint from, TimePoint to) const {
+  std::vector<Event> out;
+  if (const auto events = labs_.find(lab); events != labs_.end())
+    for (const Entry& entry : entries_between(events->second.entries, to_ns(from), to_ns(to)))
+      if (entry.type == Type::fate || entry.type == Type::power_on) parse_into(out, lab, entry);
+  return out;
+}
+
+void EventIndex::write(const fs::path& file, int64_t wall_offset) const {
+  struct Cursor {
+    int lab;
+    const Entry* at;
+    const Entry* end;
+  };
+  const auto later = [](const Cursor& a, const Cursor& b) {
+    return a.at->ns != b.at->ns ? a.at->ns > b.at->ns : a.lab > b.lab;
+  };
+  std::priority_queue<Cursor, std::vector<Cursor>, decltype(later)> cursors(later);
+  for (const auto& [lab, events] : labs_)
+    cursors.push({lab, events.entries.data(), events.entries.data() + events.entries.size()});
+  FileWriter writer(file);
+  std::string text, line;
+  while (!cursors.empty()) {
+    Cursor next = cursors.top();
+    cursors.pop();
+    read_line(*next.at, line);
+    // The fields of guest_clock hold times too.
+    if (const auto head = next.at->type == Type::guest_clock ? std::nullopt : scan_event(line)) {
+      append_moved_event(text, *head, next.at->ns, next.lab);
+    } else {
+      std::vector<Event> parsed;
+      parse_into(parsed, next.lab, *next.at);
+      for (const Event& event : parsed) text += format_event(event, wall_offset);
+    }
+    if (text.size() >= kEventChunk) writer.write(std::exchange(text, {}));
+    if (++next.at != next.end) cursors.push(next);
+  }
+  writer.write(text);
+  writer.commit();
+}
+
+}  // namespace o2lab

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/html_pages.h"
+
+#include <fmt/format.h>
+
+#include "report/html_case.h"
+#include "report/html_style.h"
+#include "report/html_timeline_script.h"
+#include "report/svg.h"
+#include "report/text.h"
+#include "suite/test_result.h"
+
+namespace o2lab {
+namespace {
+
+/// Optional features: the page is complete without JavaScript.
+constexpr char html_script[] = R"js(
+'use strict';
+const button = document.getElementById('copy');
+if (button) {
+  const command = document.getElementById('command');
+  button.hidden = false;
+  button.addEventListener('click', async () => {
+    try {
+      await navigator.clipboard.writeText(command.textContent);
+      button.textContent = 'Copied';
+    } catch {
+      getSelection().selectAllChildren(command);
+      button.textContent = document.execCommand('copy') ? 'Copied' : 'Selected';
+    }
+    setTimeout(() => { button.textContent = 'Copy'; }, 1500);
+  });
+}
+const only = document.getElementById('only-failed');
+if (only) {
+  only.parentElement.hidden = false;
+  only.addEventListener('change', () => document.body.classList.toggle('only-failed', only.checked));
+}
+function unfold() {
+  const target = location.hash.length > 1 && document.getElementById(decodeURIComponent(location.hash.slice(1)));
+  if (!target || target.tagName !== 'DETAILS') return;
+  document.body.classList.remove('only-failed');
+  if (only) only.checked = false;
+  target.open = true;
+  target.scrollIntoView();
+}
+addEventListener('hashchange', unfold);
+unfold();
+)js";
+
+std::string legend_html() {
+  return "<div class=\"legend\">"
+         "<span><svg width=\"12\" height=\"12\"><path class=\"fault\" d=\"M6 0l6 6l-6 6l-6 "
+         "-6z\"/></svg>fault begins or ends</span>"
+         "<span><svg width=\"16\" height=\"12\"><rect class=\"band\" width=\"16\" height=\"12\"/></svg>fault "
+         "in "
+         "force</span>"
+         "<span><svg width=\"12\" height=\"12\"><rect class=\"bad\" x=\"1\" y=\"1\" width=\"10\" "
+         "height=\"10\"/></svg>death, fence, kernel report</span>"
+         "<span><svg width=\"16\" height=\"12\"><rect class=\"expected\" x=\"1\" y=\"1\" width=\"14\" "
+         "height=\"10\"/></svg>death expected</span>"
+         "<span><svg width=\"12\" height=\"12\"><circle class=\"good\" cx=\"6\" cy=\"6\" "
+         "r=\"5\"/></svg>up, connected, recovered</span>"
+         "<span><svg width=\"12\" height=\"12\"><circle class=\"info\" cx=\"6\" cy=\"6\" r=\"3.5\"/></svg>"
+         "down, silence, quorum</span>"
+         "<span><svg width=\"12\" height=\"14\"><rect class=\"step\" x=\"4\" width=\"3\" "
+         "height=\"14\"/></svg>step of the case</span>"
+         "<span><svg width=\"16\" height=\"12\"><rect class=\"recovery\" width=\"16\" "
+         "height=\"12\"/></svg>recovery</span>"
+         "<span><svg width=\"16\" height=\"12\"><path class=\"beats\" d=\"M3 3v6M8 3v6M13 "
+         "3v6\"/></svg>heartbeat "
+         "write</span>"
+         "<span><svg width=\"16\" height=\"12\"><rect class=\"member\" y=\"4\" width=\"16\" "
+         "height=\"2\"/><rect "
+         "class=\"connected\" y=\"6\" width=\"16\" height=\"2\"/></svg>a row for each peer: counted as up, "
+         "connected</span></div>\n"
+         "<p class=\"soft zoomhelp\" hidden>Timelines: zoom with Ctrl and the mouse wheel or with the "
+         "buttons, drag to move, double-click to reset. Point at anything for its exact time.</p>\n";
+}
+
+std::string next_page_html(size_t number) {
+  return fmt::format("<p><a href=\"{}\">More cases</a></p>\n", html_page_name(number + 1));
+}
+
+}  // namespace
+
+std::string html_page_name(size_t number) {
+  return number == 1 ? "index.html" : fmt::format("cases-{}.html", number);
+}
+
+std::string html_page_begin(const std::string& title, const RunResult& run) {
+  return fmt::format(
+      "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
+      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; "
+      "script-src 'unsafe-inline'\">\n"
+      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
+      "<title>{} - o2lab {}</title>\n<style>{}</style></head><body>\n{}",
+      title, html(run.id), html_style, timeline_symbols());
+}
+
+std::string html_page_end() {
+  return fmt::format("<script>{}{}</script></body></html>\n", html_script, html_timeline_script);
+}
+
+CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& parts,
+                           const ReportExtras& extras, const FurtherPages& further) {
+  size_t number = 1;
+  std::string sections;
+  const auto end_page = [&](bool is_last) {
+    const std::string body =
+        legend_html() + std::exchange(sections, {}) + (is_last ? "" : next_page_html(number));
+    if (number == 1) {
+      first_page_ = "<h2>Case by case</h2>\n" + body;
+      return;
+    }
+    const std::string title = fmt::format("Case by case, page {}", number);
+    further.write(
+        html_page_name(number),
+        fmt::format("{}<h2>{}</h2><p><a href=\"index.html\">Result of the run and all cases</a></p>\n{}{}",
+                    html_page_begin(title, run), title, body, html_page_end()));
+  };
+  for (const bool failed : {true, false})
+    for (size_t i = 0; i < run.cases.size(); ++i) {
+      const CaseResult& c = run.cases[i];
+      if (c.failed() != failed) continue;
+      const std::vector<Event> events = parts[i].read();
+      const std::string section =
+          is_test(c) ? test_html(c) : case_html(c, events, spans_of(events, c.started, c.ended), extras);
+      if (section.empty()) continue;
+      if (!sections.empty() && sections.size() + section.size() > further.max_bytes) {
+        end_page(false);
+        ++number;
+      }
+      sections += section;
+      pages_.emplace(anchor_of(c), number);
+    }
+  if (!run.cases.empty()) end_page(true);
+}
+
+std::string CaseSections::link_to(const CaseResult& result) const {
+  const std::string anchor = anchor_of(result);
+  const auto page = pages_.find(anchor);
+  return (page == pages_.end() || page->second == 1 ? "" : html_page_name(page->second)) + "#" + href(anchor);
+}
+
+}  // namespace o2lab

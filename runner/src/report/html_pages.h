@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The frame of each page of the HTML report, and the distribution of the cases over pages.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "report/html.h"
+
+namespace o2lab {
+
+/// `title` is HTML.
+std::string html_page_begin(const std::string& title, const RunResult& run);
+std::string html_page_end();
+
+/// Renders the section of each case, failed cases first, and writes all pages but the first.
+class CaseSections {
+ public:
+  CaseSections(const RunResult& run, const std::vector<CaseEvents>& parts, const ReportExtras& extras,
+               const FurtherPages& further);
+
+  /// The sections for index.html, with their heading.
+  const std::string& first_page() const { return first_page_; }
+  /// Returns the URL of the section of a case, from index.html.
+  std::string link_to(const CaseResult& result) const;
+
+ private:
+  std::string first_page_;
+  std::map<std::string, size_t> pages_;  ///< page number by anchor
+};
+
+}  // namespace o2lab
