@@ -57,6 +57,7 @@ set_source_files_properties(src/run/bundle_script.cc PROPERTIES COMPILE_DEFINITI
 # Only where it is used: an absolute path on the command line keeps ccache from serving another checkout.
 set_source_files_properties(
   src/cluster/topology_test.cc src/console/kernel_report_test.cc src/caseapi/case_spec_test.cc src/report/console_summary_test.cc src/report/ktap_test.cc
+  src/cli/released_files_test.cc
   PROPERTIES COMPILE_DEFINITIONS O2LAB_TESTDATA="${CMAKE_SOURCE_DIR}/testdata")
 
 # CLI11 is compiled once, and not again with each change of a command.

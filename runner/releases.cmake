@@ -2,10 +2,17 @@
 # The target "releases": today's program with the cases of each earlier release, as o2lab-RELEASE (tests/promises_test.sh).
 add_custom_target(releases)
 file(GLOB archives CONFIGURE_DEPENDS testdata/releases/*.tar.xz)
+file(GLOB helper_headers RELATIVE ${CHECKOUT}/cases ${CHECKOUT}/cases/*.h)
 foreach(archive IN LISTS archives)
   cmake_path(GET archive STEM release)
   set(folder ${CMAKE_BINARY_DIR}/released/${release})
   file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION ${folder} PATTERNS cases)
+  # The helper headers are part of the case API. An archive that leaves them out is compiled with today's.
+  foreach(header IN LISTS helper_headers)
+    if(NOT EXISTS ${folder}/cases/${header})
+      file(CREATE_LINK ${CHECKOUT}/cases/${header} ${folder}/cases/${header} SYMBOLIC)
+    endif()
+  endforeach()
   file(GLOB_RECURSE lines RELATIVE ${folder} ${folder}/cases/*.cc)
   list(TRANSFORM lines REPLACE "(.+)" "#include \"\\1\"\n")
   list(JOIN lines "" text)

@@ -1,27 +1,37 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What worked with the releases of runner/testdata/releases still does: their cases, stored files, commands and variables.
-# Usage: promises_test.sh             no VM; after `ninja -C build/runner releases`
-#        promises_test.sh PATTERN…    runs these cases of each release instead
+# Usage: promises_test.sh              no VM; after `ninja -C build/runner releases`
+#        promises_test.sh ARGUMENT…    on nodes: `o2lab run ARGUMENT…` with the cases of each release. A release with recorded runs also
+#                                      resumes one, and runs the cases KNOWN (Bug.AppendLost) on stock@none with its own known failures
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
 source "$(dirname "$0")/lib.sh"
+# shellcheck source=runner/tests/release_lib.sh
+source "$(dirname "$0")/release_lib.sh"
 trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
-data=$repository/runner/testdata/releases
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX MAKEFLAGS KERNEL KERNEL_SRC SERIES STACK CASES ARGS LABS CI
 
-# answers CODE REGEX ARGUMENT…: of the program; its output is in $tmp/out.
-answers() {
-  local code=0 name="$release: o2lab ${*:3}"
-  limit=600 lab "${@:3}" >"$tmp/out" 2>&1 </dev/null || code=$?
-  if ((code == $1)) && grep -qE -- "$2" "$tmp/out"; then ok "$name"; else not_ok "$name" "exit $code ($1 wanted), /$2/ wanted:" "$(tail -n 8 "$tmp/out")"; fi
+values() { jq -c 'tostream | select(length == 2 and .[1] != {} and .[1] != [])' "$1" | sort; }
+keys() { jq -c 'paths | map(if type == "number" then 0 else . end)' "$@" | sort -u; }
+# keeps values|keys WHAT OLD NEW: the JSON file NEW has all that OLD has.
+keeps() {
+  local old missing
+  old=$("$1" "$3")
+  missing=$(comm -23 - <("$1" "$4") <<<"$old")
+  if [[ -n $old && -z $missing ]]; then ok "$release: $2 keeps its $1"; else not_ok "$release: $2 keeps its $1" "$(head -n 5 <<<"$missing")"; fi
+}
+# answers_alike NAME ARGUMENT…: the exit code and the JSON keys are those recorded in printed/NAME.
+answers_alike() {
+  local code=0
+  lab "${@:2}" >"$tmp/json" 2>"$tmp/err" </dev/null || code=$?
+  check "$release: o2lab ${*:2}: exit code" test "$code" = "$(<"printed/$1.exit")"
+  keeps keys "o2lab ${*:2}" "printed/$1" "$tmp/json"
 }
 
-values() { jq -c 'tostream | select(length == 2 and .[1] != {} and .[1] != [])' "$1" | sort; }
-
 stored_files() {
-  local old=$tmp/$release file
+  local old=$tmp/$release
   cp "$old/history.db" "$tmp/before.db"
   answers 0 'Fencing\.TwoNodeSplit' history --results "$old"
   check "$release: a look leaves its history as it is" cmp "$old/history.db" "$tmp/before.db"
@@ -34,9 +44,86 @@ stored_files() {
   check "$release: a new report keeps every value of its run" test -z "$(values "$old/run/results.json" | comm -13 - "$tmp/values")"
   answers 0 . compare "$old/run" "$old/run" --results "$old"
   answers 0 '--repeat 3' repro "$old/bundle.tar.zst" --repeat 3
-  for file in "$old"/lab/*.toml; do
-    if grep -qF '[cluster]' "$file"; then answers 3 'not built' run --topology "$file"; fi
+}
+
+# Its scripts, bug.toml files and C++ cases, and the names of its cases in today's tree.
+recorded_cases() {
+  answers_alike list.json list --json
+  check "$release: no script is left out" test ! -s "$tmp/err"
+  check "$release: each case keeps its nodes, selection and part" \
+    test -z "$(comm -23 <(case_settings printed/list.json) <(case_settings "$tmp/json"))"
+  check "$release: today's cases have all its names" test -z "$(comm -23 <(jq -r '.[].name' printed/list.json | sort) \
+    <(O2LAB=$today O2LAB_ROOT=$repository lab list --json | jq -r '.[].name' | sort))"
+  answers 0 '^append-lost$' repro
+  check "$release: each bug.toml is read" diff <(grep -v '^ ' "$tmp/out" | sort) <(printf '%s\n' cases/bugs/*/bug.toml | cut -d/ -f3 | sort)
+}
+case_settings() { jq -c '.[] | {name, nodes, selection, part}' "$1" | sort; }
+
+recorded_history() {
+  cp runs/history.db "$tmp/before.db"
+  answers_alike history.json history --json --results runs
+  check "$release: a look leaves its history as it is" cmp runs/history.db "$tmp/before.db"
+  answers_alike morning.json morning --night '*' --json --results runs
+  answers_alike compare.json compare runs/passed runs/rate --json --results runs
+  answers 0 '^Nothing new' morning --night runs/passed --results runs
+  lab doctor --json >"$tmp/json" || true # the exit code depends on the host
+  keeps keys 'o2lab doctor --json' printed/doctor.json "$tmp/json"
+}
+
+# Each command gives a finished run the exit code that it had. --resume also reads its expected.toml.
+recorded_runs() {
+  local run code file
+  cp -a runs before
+  for run in passed filtered no-skips rate known failed; do
+    code=$(<"printed/$run.exit")
+    # A run on stock@none would build that kernel first.
+    [[ $run == known ]] || answers "$code" 'nothing is left to run' run --resume "runs/$run"
+    answers "$code" ' passed, ' report "runs/$run"
+    for file in run.json results.json; do keeps values "$run/$file" "before/$run/$file" "runs/$run/$file"; done
+    answers "$code" ' passed, ' merge "runs/$run" --results merged
+    keeps keys "$run: verdict.json, timing.json" <(cat "before/$run"/cases/*/{verdict,timing}.json) <(cat merged/latest/cases/*/{verdict,timing}.json)
   done
+  for run in interrupted killed; do answers 1 '^1 passed, ' merge "runs/$run" --results merged; done
+  # The key covers the patches of the series, which change. It is compared after all of the file has been read.
+  jq '.asked.key = "other" | .asked.series = ""' before/bisect/bisect.json >runs/bisect/bisect.json
+  answers 2 'has other patches now' bisect --resume runs/bisect --results merged
+}
+
+recorded_night() {
+  answers 0 '^shard 1: 1 cases' plan --shards 2 --out "$tmp/plan.json" Backends.SecondOneRegisters HeartbeatMode.RefusesEveryOtherWord
+  keeps keys plan.json night/plan.json "$tmp/plan.json"
+  check "$release: its plan still holds" lab plan --check night/plan.json
+  script_answers 0 'nothing is left to run' "$repository/lab/nightly/night.sh" shard night 0
+  script_answers "$(<printed/night.exit)" '^4 passed, 0 failed' "$repository/lab/nightly/night.sh" merge night merged
+  keeps keys 'results.json of its night' night/merged/latest/results.json merged/latest/results.json
+  answers 0 '^4 passed, 0 failed' report night/merged/latest
+}
+
+recorded_on_nodes() {
+  local journal=runs/interrupted/progress.jsonl known
+  if [[ ! -e $repository/build/kernel/stock || ! -e $repository/build/kernel/stock@none ]]; then
+    skip "$release: its interrupted run and its known failures" 'they need the kernels stock and stock@none'
+    return
+  fi
+  ln -s "$repository/build" build
+  # A run goes on only with the builds that it began with.
+  sed -i -e "1s/$(jq -r .kernel.hash runs/interrupted/run.json)/$(jq -r .hash build/kernel/stock/build.json)/g" \
+    -e "1s/$(jq -r .image_hash runs/interrupted/run.json)/$(jq -r .hash build/image/default/image.json)/g" "$journal"
+  answers 0 '^3 passed, 0 failed, 0 skipped' run --resume runs/interrupted
+  answers 0 '^3 passed, 0 failed, 0 skipped' merge runs/interrupted --results merged
+  read -ra known <<<"${KNOWN:-Bug.AppendLost}"
+  answers 0 "^0 passed, 0 failed, 0 skipped, ${#known[@]} failed as expected" run --kernel stock@none --results runs "${known[@]}"
+  keeps keys progress.jsonl runs/passed/progress.jsonl <(cat "$journal" runs/latest/progress.jsonl)
+}
+
+# in_its_checkout COMMAND…: with the scripts, bugs and topologies of the release, and the program that has its C++ cases.
+in_its_checkout() {
+  local today=$O2LAB
+  local -x O2LAB_ROOT=$tmp/$release
+  local O2LAB=$with_its_cases
+  cd "$O2LAB_ROOT"
+  "$@"
+  cd "$OLDPWD"
 }
 
 if (($# == 0)); then
@@ -48,14 +135,22 @@ fi
 for archive in "$data"/*.tar.xz; do
   release=$(basename "$archive" .tar.xz)
   with_its_cases=$repository/build/runner/o2lab-$release
+  unpack_checkout "$tmp/$release"
   if (($#)); then
     O2LAB=$with_its_cases answers 0 ' 0 failed' run --expected "$data/corrected.toml" --results "$tmp/results" --bundles 0 "$@"
+    [[ ! -d $tmp/$release/runs ]] || in_its_checkout recorded_on_nodes
     continue
   fi
-  mkdir "$tmp/$release"
-  tar -xf "$archive" -C "$tmp/$release"
   O2LAB=$with_its_cases answers 0 '^Heartbeat\.EveryNodeSeesEveryOther' list
-  stored_files
+  for file in "$tmp/$release"/lab/*.toml; do
+    if grep -qF '[cluster]' "$file"; then answers 3 'not built' run --topology "$file"; fi
+  done
+  if [[ -d $tmp/$release/runs ]]; then
+    add_empty_builds "$tmp/$release"
+    for part in recorded_{cases,history,runs,night}; do in_its_checkout "$part"; done
+  else
+    stored_files
+  fi
 done
 if (($#)); then
   summary
@@ -82,8 +177,8 @@ answers 0 '^\[\]$' status --json
 answers 0 'case\.cc' new-bug name-lost-after-read-error
 
 make -C "$repository" -p help >"$tmp/targets"
-for target in deps kernel image runner test lab-test night-builds lab-nightly judge-test morning-test hosts-test packages servers bench \
-  bench-peers format lint clean distclean; do
+for target in deps kernel image runner test lab-test night-builds lab-nightly judge-test morning-test try-test hosts-test packages posting \
+  servers bench bench-peers format lint clean distclean; do
   check "make $target" grep -q "^$target:" "$tmp/targets"
 done
 # makes REGEX ARGUMENT…: make starts a part that matches, shown instead of run.

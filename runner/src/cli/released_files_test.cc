@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The promises of recorded releases that no command can show without nodes; tests/promises_test.sh has the
+// others.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <toml++/toml.h>
+
+#include <set>
+
+#include "base/process.h"
+#include "base/temporary_dir.h"
+#include "posted/patch_answer.h"
+#include "report/json.h"
+#include "trials/bug.h"
+#include "trials/expected_failures.h"
+
+namespace o2lab {
+namespace released_files_test {
+
+class ReleasedFiles : public testing::TestWithParam<const char*> {
+ protected:
+  void SetUp() override {
+    const std::string archive = fmt::format("{}/releases/{}.tar.xz", O2LAB_TESTDATA, GetParam());
+    const RunOutput tar = run_program({"tar", "-xf", archive, "-C", dir_.path()}, Deadline::of_host(60s));
+    ASSERT_TRUE(tar.status.ok()) << tar.out;
+  }
+  nlohmann::json json_in(const char* file) const {
+    return nlohmann::json::parse(read_file(dir_.path() / file));
+  }
+
+  const TemporaryDir dir_{testing::TempDir()};
+};
+INSTANTIATE_TEST_SUITE_P(Release, ReleasedFiles, testing::Values("be58cc3"));
+
+TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
+  std::vector<std::string> names;
+  for (const nlohmann::json& one : json_in("printed/list.json")) names.push_back(one.at("name"));
+  const RunResult run = read_results(dir_.path() / "runs/known");
+  const std::chrono::year_month_day long_ago = std::chrono::year(2000) / 1 / 1;
+  const ExpectedFailures listed(
+      dir_.path() / "cases/expected.toml", names, long_ago,
+      [](const std::string&, const std::string& version) { return version <= "6.12"; });
+  int by_entry = 0, by_bug = 0;
+  for (CaseResult failure : run.cases) {
+    SCOPED_TRACE(failure.full_name());
+    if (failure.verdict == Verdict::skip) continue;
+    ASSERT_TRUE(failure.failed_as_expected());
+    // The reason ends in "(cases/bugs/ID/bug.toml)".
+    const std::string reason = std::exchange(failure.expected, {});
+    const size_t link = reason.rfind('(') + 1;
+    const toml::table bug =
+        toml::parse(read_file(dir_.path() / reason.substr(link, reason.size() - link - 1)));
+    const Symptom symptom{bug["symptom"]["console"].value_or(""), bug["symptom"]["verdict"].value_or("")};
+    EXPECT_TRUE(symptom_in(symptom, failure, dir_.path()));
+    if (!reason.starts_with(bug["title"].value_or(""))) {
+      EXPECT_TRUE(listed.as_expected(failure));
+      ++by_entry;
+      continue;
+    }
+    for (const Finding& finding : unexplained_findings({symptom}, failure))
+      ADD_FAILURE() << "not covered: " << finding.text;
+    ++by_bug;
+  }
+  EXPECT_GT(by_entry, 0);
+  EXPECT_GT(by_bug, 0);
+}
+
+/// Adds the path of each key, such as "/lines/0/file". All elements of an array count as its first.
+void add_keys(const nlohmann::json& value, const std::string& path, std::set<std::string>& out) {
+  if (value.is_array())
+    for (const nlohmann::json& one : value) add_keys(one, path + "/0", out);
+  if (!value.is_object()) return;
+  for (const auto& [key, one] : value.items()) {
+    const std::string below = fmt::format("{}/{}", path, key);
+    out.insert(below);
+    add_keys(one, below, out);
+  }
+}
+
+TEST_P(ReleasedFiles, AnswerOfTryKeepsItsKeys) {
+  PatchAnswer answer;
+  answer.findings.differences.emplace_back().failure.messages.push_back({"failed"});
+  answer.lines.emplace_back();
+  const nlohmann::json recorded = json_in("runs/try/try.json");
+  std::set<std::string> was, is;
+  add_keys(recorded, "", was);
+  add_keys(json_in("printed/try.json"), "", was);
+  add_keys(answer_json(answer), "", is);
+  ASSERT_TRUE(was.contains("/differences/0/with/failed"));
+  for (const std::string& key : was) EXPECT_TRUE(is.contains(key)) << key;
+}
+
+}  // namespace released_files_test
+}  // namespace o2lab

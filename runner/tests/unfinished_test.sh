@@ -1,0 +1,72 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# No command reports success for a run that did not finish. Uses recorded runs that were interrupted or killed, and copies of finished ones
+# whose progress.jsonl is cut short. No VM; a few seconds.
+set -euo pipefail
+
+# shellcheck source=runner/tests/lib.sh
+source "$(dirname "$0")/lib.sh"
+# shellcheck source=runner/tests/release_lib.sh
+source "$(dirname "$0")/release_lib.sh"
+trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
+release=be58cc3
+export O2LAB_ROOT=$tmp/tree
+unpack_checkout "$O2LAB_ROOT"
+add_empty_builds "$O2LAB_ROOT"
+cd "$O2LAB_ROOT"
+rm cases/expected.toml # it names cases of that release
+
+# edited RUN NAME JQ_FILTER: the run edited/NAME has only a progress.jsonl, whose lines went through the filter as one array.
+edited() {
+  mkdir -p "edited/$2"
+  jq -cs "$3 | .[]" "runs/$1/progress.jsonl" >"edited/$2/progress.jsonl"
+}
+
+# copy_as_of_today RUN FOLDER: the morning report looks at the last 24 hours.
+copy_as_of_today() {
+  local id
+  id=$(readlink "runs/$1")
+  mkdir -p "$2"
+  cp -r "runs/$id" "$2"
+  [[ ! -e runs/$id/results.json ]] || jq '.wall_offset_ns = (now - 600) * 1e9 - .started_ns' "runs/$id/results.json" >"$2/$id/results.json"
+}
+for run in interrupted killed; do
+  copy_as_of_today passed "with-$run"
+  lab history --results "with-$run" --import "with-$run"/* >/dev/null
+  answers 0 '^Nothing new' morning --results "with-$run"
+  copy_as_of_today "$run" "with-$run"
+  answers 1 "^unfinished +$(readlink "runs/$run")" morning --results "with-$run"
+  answers 4 'did not finish' compare runs/passed "runs/$run" --results runs
+  answers 1 'lost: no result for 2 of its 3 rounds' merge "runs/$run" --results merged
+  answers 1 'the run did not finish' report merged/latest
+  answers 1 'the run did not finish' report "runs/$run"
+  check "$run: junit.xml has an error" grep -qs '<testsuites .* errors="1"' "runs/$run/junit.xml"
+  check "$run: results.ktap has a failure" grep -qs '^not ok' "runs/$run/results.ktap"
+  check "$run: the page is not green" grep -qs '<header class="fail">' "runs/$run/index.html"
+done
+
+edited passed errors '.[2:4][].case += {verdict: "error", failure_class: "INFRA", seed: 0}' # the first round
+answers 1 '^2 passed, 2 failed' merge edited/errors --results merged
+edited filtered filter '.[0].asked.args |= map(sub("(?<flag>--gtest_filter=).*"; "\(.flag)*")) | .[:-1]'
+answers 1 'HeartbeatMode\.RefusesEveryOtherWord: lost' merge edited/filter --results merged
+edited filtered no-end '.[:-1]'
+answers 1 'the run did not finish' merge edited/no-end --results merged
+
+for run in no-skips rate; do
+  answers 1 "^problem .*--$run" merge "runs/$run" --results merged
+  answers 1 "^problem .*--$run" report merged/latest
+  answers 1 "^problem .*--$run" run --resume "runs/$run"
+  answers 1 "^problem .*--$run" report "runs/$run"
+done
+
+# A night whose second shard was killed after one of two rounds.
+sed -i '4,$d' night/shard-1/*/latest/progress.jsonl
+cp -r "$repository/lab/nightly" lab # the scripts merge into the results of their own tree
+script_answers 1 'lost: no result for 1 of its 2 rounds' lab/nightly/night.sh merge night merged
+answers 1 '1 run did not finish' morning --night merged/latest --out morning.html
+# It cannot go on with another image.
+echo '{"hash": "other"}' >build/image/default/image.json
+echo night >wanted
+NIGHTS=$PWD script_answers 1 'night night ends here' lab/nightly/night-latest.sh continue
+summary
