@@ -13,6 +13,7 @@ void CaseRecord::reset() {
   step_.clear();
   failure_ = FailureClass::none;
   messages_.clear();
+  warnings_.clear();
   intervals_.clear();
   schedule_.reset();
   expected_.clear();
@@ -57,12 +58,19 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
   // A finding without a time is dated to the start of the current step.
   if (!finding.at) finding.at = step_.empty() ? Clock::now() : step_since_;
   finding.step = step_;
-  finding.text += step_suffix(step_);
+  // A finding with a legacy text names its step itself.
+  std::string& with_step = finding.legacy_text.empty() ? finding.text : finding.legacy_text;
+  with_step += step_suffix(step_);
   // A death may be reported twice: by the code that waited for it and by the final verdict on all deaths.
   const bool known = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
     return one.text == finding.text && one.file == finding.file && one.line == finding.line;
   });
   if (!known) messages_.push_back(std::move(finding));
+}
+
+void CaseRecord::warn(Finding warning) {
+  const std::lock_guard lock(mutex_);
+  warnings_.push_back(std::move(warning));
 }
 
 void CaseRecord::interval(Interval interval) {
@@ -80,7 +88,7 @@ std::optional<Schedule> CaseRecord::schedule() const {
   return schedule_;
 }
 
-void CaseRecord::expect_report(ReportKind kind, std::string text) {
+void CaseRecord::expect_report(std::optional<ReportKind> kind, std::string text) {
   const std::lock_guard lock(mutex_);
   expected_.push_back({kind, std::move(text)});
 }
@@ -107,10 +115,11 @@ bool CaseRecord::report(int node, const KernelReport& report) {
     }
     Expected* match = nullptr;
     for (Expected& expected : expected_)
-      if (expected.kind == report.kind && report.title.find(expected.text) != std::string::npos &&
-          (match == nullptr || match->seen))
+      if ((expected.kind ? expected.kind == report.kind : report.kind < ReportKind::boot) &&
+          report.title.find(expected.text) != std::string::npos && (match == nullptr || match->seen))
         match = &expected;
     if (match != nullptr) {
+      match->kind = report.kind;
       match->seen = true;
       return false;
     }
@@ -213,15 +222,16 @@ std::vector<Finding> CaseRecord::missing() const {
   for (const ExpectedFinding& expected : expected_findings_)
     if (!expected.seen) {
       add(FindingKind::missing_finding,
-          fmt::format("expected the audit {} to find \"{}\", but it did not", expected.audit, expected.text),
+          fmt::format("expected the audit {} to find {}, but it did not", expected.audit,
+                      expected.text.empty() ? "something" : '"' + expected.text + '"'),
           expected.text);
       out.back().audit = expected.audit;
     }
   for (const Expected& expected : expected_)
     if (!expected.seen)
       add(FindingKind::missing_report,
-          fmt::format("expected a {} report with \"{}\", but none came", name_of(expected.kind),
-                      expected.text),
+          fmt::format("expected a {} report with \"{}\", but none came",
+                      expected.kind ? name_of(*expected.kind) : "kernel", expected.text),
           expected.text);
   return out;
 }
@@ -241,6 +251,7 @@ void CaseRecord::into(CaseResult& result) const {
   result.failure = failure_;
   result.messages = messages_;
   if (interrupted_) result.messages = {{"interrupted", "", 0}};
+  result.warnings = warnings_;
   result.intervals = intervals_;
   result.kernel_reports = findings_;
   result.audits = audits_;

@@ -33,12 +33,15 @@ class CaseRecord {
   void fail(FailureClass failure, Finding finding);
   /// The same for a failure that has only a text.
   void fail(FailureClass failure, std::string text, const char* file = "", int line = 0);
+  /// Adds to CaseResult::warnings.
+  void warn(Finding warning);
   void interval(Interval interval);
   /// Records the fault schedule that the body is about to run.
   void schedule(Schedule schedule);
   std::optional<Schedule> schedule() const;
   /// Expects a kernel report of this kind whose title contains `text`. It does not fail the case.
-  void expect_report(ReportKind kind, std::string text);
+  /// Without a kind, the first matching report sets it, so that "gfs2" does not also excuse an oops in GFS2.
+  void expect_report(std::optional<ReportKind> kind, std::string text);
   /// From now on, a disk of this node returns errors. If it gives up a journal for that, the case does not
   /// fail.
   void expect_io_errors(int node);
@@ -81,7 +84,7 @@ class CaseRecord {
 
  private:
   struct Expected {
-    ReportKind kind;
+    std::optional<ReportKind> kind;
     std::string text;
     bool seen = false;
   };
@@ -89,7 +92,7 @@ class CaseRecord {
   std::string step_;
   TimePoint step_since_;
   FailureClass failure_ = FailureClass::none;
-  std::vector<Finding> messages_;
+  std::vector<Finding> messages_, warnings_;
   std::vector<Interval> intervals_;
   std::optional<Schedule> schedule_;
   std::vector<Expected> expected_;

@@ -98,6 +98,37 @@ TEST(CaseRecord, ExpectedReportMustComeAndDoesNotFailTheCase) {
   EXPECT_TRUE(record.report(1, report(ReportKind::warning, "WARNING in o2hb_thread")));
 }
 
+TEST(CaseRecord, ReportExpectedByTextAloneExcusesOneKind) {
+  CaseRecord record;
+  record.expect_report(std::nullopt, "gfs2");
+  record.report(1, report(ReportKind::boot, "Linux version 6.12-gfs2"));
+  ASSERT_THAT(record.missing(), SizeIs(1));
+  EXPECT_EQ(record.missing()[0].text, "expected a kernel report with \"gfs2\", but none came");
+  EXPECT_FALSE(record.report(1, report(ReportKind::ocfs2_error, "gfs2: about to withdraw this file system")));
+  EXPECT_THAT(record.missing(), IsEmpty());
+  EXPECT_TRUE(record.report(1, report(ReportKind::oops, "NULL pointer dereference in gfs2_llseek")));
+}
+
+TEST(CaseRecord, StepIsAppendedToTheLegacyTextIfThereIsOne) {
+  CaseRecord record;
+  record.set_step("line 2: false");
+  Finding finding{"a.sh:2: false failed"};
+  finding.legacy_text = "`false` ended with 1";
+  record.fail(FailureClass::expectation, finding);
+  EXPECT_EQ(result_of(record).messages.at(0).text, "a.sh:2: false failed");
+  EXPECT_EQ(result_of(record).messages.at(0).legacy_text, "`false` ended with 1 (while: line 2: false)");
+}
+
+TEST(CaseRecord, WarningDoesNotFailTheCase) {
+  CaseRecord record;
+  record.warn({"a.sh:2: false failed before &&"});
+  EXPECT_FALSE(record.failed());
+  EXPECT_THAT(result_of(record).messages, IsEmpty());
+  EXPECT_THAT(result_of(record).warnings, SizeIs(1));
+  record.reset();
+  EXPECT_THAT(result_of(record).warnings, IsEmpty());
+}
+
 TEST(CaseRecord, EachExpectedReportMatchesOneReport) {
   CaseRecord record;
   record.expect_report(ReportKind::panic, "sysrq");

@@ -154,6 +154,7 @@ struct CaseResult {
   /// describe() of the kernels that the nodes ran. Empty if the case did not run or an older version stored
   /// it.
   std::string kernel_description = {};
+  std::vector<Finding> warnings = {};  ///< likely mistakes in the case; they do not change the verdict
   bool operator==(const CaseResult&) const = default;
 
   /// Keeps a figure in results.json, verdict.json and junit.xml; a row in report/columns.cc puts it on the

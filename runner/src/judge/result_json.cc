@@ -167,6 +167,7 @@ void to_json(json& out, const CaseResult& c) {
   if (!c.retried_findings.empty()) out["retried_findings"] = c.retried_findings;
   if (!c.retried_reports.empty()) out["retried_reports"] = c.retried_reports;
   if (!c.facts.empty()) out["facts"] = c.facts;
+  if (!c.warnings.empty()) out["warnings"] = c.warnings;
   if (c.cluster) out["cluster"] = *c.cluster;
   if (!c.kernel_description.empty()) out["kernel_description"] = c.kernel_description;
   if (c.host_time != Duration::zero()) out["host_time_ns"] = c.host_time.count();
@@ -207,6 +208,7 @@ void from_json(const json& in, CaseResult& c) {
   c.kernel_reports = in.at("kernel_reports").get<std::vector<CaseKernelReport>>();
   c.audits = in.value("audits", std::vector<AuditResult>{});
   c.facts = in.value("facts", std::map<std::string, double>{});
+  c.warnings = in.value("warnings", std::vector<Finding>{});
   c.dir = in.value("dir", "");
   c.artefacts = in.at("artefacts").get<std::vector<Artefact>>();
   c.console_tail = in.value("console_tail", "");

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "report/legs.h"
@@ -114,6 +115,16 @@ void add_failures(Printer& out, const RunResult& run, const fs::path& run_dir) {
     if (times > shown) out.line("", fmt::format("{}: {} more failures", name, times - shown));
 }
 
+/// Prints each warning once, however often its case was repeated.
+void add_warnings(Printer& out, const std::vector<CaseResult>& cases) {
+  std::set<std::string> shown;
+  for (const CaseResult& c : cases)
+    for (const Finding& warning : c.warnings)
+      if (const std::string text = fmt::format("{}: {}", c.full_name(), one_line(warning.text));
+          shown.insert(text).second)
+        out.line("warning", text);
+}
+
 void add_skips(Printer& out, const std::vector<CaseResult>& cases) {
   std::map<std::string, std::vector<std::string>> by_reason;
   for (const CaseResult& c : cases)
@@ -138,6 +149,7 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   for (const CaseResult& c : run.cases)
     for (const std::string& reason : c.retry_reasons)
       out.line("retried", fmt::format("{}: {}", display_name(c), one_line(reason, 120)));
+  add_warnings(out, run.cases);
   add_failures(out, run, run_dir);
   for (const CaseResult& c : run.cases)
     if (c.failed_as_expected())

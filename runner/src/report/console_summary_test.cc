@@ -6,6 +6,9 @@
 #include <gtest/gtest.h>
 
 #include "report/example_run_for_test.h"
+#include "report/html.h"
+#include "report/junit.h"
+#include "report/ktap.h"
 
 namespace o2lab {
 namespace console_summary_test {
@@ -26,6 +29,19 @@ RunResult run_with_failure(FailureClass failure, std::string message) {
 TEST(ConsoleSummary, MatchesTheStoredExample) {
   EXPECT_EQ(console_summary(example_run(), "results/20261122T155003Z-3f9a"),
             read_file(fs::path(O2LAB_TESTDATA) / "report/example.summary"));
+}
+
+TEST(ConsoleSummary, WarningOfAPassedCaseIsInEveryReport) {
+  RunResult run = example_run();
+  run.cases.resize(1);
+  run.cases[0].warnings = {{"a.sh:2: cat <f failed"}};
+  EXPECT_THAT(console_summary(run, "r"),
+              HasSubstr("\nwarning   " + run.cases[0].full_name() + ": a.sh:2: cat <f failed\n"));
+  EXPECT_THAT(console_summary(run, "r"), EndsWith("\n1 passed, 0 failed, 0 skipped\n"));
+  EXPECT_THAT(ktap(run), HasSubstr("warning: a.sh:2: cat <f failed"));
+  EXPECT_THAT(junit_xml(run), HasSubstr("warning: a.sh:2: cat &lt;f failed"));
+  EXPECT_THAT(index_html(run, std::vector<CaseEvents>(1)), HasSubstr("Warning: a.sh:2: cat &lt;f failed"));
+  EXPECT_EQ(nlohmann::json(run.cases[0]).get<CaseResult>().warnings, run.cases[0].warnings);
 }
 
 TEST(ConsoleSummary, LastLineHasTheCounts) {

@@ -156,6 +156,8 @@ std::string messages_html(const CaseResult& c) {
     if (!m.place().empty()) out += "<div class=\"place\"><code>" + html(m.place()) + "</code></div>";
     out += "<pre>" + html(strip_terminal(m.text)) + "</pre></div>\n";
   }
+  for (const Finding& warning : c.warnings)
+    out += "<div class=\"message\"><pre>Warning: " + html(strip_terminal(warning.text)) + "</pre></div>\n";
   for (const std::string& reason : c.retry_reasons)
     out += "<p class=\"soft\">An earlier attempt was discarded: " + html(reason) + "</p>\n";
   return out;
@@ -233,7 +235,9 @@ std::string case_html(const CaseResult& c, const std::vector<Event>& events, con
   if (wrong) view.first_wrong = wrong->at;
   std::string out =
       fmt::format("<details class=\"case{}\" id=\"{}\"{}><summary>{}<b>{}</b>", c.failed() ? "" : " quiet",
-                  html(anchor_of(c)), c.failed() ? " open" : "", badge_html(c), html(display_name(c)));
+                  html(anchor_of(c)), c.failed() || !c.warnings.empty() ? " open" : "", badge_html(c),
+                  html(display_name(c)));
+  if (!c.warnings.empty()) out += "<span class=\"tag\">warning</span>";
   if (c.failed() && c.failure != FailureClass::none)
     out += fmt::format("<span class=\"tag\">{}</span>", name_of(c.failure));
   out += fmt::format("<span class=\"soft num\">{}</span></summary>\n",

@@ -67,6 +67,7 @@ std::string failure_text(const CaseResult& c) {
 std::string output_text(const CaseResult& c) {
   std::string out;
   if (c.failed_as_expected()) out += failure_text(c);
+  for (const Finding& warning : c.warnings) out += fmt::format("warning: {}\n", warning.text);
   for (const std::string& reason : c.retry_reasons) out += fmt::format("attempt discarded: {}\n", reason);
   for (const Artefact& a : c.artefacts) out += fmt::format("{}: {}\n", a.label, a.path);
   if (!c.console_tail.empty()) out += "\n" + c.console_tail;

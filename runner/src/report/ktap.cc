@@ -41,11 +41,15 @@ std::string directive(const CaseResult& c) {
 void add_case(std::string& out, size_t number, const CaseResult& c) {
   const char* indent = "  ";
   for (const std::string& reason : c.retry_reasons) diagnose(out, indent, c.name + ": retried: " + reason);
+  for (const Finding& warning : c.warnings) diagnose(out, indent, c.name + ": warning: " + warning.text);
   if (c.failed() || c.failed_as_expected()) {
     if (c.failure != FailureClass::none)
       diagnose(out, indent, fmt::format("{}: {}", c.name, name_of(c.failure)));
-    for (const Finding& m : c.messages)
-      diagnose(out, indent, m.place().empty() ? m.text : m.place() + ": " + m.text);
+    for (const Finding& m : c.messages) {
+      // The failure of a script starts with its place already.
+      const std::string place = m.place(), name = place.substr(place.rfind('/') + 1);
+      diagnose(out, indent, place.empty() || m.text.starts_with(name + ":") ? m.text : place + ": " + m.text);
+    }
     if (!c.kernel_reports.empty())
       diagnose(out, indent,
                fmt::format("node{}: {}", c.kernel_reports.front().node, c.kernel_reports.front().title));
