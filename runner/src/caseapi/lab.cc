@@ -130,6 +130,13 @@ ExpectedFence Lab::expect_fence(Node& node, Cause cause, Window window) {
   return ExpectedFence(this, oracle_.expect(node.number(), cause, window, Clock::now()), node.name());
 }
 
+void Lab::expect_fence_of_one(const NodeSet& nodes, Cause cause, Window window) {
+  nlohmann::json fields = expected(cause, window);
+  fields["one_of"] = nodes;
+  for (const int number : nodes) events_.add(number, "judge", "expected_death", fields);
+  oracle_.expect_one_of(nodes, cause, window, Clock::now());
+}
+
 TimePoint Lab::kill(Node& node) {
   return kill(std::vector<Node*>{&node});
 }

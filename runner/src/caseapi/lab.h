@@ -113,6 +113,9 @@ class Lab {
   /// From now on this node must die exactly once, by this cause and within this window, counted from now.
   [[nodiscard]] ExpectedFence expect_fence(Node& node, Cause cause, Window window);
 
+  /// From now on exactly one of these nodes must die, for a case in which chance decides which one.
+  void expect_fence_of_one(const NodeSet& nodes, Cause cause, Window window);
+
   /// Cuts the power. Returns the time of the cut once QEMU has ended.
   TimePoint kill(Node& node);
   /// The same for several nodes at once.

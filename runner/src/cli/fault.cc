@@ -109,6 +109,9 @@ int fault_command(Args& args) {
   args.flag("--data", own.data, "All but the heartbeat region");
   args.add("--volume", own.volume, "Which shared disk, from 0").from(0, 3);
   args.add("--cause", own.cause, "Of expect-death: quorum, disk_timeout, panic, …");
+  args.flag("--one-of", own.one_of, "Of expect-death: exactly one of the nodes dies");
+  args.add("--audit", own.audit, "Of expect-audit: fsck_clean, same_content_on_every_node, …");
+  args.add("--text", own.text, "Of expect-report and expect-audit: part of the report or finding");
   args.flag("--no-mount", own.no_mount, "Of power-on and reset: only boot the node and set o2cb up");
   add_lab_option(args, options.lab);
   args.footer("WHAT:\n" + kinds_text() +

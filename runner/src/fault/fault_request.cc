@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/nearest_name.h"
+#include "base/trimmed.h"
 
 namespace o2lab {
 
@@ -42,6 +43,10 @@ static std::vector<FaultKind> all_kinds() {
   }
   kinds.push_back({"expect-death", Hits::node, "fail the case unless the node dies by --cause within --by",
                    "--by", false});
+  kinds.push_back({"expect-report", Hits::all,
+                   "fail the case unless the title of a kernel report contains --text", "--text", false});
+  kinds.push_back({"expect-audit", Hits::all,
+                   "fail the case unless the --audit has a finding that contains --text", "--audit", false});
   return kinds;
 }
 
@@ -54,7 +59,9 @@ namespace {
 
 bool has(const FaultRequest& request, const std::string& option) {
   return (option == "--by" && request.by) || (option == "--percent" && request.percent) ||
-         (option == "--left" && request.left_mib) || (option == "--rate" && request.rate);
+         (option == "--left" && request.left_mib) || (option == "--rate" && request.rate) ||
+         (option == "--text" && !trimmed(request.text).empty()) ||
+         (option == "--audit" && !request.audit.empty());
 }
 
 void check_range(const FaultRequest& request, double least, double most) {
@@ -92,6 +99,12 @@ const FaultKind& check(const FaultRequest& request) {
     fail(ErrorKind::input, "fault {}: --one-way is for link faults", request.what);
   if (request.no_mount && request.what != "power-on" && request.what != "reset")
     fail(ErrorKind::input, "fault {}: --no-mount is for power-on and reset", request.what);
+  if (request.one_of && request.what != "expect-death")
+    fail(ErrorKind::input, "fault {}: --one-of is for expect-death", request.what);
+  if (!request.audit.empty() && request.what != "expect-audit")
+    fail(ErrorKind::input, "fault {}: --audit is for expect-audit", request.what);
+  if (!request.text.empty() && request.what != "expect-report" && request.what != "expect-audit")
+    fail(ErrorKind::input, "fault {}: --text is for expect-report and expect-audit", request.what);
   if (request.heartbeat && request.data)
     fail(ErrorKind::input, "fault {}: --heartbeat or --data, not both", request.what);
   if (request.what == "cpu") check_range(request, 1, 99);
@@ -142,6 +155,9 @@ DiskFault disk_fault_of(const FaultRequest& request) {
 std::string text_of(const FaultRequest& request) {
   std::string out = request.what;
   for (const int node : request.nodes) out += fmt::format(" node{}", node);
+  if (request.one_of) out += ", one of them";
+  if (!request.audit.empty()) out += " " + request.audit;
+  if (!request.text.empty()) out += fmt::format(" \"{}\"", request.text);
   if (request.one_way) out += ", one way";
   if (request.by) out += ", by " + human(*request.by);
   if (request.jitter) out += ", jitter " + human(*request.jitter);
@@ -165,6 +181,9 @@ void to_json(nlohmann::json& out, const FaultRequest& r) {
          {"writes", r.writes}, {"heartbeat", r.heartbeat},  {"data", r.data},
          {"volume", r.volume}, {"for_ns", ns(r.lasts)},     {"cause", r.cause}};
   if (r.no_mount) out["no_mount"] = true;
+  if (r.one_of) out["one_of"] = true;
+  if (!r.audit.empty()) out["audit"] = r.audit;
+  if (!r.text.empty()) out["text"] = r.text;
   if (r.percent) out["percent"] = *r.percent;
   if (r.rate) out["rate"] = *r.rate;
   if (r.left_mib) out["left_mib"] = *r.left_mib;
@@ -189,6 +208,9 @@ void from_json(const nlohmann::json& in, FaultRequest& r) {
   r.lasts = duration("for_ns");
   r.no_mount = in.value("no_mount", false);
   r.cause = in.value("cause", "");
+  r.one_of = in.value("one_of", false);
+  r.audit = in.value("audit", "");
+  r.text = in.value("text", "");
   if (in.contains("percent")) r.percent = in["percent"].get<double>();
   if (in.contains("rate")) r.rate = in["rate"].get<uint64_t>();
   if (in.contains("left_mib")) r.left_mib = in["left_mib"].get<int>();

@@ -27,6 +27,9 @@ struct FaultRequest {
   std::optional<Duration> lasts = {};  ///< the fault ends by itself after this time
   bool no_mount = false;               ///< power-on, reset: in a lab of `up`, too, the node only sets o2cb up
   std::string cause = {};              ///< expect-death: as name_of(Cause)
+  bool one_of = false;                 ///< expect-death: exactly one of the nodes dies
+  std::string audit = {};              ///< expect-audit: its name
+  std::string text = {};               ///< expect-report, expect-audit: part of the report or finding
 };
 
 /// A kind of fault: what it hits, does and needs.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "judge/fence_oracle.h"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 
 namespace o2lab {
@@ -35,6 +37,7 @@ Finding FenceOracle::missing(const Expectation& expectation, std::string text) {
   Finding out{std::move(text)};
   out.kind = FindingKind::missing_death;
   out.nodes = {expectation.node};
+  if (!expectation.one_of.empty()) out.nodes.assign(expectation.one_of.begin(), expectation.one_of.end());
   out.at = expectation.since + expectation.window.within;
   out.expected = name_of(expectation.cause);
   out.seen = "it keeps running";
@@ -58,12 +61,19 @@ void FenceOracle::tolerate_deaths(Duration stood_still) {
 void FenceOracle::restart_window(int node) {
   const std::lock_guard lock(mutex_);
   for (Expectation& one : expectations_)
-    if (!one.met && one.node == node) one.since = Clock::now();
+    if (one.awaits(node)) one.since = Clock::now();
 }
 
 size_t FenceOracle::expect(int node, Cause cause, Window window, TimePoint since) {
   const std::lock_guard lock(mutex_);
   expectations_.push_back({node, cause, since, window, std::nullopt, std::nullopt});
+  return expectations_.size() - 1;
+}
+
+size_t FenceOracle::expect_one_of(const std::set<int>& nodes, Cause cause, Window window, TimePoint since) {
+  const std::lock_guard lock(mutex_);
+  expectations_.push_back({*nodes.begin(), cause, since, window, std::nullopt, std::nullopt});
+  expectations_.back().one_of = nodes;
   return expectations_.size() - 1;
 }
 
@@ -74,9 +84,13 @@ void FenceOracle::or_by(size_t index, Cause cause) {
 
 void FenceOracle::death(const Death& death) {
   const std::lock_guard lock(mutex_);
-  const auto open = std::find_if(expectations_.begin(), expectations_.end(), [&](const Expectation& e) {
-    return !e.met && death.at >= e.since && e.node == death.node;
-  });
+  const auto find_open = [&](bool of_several) {
+    return std::find_if(expectations_.begin(), expectations_.end(), [&](const Expectation& e) {
+      return e.awaits(death.node) && death.at >= e.since && e.one_of.empty() != of_several;
+    });
+  };
+  auto open = find_open(false);
+  if (open == expectations_.end()) open = find_open(true);
   if (open != expectations_.end() && open->over && death.cause == Cause::host_power) return;
   if (open == expectations_.end()) {
     if (tolerates_deaths_ && death.cause != Cause::panic) return;
@@ -90,6 +104,7 @@ void FenceOracle::death(const Death& death) {
   }
   Expectation& expected = *open;
   expected.met = death;
+  expected.node = death.node;
   const Duration after = death.at - expected.since;
   const std::string wanted = fmt::format("{} after {} to {}", name_of(expected.cause),
                                          human(expected.window.not_before), human(expected.window.within));
@@ -128,13 +143,13 @@ void FenceOracle::mark_reported(size_t index) {
 void FenceOracle::stop_expecting(int node) {
   const std::lock_guard lock(mutex_);
   for (Expectation& one : expectations_)
-    if (!one.met && one.node == node) one.over = true;
+    if (one.awaits(node)) one.over = true;
 }
 
 bool FenceOracle::expects_death(int node) const {
   const std::lock_guard lock(mutex_);
   return std::any_of(expectations_.begin(), expectations_.end(),
-                     [&](const Expectation& e) { return !e.met && e.node == node; });
+                     [&](const Expectation& e) { return e.awaits(node); });
 }
 
 FenceOracle::Expectation FenceOracle::expectation(size_t index) const {
@@ -153,8 +168,10 @@ std::vector<Finding> FenceOracle::verdict() const {
   std::vector<Finding> out = complaints_;
   for (const Expectation& one : expectations_) {
     if (one.met || one.told) continue;
-    out.push_back(missing(one, fmt::format("expected node {} to die by {} within {}, but it did not",
-                                           one.node, name_of(one.cause), human(one.window.within))));
+    const std::string node =
+        one.one_of.empty() ? std::to_string(one.node) : fmt::format("{}", fmt::join(one.one_of, " or "));
+    out.push_back(missing(one, fmt::format("expected node {} to die by {} within {}, but it did not", node,
+                                           name_of(one.cause), human(one.window.within))));
   }
   return out;
 }

@@ -3,6 +3,7 @@
 
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,7 +62,9 @@ class FenceOracle {
     std::optional<Cause> or_by;  ///< alternative cause that is accepted, too
     bool over = false;           ///< the death can no longer come
     bool told = false;           ///< it was reported as missing
+    std::set<int> one_of = {};   ///< if not empty, any one of these may die; `node` is the first until then
 
+    bool awaits(int dying) const { return !met && (dying == node || one_of.contains(dying)); }
     bool allows(Cause by) const { return by == cause || by == or_by; }
   };
 
@@ -70,6 +73,8 @@ class FenceOracle {
   /// Expects exactly one death of `node` by `cause`, with `window` counted from `since`. Returns the index of
   /// the expectation.
   size_t expect(int node, Cause cause, Window window, TimePoint since);
+  /// The same for exactly one death among `nodes`.
+  size_t expect_one_of(const std::set<int>& nodes, Cause cause, Window window, TimePoint since);
   /// Accepts `cause` as well. Call it before the death can happen.
   void or_by(size_t index, Cause cause);
   void death(const Death& death);

@@ -23,6 +23,20 @@ std::vector<std::string> texts(const std::vector<Finding>& findings) {
   return out;
 }
 
+TEST(FenceOracle, ExactlyOneOfSeveralNodesMustDie) {
+  const auto verdict_after = [](const std::vector<int>& dying) {
+    FenceOracle oracle;
+    oracle.expect_one_of({1, 2}, Cause::host_power, within(10s), kStart);
+    for (const int node : dying) oracle.death(death(node, Cause::host_power, 1s));
+    return texts(oracle.verdict());
+  };
+  EXPECT_THAT(verdict_after({1}), IsEmpty());
+  EXPECT_THAT(verdict_after({2}), IsEmpty());
+  EXPECT_THAT(verdict_after({2, 1}), ElementsAre(HasSubstr("node 1 died unexpectedly")));
+  EXPECT_THAT(verdict_after({3}),
+              ElementsAre(HasSubstr("node 3 died"), HasSubstr("expected node 1 or 2 to die")));
+}
+
 TEST(FenceOracle, FindingHasNodeTimeAndExpectation) {
   FenceOracle oracle;
   oracle.expect(2, Cause::quorum, between(5s, 10s), kStart);

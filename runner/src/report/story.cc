@@ -2,6 +2,7 @@
 #include "report/story.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -96,8 +97,11 @@ std::vector<std::string> what_was_expected(const CaseResult& result, const std::
       const auto seconds = [&](const char* key) {
         return to_seconds(e.at - result.started) + static_cast<double>(e.fields.value(key, int64_t{0})) / 1e9;
       };
-      out.push_back(fmt::format("node{} dies by {} between +{:.1f} s and +{:.1f} s", e.node,
-                                e.fields.value("cause", ""), seconds("from_ns"), seconds("to_ns")));
+      const std::vector<int> nodes = e.fields.value("one_of", std::vector<int>{e.node});
+      if (nodes.empty() || nodes.front() != e.node) continue;
+      out.push_back(fmt::format("node{} dies by {} between +{:.1f} s and +{:.1f} s",
+                                fmt::join(nodes, " or node"), e.fields.value("cause", ""), seconds("from_ns"),
+                                seconds("to_ns")));
     }
   for (const Interval& i : result.intervals)
     if (i.lower || i.upper) out.push_back(fmt::format("{}: {}", i.name, bounds_of(i)));

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "run/manual_faults.h"
 
+#include <fmt/ranges.h>
+
+#include <algorithm>
 #include <array>
 
 #include "base/error.h"
 #include "cluster/stack.h"
+#include "judge/audits.h"
 
 namespace o2lab {
 
@@ -22,6 +26,13 @@ Cause cause_named(const std::string& name) {
        "guest_reboot or "
        "guest_power_off",
        name);
+}
+
+void require_audit(const std::string& name) {
+  std::vector<std::string> names;
+  for (const Audit& audit : all_audits()) names.emplace_back(audit.name);
+  if (std::ranges::count(names, name) == 0)
+    fail(ErrorKind::input, "no audit \"{}\": use {}", name, fmt::join(names, ", "));
 }
 
 /// How nodes that are off come back.
@@ -119,12 +130,26 @@ std::string ManualFaults::begin(const FaultRequest& request, const Caller& calle
     lab_.cut_power(request.percent.value_or(100) / 100);
     return text_of(request) + "; " + back_of({on.begin(), on.end()}, caller);
   }
+  if (request.what == "expect-report") {
+    lab_.record().expect_report(std::nullopt, request.text);
+    return text_of(request);
+  }
+  if (request.what == "expect-audit") {
+    require_audit(request.audit);
+    lab_.expect_audit(request.audit, request.text);
+    return text_of(request);
+  }
   const bool boots = request.what == "power-on";
   for (const int number : request.nodes) {
     const Node& node = lab_.node(number);
     if (kind.hits != FaultKind::Hits::link && node.running() == boots)
       fail(ErrorKind::input, "node{} is {}: {}", number, boots ? "on" : "off",
            boots ? "nothing to do" : caller.command("fault power-on " + node.name()));
+  }
+  if (request.one_of) {
+    lab_.expect_fence_of_one({request.nodes.begin(), request.nodes.end()}, cause_named(request.cause),
+                             within(*request.by));
+    return text_of(request);
   }
   if (!kind.lasts) {
     for (const int number : request.nodes) {
