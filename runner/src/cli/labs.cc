@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <fmt/format.h>
 #include <signal.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -22,8 +23,18 @@ namespace {
 struct LabOptions : ExecOptions {
   std::string node;
   std::string lab;
+  fs::path exit_codes;
   bool json = false;
 };
+
+/// ssh catches SIGTERM, but cannot act on it while the terminal keeps stopping it as a background process.
+/// So wait for the terminal before ssh starts, while SIGTERM still ends this process.
+void wait_for_terminal() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  if (foreground < 0 || foreground == ::getpgrp()) return;
+  fmt::print(stderr, "o2lab: shell: waiting for the terminal: use `fg`, or `timeout --foreground`\n");
+  ::tcdrain(STDIN_FILENO);  // raises SIGTTOU until this process is in the foreground
+}
 
 std::string ssh_line(const LabRecord& lab, int node) {
   return shell_line({"ssh", "-F", ssh_config(lab).native(), fmt::format("node{}", node)});
@@ -48,7 +59,8 @@ static int run_status(const LabOptions& options) {
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   std::string text;
   const std::vector<LabRecord> labs = running_labs();
-  for (const LabRecord& lab : labs) {
+  for (const LabRecord& lab :
+       options.lab.empty() ? labs : std::vector{find_lab(options.lab, repository_root())}) {
     const std::string named = labs.size() > 1 || !is_of(lab, repository_root()) ? lab.id : "";
     const std::map<int, NodeState> states = node_states(lab);
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
@@ -92,6 +104,7 @@ static int run_shell(const LabOptions& options) {
   const fs::path config = ssh_config(lab);
   const std::string name = fmt::format("node{}", node.number);
   const char* const argv[] = {"ssh", "-F", config.c_str(), name.c_str(), nullptr};
+  wait_for_terminal();
   ::execv(ssh.c_str(), const_cast<char* const*>(argv));
   fail_errno("exec ssh");
 }
@@ -108,18 +121,17 @@ static int run_exec(const LabOptions& options) {
   // Not for a script, which sends many commands while its timeline grows.
   std::map<int, std::string> off;
   if (lab.by_hand || lab.kept) off = off_lines(lab, options.lab);
-  bool some_are_off = false;
+  std::map<int, int> codes;
   for (const auto& node : options.node == "all" ? lab.nodes : std::vector{find_node(lab, options.node)}) {
     if (off.count(node.number) == 0) {
       wanted.nodes.push_back(ssh_target(lab, node));
     } else {
       fmt::print(stderr, "o2lab: {}\n", off.at(node.number));
-      some_are_off = true;
+      codes[node.number] = kNoConnection;
     }
   }
-  if (wanted.nodes.empty()) return kNoConnection;
   wanted.prefixed = options.node == "all" && lab.nodes.size() > 1;
-  if (options.node != "all") {
+  if (options.node != "all" && !wanted.nodes.empty()) {
     // TCP alone would notice only after minutes that the node has stopped.
     watch.emplace([&gone, events = lab.events, node = wanted.nodes.front().number] {
       const std::map<int, NodeState> states = told_states(events);
@@ -127,11 +139,17 @@ static int run_exec(const LabOptions& options) {
       if (state != states.end() && state->second.is == NodeState::Is::off) gone.raise();
     });
   }
-  int code = exec_on_nodes(wanted, gone);
-  if (code == kNoConnection && (lab.by_hand || lab.kept))
-    for (const SshTarget& node : wanted.nodes) say_if_off(lab, node.number, options.lab);
-  if (some_are_off) code = kNoConnection;
-  return signals.received() != 0 ? 128 + signals.received() : code;
+  if (!wanted.nodes.empty()) codes.merge(exec_on_nodes(wanted, gone));
+  int highest = 0;
+  std::string lines;
+  for (const auto& [node, code] : codes) {
+    if (code == kNoConnection && off.count(node) == 0 && (lab.by_hand || lab.kept))
+      say_if_off(lab, node, options.lab);
+    highest = std::max(highest, code);
+    lines += fmt::format("node{} {}\n", node, code);
+  }
+  if (!options.exit_codes.empty()) write_output(options.exit_codes, lines);
+  return signals.received() != 0 ? 128 + signals.received() : highest;
 }
 
 static int run_down(const LabOptions& options) {
@@ -164,6 +182,8 @@ int exec_command(Args& args) {
   args.add("NODE", options.node, "node1, node2, … or all").required();
   args.add("CMD", options.command, "Command and arguments").required();
   add_exec_options(args, options);
+  args.add("--exit-codes", options.exit_codes,
+           "Write the exit code of each node to this file, as lines such as `node2 1`");
   add_lab_option(args, options.lab);
   args.footer(
       "Stdin goes to CMD, and what it prints comes at once. With all, nodes run it side by side, each gets "
@@ -183,6 +203,7 @@ int exec_command(Args& args) {
 int status_command(Args& args) {
   LabOptions options;
   args.flag("--json", options.json, "Machine-readable");
+  args.add("--lab", options.lab, "Show only the lab with this ID");
   if (!args.parse()) return 0;
   return run_status(options);
 }

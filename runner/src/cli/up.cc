@@ -237,7 +237,7 @@ static int run_up_once(const UpOptions& given, const StopFd& stop) {
                              remote_command(options.command),
                              options.limit,
                              !options.no_input};
-    const int code = exec_on_nodes(wanted, cluster.node(1).gone());
+    const int code = exec_on_nodes(wanted, cluster.node(1).gone()).begin()->second;
     return stop.raised() ? kInterrupted : code;
   } catch (const Error&) {
     if (stop.raised()) return kInterrupted;

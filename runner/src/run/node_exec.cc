@@ -127,6 +127,7 @@ std::string PrefixedLines::feed(std::string_view bytes) {
     bytes.remove_prefix(end + 1);
   }
   open_ += bytes;
+  if (open_.size() >= kMaxLine) out += finish();
   return out;
 }
 
@@ -134,7 +135,7 @@ std::string PrefixedLines::finish() {
   return open_.empty() ? "" : feed("\n");
 }
 
-int exec_on_nodes(const NodeCommand& wanted, const StopFd& gone) {
+std::map<int, int> exec_on_nodes(const NodeCommand& wanted, const StopFd& gone) {
   std::mutex together;
   std::vector<std::unique_ptr<SshStream>> streams;
   std::vector<Output> outputs;
@@ -146,21 +147,20 @@ int exec_on_nodes(const NodeCommand& wanted, const StopFd& gone) {
         node, limited_on_node(wanted),
         [&output](std::string_view bytes, bool is_error) { output.pass(bytes, is_error); }));
   }
-  std::atomic<int> worst = 0;
+  std::map<int, int> codes;
+  for (const SshTarget& node : wanted.nodes) codes[node.number] = kNoConnection;
   std::atomic<size_t> left = streams.size();
   const StopFd over;
   std::vector<std::jthread> threads;
   for (size_t i = 0; i < streams.size(); ++i)
     threads.emplace_back([&, i] {
-      const int status = run_on_one(*streams[i], outputs[i], wanted, gone);
-      for (int before = worst; status > before && !worst.compare_exchange_weak(before, status);) {
-      }
+      codes.at(wanted.nodes[i].number) = run_on_one(*streams[i], outputs[i], wanted, gone);
       if (--left == 0) over.raise();
     });
   if (wanted.input && may_read_stdin()) pass_input(streams, over);
   for (const auto& stream : streams) stream->end_input();
   threads.clear();  // waits for them
-  return worst;
+  return codes;
 }
 
 }  // namespace o2lab

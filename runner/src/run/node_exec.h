@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,13 +27,16 @@ struct NodeCommand {
 };
 
 /// Runs the command on all nodes at the same time and prints their output as it arrives; with several nodes,
-/// each line starts with the name of its node. Returns the highest exit code: that of the command,
-/// kNoConnection (the node died or cannot be reached, or a signal ended the command), or kTimedOut.
-int exec_on_nodes(const NodeCommand& wanted, const StopFd& gone);
+/// each line starts with the name of its node. Returns the exit code of each node by its number: that of the
+/// command, kNoConnection (the node died or cannot be reached, or a signal ended the command), or kTimedOut.
+std::map<int, int> exec_on_nodes(const NodeCommand& wanted, const StopFd& gone);
 
 /// Splits a stream into lines and puts `prefix` before each.
 class PrefixedLines {
  public:
+  /// A line is held in memory until it is complete, so it is broken once it has reached this length.
+  static constexpr size_t kMaxLine = 1 << 20;
+
   explicit PrefixedLines(std::string prefix) : prefix_(std::move(prefix)) {}
   /// Adds `bytes` and returns the lines that they complete.
   std::string feed(std::string_view bytes);

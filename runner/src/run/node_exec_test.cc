@@ -24,6 +24,13 @@ TEST(PrefixedLines, EachLineSaysItsNodeWhateverPiecesItCameIn) {
   EXPECT_EQ(lines.finish(), "");
 }
 
+TEST(PrefixedLines, EndlessLineIsNotHeldInMemory) {
+  PrefixedLines lines("node1: ");
+  const std::string half(PrefixedLines::kMaxLine / 2, 'x');
+  EXPECT_EQ(lines.feed(half), "");
+  EXPECT_TRUE(lines.feed(half) == "node1: " + half + half + "\n");
+}
+
 /// Against a real Dropbear on loopback.
 class SshStreamTest : public testing::Test {
  protected:
