@@ -1,81 +1,310 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What a script has as commands when it is a case (o2lab run steps.sh): bash reads this first.
-#   node1 COMMAND…                   on that node, as typed behind ssh; node2, … alike; nodes: on all of them
-#   fault WHAT NODE… [OPTIONS]       as o2lab fault; heal [NUMBER]
-#   expect_death NODE CAUSE SECONDS  the case fails unless the node dies so, and in time
-#   wait_until SECONDS COMMAND…      until the command succeeds
-#   expect TEXT COMMAND…             its output contains TEXT
-#   refuse COMMAND…                  the command fails; bash ignores the result of "! COMMAND"
-# A command that fails ends the script, unless it stands in a condition. In the background or in an argument, where bash
-# goes on, it fails the case at the end.
+# The commands of a script case (o2lab run steps.sh), described in cases/README.md. Bash reads this file before the script.
+# runner/src/run/script_run.cc sets the O2LAB_* variables, and script_notes.cc reads the notes that are written here.
 
-unset BASH_ENV # programs of the script that are scripts themselves have their own rules
-o2lab_on() { "$O2LAB" exec --lab "$O2LAB_LAB" "$1" -- "${@:2}"; }
+unset BASH_ENV # scripts that the script starts have their own rules
+
+# Each command calls a second function, because bash runs no ERR trap for a function that is itself a background job.
 for ((o2lab_n = 1; o2lab_n <= O2LAB_NODES; o2lab_n++)); do
   eval "node$o2lab_n() { o2lab_on node$o2lab_n \"\$@\"; }"
 done
-nodes() { o2lab_on all "$@"; }
-fault() { "$O2LAB" fault --lab "$O2LAB_LAB" "$@"; }
-heal() { "$O2LAB" heal --lab "$O2LAB_LAB" "$@"; }
-expect_death() { fault expect-death "$1" --cause "$2" --by "$3s"; }
+nodes() { o2lab_on nodes "$@"; }
+copy() { o2lab_run copy "$@"; }
+fault() { o2lab_run fault "$@"; }
+heal() { o2lab_run heal "$@"; }
+expect_death() { o2lab_run expect_death "$@"; }
+expect_report() { o2lab_run expect_report "$@"; }
+expect_audit() { o2lab_run expect_audit "$@"; }
+expect() { o2lab_expect "$@"; }
+refuse() { o2lab_refuse "$@"; }
+wait_until() { o2lab_wait_until "$@"; }
 
-wait_until() {
-  local limit=$1 seen=''
+# o2lab_describe CHECK ARGUMENT NODES OUTPUT_FILE EXIT_CODE COMMAND…: keeps the details of a failure for its note.
+o2lab_describe() {
+  local IFS=$'\x1f' head='' tail=''
+  if [[ -n $4 ]]; then
+    head=$(head -c 400 "$4" | tr -d '\0')
+    tail=$(tail -c 600 "$4" | tr -d '\0')
+  fi
+  o2lab_details=("$1" "$2" "$3" "$head" "$tail" "$5" "${*:6}")
+  # The job `a && b &` ends without any trap when `a` fails.
+  if ((BASHPID != $$ && BASHPID == o2lab_pid)) && [[ ${BASH_SOURCE[3]-} == "$0" && $O2LAB_AND_LINES == *" ${BASH_LINENO[2]} "* ]]; then
+    o2lab_note_status 1 "$o2lab_depth" 0
+  fi
+}
+
+# Prints the nodes for which the file of `o2lab exec --exit-codes` has a success (0) or a failure (1).
+o2lab_nodes_with() {
+  [[ ! -e $2 ]] || awk -v failed="$1" '($2 != 0) == failed { printf "%s ", $1 }' "$2"
+}
+
+o2lab_on() {
+  local - target=$1 code=0 codes=$O2LAB_TMP/codes.$BASHPID failed='' options=()
+  set +xT
   shift
-  local end=$((SECONDS + limit))
-  until seen=$("$@" 2>&1); do
-    if ((SECONDS >= end)); then
-      printf 'waited %s s for: %s; last seen: %s\n' "$limit" "$*" "${seen:-no output}" >&2
-      return 1
-    fi
-    sleep 0.2
-  done
+  if [[ ${1-} == -n ]]; then
+    options=(-n)
+    shift
+  elif ((${#o2lab_loop_inputs[@]})) && o2lab_identify_input && [[ -n ${o2lab_loop_inputs[$o2lab_input]-} ]]; then
+    options=(-n)
+  fi
+  if [[ ${o2lab_captured_pid-} == "$BASHPID" ]]; then
+    codes=$o2lab_output.codes
+    : >|"$codes"
+  fi
+  if [[ $target == nodes ]]; then options+=(--exit-codes "$codes" all); else options+=("$target"); fi
+  "$O2LAB" exec --lab "$O2LAB_LAB" "${options[@]}" -- "$@" && return
+  code=$?
+  [[ $target != nodes ]] || failed=$(o2lab_nodes_with 1 "$codes")
+  o2lab_describe run '' "$failed" '' "$code" "$target" "$@"
+  return "$code"
 }
 
-expect() {
-  local seen line_end=$'\n'
-  [[ -n "$1" ]] || { printf 'expect: no text to look for; every output contains that: %s\n' "${*:2}" >&2; return 2; }
-  seen=$("${@:2}" 2>&1) || { printf '%s\n' "$seen" >&2; return 1; }
-  [[ "$seen" == *"$1"* ]] ||
-    { printf 'expected "%s", got: %s\n' "${1//$line_end/ / }" "${seen//$line_end/ / }" >&2; return 1; }
+o2lab_run() {
+  local - code
+  set +xT
+  "o2lab_do_$1" "${@:2}" && return
+  code=$?
+  o2lab_describe run '' '' '' "$code" "$@"
+  return "$code"
 }
 
-refuse() {
-  local seen code=0 line_end=$'\n' what='it succeeded'
-  seen=$("$@" 2>&1) || code=$?
-  # From 126 on the command was not found, a signal ended it, or the node was lost.
-  if ((code >= 126)); then what="it could not run (exit $code)"; elif ((code > 0)); then return 0; fi
-  printf 'expected a failure of "%s", but %s: %s\n' "$*" "$what" "${seen//$line_end/ / }" >&2
+o2lab_usage() {
+  printf 'usage: %s\n' "$1" >&2
+  return 2
+}
+
+o2lab_do_fault() { "$O2LAB" fault --lab "$O2LAB_LAB" "$@"; }
+o2lab_do_heal() { "$O2LAB" heal --lab "$O2LAB_LAB" "$@"; }
+
+o2lab_do_copy() {
+  local n target=${*: -1}
+  (($# >= 2)) || o2lab_usage 'copy SOURCE... TARGET' || return
+  [[ $target == nodes:* ]] || { "$O2LAB" cp --lab "$O2LAB_LAB" -- "$@" </dev/null; return; }
+  for ((n = 1; n <= O2LAB_NODES; n++)); do o2lab_do_copy "${@:1:$#-1}" "node$n:${target#nodes:}" || return; done
+}
+
+o2lab_do_expect_death() {
+  local candidates
+  (($# >= 3)) || o2lab_usage 'expect_death NODE[,NODE...] CAUSE SECONDS' || return
+  IFS=, builtin read -r -a candidates <<<"$1"
+  [[ $1 != *,* ]] || candidates+=(--one-of)
+  o2lab_do_fault expect-death "${candidates[@]}" --cause "$2" --by "$3s"
+}
+
+o2lab_do_expect_report() {
+  [[ $# == 1 && -n $1 ]] || o2lab_usage "expect_report 'TEXT' (one argument, not empty)" || return
+  o2lab_do_fault expect-report "--text=$1"
+}
+
+o2lab_do_expect_audit() {
+  [[ -n ${1-} && ($# == 1 || ($# == 2 && -n $2)) ]] || o2lab_usage "expect_audit NAME ['TEXT'] (TEXT not empty)" || return
+  o2lab_do_fault expect-audit "--audit=$1" ${2:+"--text=$2"}
+}
+
+# Runs a command with its output in the file $o2lab_output: a variable would hold all of it in memory. If the last node command
+# was `nodes`, then $o2lab_output.codes has the exit code of each node.
+o2lab_capture() {
+  : >|"$o2lab_output.codes"
+  { o2lab_captured_pid=$BASHPID && "$@"; } 2>&1 | command cat >|"$o2lab_output"
+  return "${PIPESTATUS[0]}"
+}
+
+# o2lab_contains TEXT FILE. TEXT may have several lines, which rules out grep.
+o2lab_contains() {
+  local LC_ALL=C block window=''
+  while IFS='' builtin read -r -N 65536 block || [[ -n $block ]]; do
+    ((${#window} <= ${#1})) || window=${window: -${#1}}
+    window+=$block
+    [[ $window != *"$1"* ]] || return 0
+  done <"$2"
   return 1
 }
 
-# Who looks at how a job ended answers for it: wait PID || true
+# Prints the start of a file as one line.
+o2lab_joined() {
+  local LC_ALL=C text
+  text=$(head -c 16384 "$1" | tr -d '\0')
+  printf '%s' "${text//$'\n'/ / }"
+}
+
+# The patterns of bug.toml and expected.toml match the messages that the next three functions print. Do not reword them.
+o2lab_expect() {
+  local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code=0
+  set +xT
+  if [[ -z ${1-} ]]; then
+    printf 'expect: no text to look for; every output contains that: %s\n' "${*:2}" >&2
+    o2lab_describe run '' '' '' 2 expect "$@"
+    return 2
+  fi
+  o2lab_capture "${@:2}" || o2lab_code=$?
+  if ((o2lab_code != 0)); then
+    command cat "$o2lab_output" >&2
+    o2lab_describe expect "$1" "$(o2lab_nodes_with 1 "$o2lab_output.codes")" "$o2lab_output" "$o2lab_code" "${@:2}"
+    return 1
+  fi
+  local n lacking='' shown=$o2lab_output
+  # A text that names a node is about the combined output.
+  if [[ -s $o2lab_output.codes && $O2LAB_NODES -gt 1 && $1 != *node[0-9]:* && $1 != *node[0-9][0-9]:* ]] &&
+    { [[ $2 == nodes ]] || ! LC_ALL=C grep -aqv '^node[0-9]*: ' "$o2lab_output"; }; then
+    for ((n = O2LAB_NODES; n >= 1; n--)); do
+      LC_ALL=C sed -n "s/^node$n: //p" "$o2lab_output" >|"$o2lab_output.node"
+      o2lab_contains "$1" "$o2lab_output.node" && continue
+      lacking="node$n $lacking" shown=$o2lab_output.lacking
+      mv -f "$o2lab_output.node" "$shown"
+    done
+    [[ -n $lacking ]] || return 0
+  elif o2lab_contains "$1" "$o2lab_output"; then
+    return 0
+  fi
+  printf 'expected "%s", got: %s\n' "${1//$'\n'/ / }" "$(o2lab_joined "$o2lab_output")" >&2
+  o2lab_describe expect "$1" "$lacking" "$shown" 0 "${@:2}"
+  return 1
+}
+
+o2lab_refuse() {
+  local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code=0
+  set +xT
+  o2lab_capture "$@" || o2lab_code=$?
+  local what='it succeeded' succeeded=''
+  # From 126 on the command was not found, a signal ended it, or the node was lost.
+  if ((o2lab_code >= 126)); then
+    what="it could not run (exit $o2lab_code)"
+  elif ((o2lab_code > 0)); then
+    succeeded=$(o2lab_nodes_with 0 "$o2lab_output.codes")
+    [[ -n $succeeded && -n $(o2lab_nodes_with 1 "$o2lab_output.codes") ]] || return 0
+    what="it succeeded on ${succeeded% }" o2lab_code=0
+  fi
+  printf 'expected a failure of "%s", but %s: %s\n' "$*" "$what" "$(o2lab_joined "$o2lab_output")" >&2
+  o2lab_describe refuse '' "$succeeded" "$o2lab_output" "$o2lab_code" "$@"
+  return 1
+}
+
+o2lab_wait_until() {
+  local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code
+  set +xT
+  # Without the seconds, "node1" would count as 0 s and its command would run on the host.
+  if (($# < 2)) || declare -F -- "$1" >/dev/null; then
+    o2lab_usage 'wait_until SECONDS COMMAND...' || o2lab_describe run '' '' '' 2 wait_until "$@"
+    return 2
+  fi
+  local o2lab_end=$((SECONDS + $1))
+  while true; do
+    o2lab_capture "${@:2}" && return
+    o2lab_code=$?
+    ((SECONDS < o2lab_end)) || break
+    sleep 0.2
+  done
+  printf 'waited %s s for: %s; last seen: ' "$1" "${*:2}" >&2
+  if [[ -n $(o2lab_joined "$o2lab_output") ]]; then command cat "$o2lab_output" && echo; else echo 'no output'; fi >&2
+  o2lab_describe wait_until "$1" "$(o2lab_nodes_with 1 "$o2lab_output.codes")" "$o2lab_output" "$o2lab_code" "${@:2}"
+  return 1
+}
+
+# A node command passes its stdin on, as ssh does, and would use up the lines of `while read`. So `read` records its stdin, and
+# o2lab_on leaves that one alone. O2LAB_SINGLE_READS has the lines whose `read` does not feed a loop.
+declare -A o2lab_loop_inputs=()
+read() {
+  local -
+  set +xT
+  # shellcheck disable=SC2162 # the caller chooses the options
+  builtin read "$@" || return
+  if [[ ${BASH_SOURCE[1]-} != "$0" || $O2LAB_SINGLE_READS != *" ${BASH_LINENO[0]} "* ]] && o2lab_identify_input; then
+    o2lab_loop_inputs[$o2lab_input]=1
+  fi
+}
+
+# Sets o2lab_input to a name for the open file on stdin. The same file that is opened again differs by its offset of 0.
+o2lab_identify_input() {
+  local info
+  [[ -e /proc/self/fdinfo/0 ]] && builtin mapfile -t -u 9 info 9</proc/self/fdinfo/0 || return
+  [[ ${info[3]-} == ino:* ]] || info[3]=$(stat -Lc %i /dev/stdin) # before Linux 5.14
+  o2lab_input="${info[2]} ${info[3]} $((${info[0]#pos:} > 0))"
+}
+
+# A script that checks the status of a job is responsible for its failure: wait PID || true
 wait() {
   builtin wait "$@" && return
   local o2lab_code=$? o2lab_job
-  for o2lab_job; do printf '0\t0\t%s\n' "$o2lab_job" >>"$O2LAB_FAILED"; done
+  for o2lab_job; do o2lab_note waited 0 0 "$o2lab_job"; done
   return "$o2lab_code"
 }
 
-# Notes a failure for runner/src/run/script_failure.cc: the line of the script, also where it stands in a function, the
-# exit code (0: the script answers for this line), the process, how much was printed by then, and the command's name.
-o2lab_failed() {
-  local code=$1 line=$2 depth=1
-  while [[ "${BASH_SOURCE[depth]:-$0}" != "$0" ]]; do ((++depth)); done
-  ((depth == 1)) || line=${BASH_LINENO[depth - 1]}
-  if ((BASHPID != $$)) && [[ -p /dev/stdout ]]; then
-    # In $(…), where bash has switched "set -e" off. A grep that finds nothing is an answer there.
-    ((depth > 1 || code > 1)) || return 0
-  elif [[ $- != *e* ]]; then
-    code=0 # after "set +e" the script looks at the status itself
-  fi
-  printf '%s\t%s\t%s\t%s\t%s\n' "$line" "$code" "$BASHPID" "$(stat -Lc %s /dev/stderr)" "${FUNCNAME[depth - 1]}" \
-    >>"$O2LAB_FAILED"
+# Appends one line with tabs between the fields. The fields are cut so that the line is written at once.
+o2lab_note() {
+  local LC_ALL=C field line=''
+  for field; do
+    field=${field:0:640}
+    field=${field//$'\t'/ }
+    line+=${field//$'\n'/$'\x1e'}$'\t'
+  done
+  printf '%s\n' "$line" >>"$O2LAB_NOTES"
 }
 
-exec {BASH_XTRACEFD}>>"$O2LAB_TRACE"
+# Sets o2lab_offset to the number of bytes that the script has printed.
+o2lab_log_offset() { IFS=$' \t' builtin read -r _ o2lab_offset </proc/self/fdinfo/250; }
+
+# The DEBUG trap: o2lab_before STATUS LINE. It keeps, for each depth of function calls, the line and text of the running command
+# and where its output starts. Bash runs no ERR trap for the `a` of `a && b`, so for the lines in O2LAB_AND_LINES this function
+# notes how each command ended.
+declare -A o2lab_noted=()
+o2lab_lines=() o2lab_commands=() o2lab_offsets=() o2lab_previous=(0 '' 0) o2lab_depth=0 o2lab_pid=$$
+o2lab_recent_offsets=() o2lab_count=0
+o2lab_before() {
+  local - depth=${#FUNCNAME[@]}
+  set +x
+  if ((BASHPID != o2lab_pid)); then
+    o2lab_pid=$BASHPID
+    [[ $O2LAB_AND_LINES != *[0-9]* ]] || trap : EXIT # so that this function sees the end of the subshell's last command
+  elif [[ $depth -le $o2lab_depth && $O2LAB_AND_LINES == *" ${o2lab_lines[depth]-0} "* ]]; then
+    o2lab_note_status "$1" "$depth" "$2"
+  fi
+  o2lab_previous=("${o2lab_lines[depth]-0}" "${o2lab_commands[depth]-}" "${o2lab_offsets[depth]-0}")
+  o2lab_log_offset
+  o2lab_depth=$depth o2lab_lines[depth]=$2 o2lab_commands[depth]=$BASH_COMMAND o2lab_offsets[depth]=$o2lab_offset
+  o2lab_recent_offsets[++o2lab_count % 16]=$o2lab_offset
+}
+
+# o2lab_note_status STATUS DEPTH NEXT_LINE
+o2lab_note_status() {
+  local line=${o2lab_lines[$2]-0} command=${o2lab_commands[$2]-}
+  [[ -z ${o2lab_noted["$line $1 $3 $command"]-} ]] || return 0
+  o2lab_noted["$line $1 $3 $command"]=1
+  o2lab_note ended "$line" "$1" "$BASHPID" "$command" "$3"
+}
+
+# The ERR trap: o2lab_failed STATUS LINE PIPESTATUS…. It notes the line of the script, also for a failure in a function of
+# another file. The status 0 means that the script checks the status of this line itself.
+o2lab_failed() {
+  local IFS=' ' code=$1 line=$2 depth=1 stages='' details=()
+  local running=("${o2lab_previous[@]}") # the DEBUG trap has run for this trap, too
+  while [[ "${BASH_SOURCE[depth]:-$0}" != "$0" ]]; do ((++depth)); done
+  if ((depth > 1)); then
+    local at=$((${#FUNCNAME[@]} - depth + 1))
+    line=${BASH_LINENO[depth - 1]} running=("${o2lab_lines[at]-0}" "${o2lab_commands[at]-}" "${o2lab_offsets[at]-0}")
+    [[ ${BASH_SOURCE[1]} != "${BASH_SOURCE[0]}" ]] || details=("${o2lab_details[@]}")
+  elif (($# > 3)); then
+    running[2]=${o2lab_recent_offsets[(o2lab_count + 18 - $#) % 16]-0} # the output of a pipeline starts with its first command
+  fi
+  ((running[0] == line)) || running[1]=''
+  if ((BASHPID != $$)) && [[ -p /dev/stdout ]]; then
+    # In $(…), where bash has switched "set -e" off. The status 1 of grep is an answer there, that of gzip is an error.
+    ((depth > 1 || code > 1)) || stages=${*:3}
+  elif [[ $- != *e* ]]; then
+    code=0
+  fi
+  o2lab_log_offset
+  o2lab_note failed "$line" "$code" "$BASHPID" "${running[1]}" "${running[2]}" "$o2lab_offset" "${FUNCNAME[depth - 1]}" \
+    "$stages" "${details[@]}"
+}
+
+exec 250>&2 251>>"$O2LAB_TRACE" # numbers that a script is unlikely to use
+BASH_XTRACEFD=251
 PS4='+ ${BASH_SOURCE[0]##*/}:$LINENO: '
-set -eE -o pipefail
-trap 'o2lab_failed "$?" "$LINENO"' ERR
+set -eET -o pipefail
+# The redirections keep the traps out of the trace. "$_" as the last argument keeps its value. With -T, the RETURN trap of a
+# function would also run after each function that it calls. A trap must be one line, or LINENO counts its lines, too.
+trap '{ o2lab_failed "$?" "$LINENO" "${PIPESTATUS[@]}"; } 251>/dev/null' ERR
+trap '{ case $BASH_COMMAND:${BASH_SOURCE-} in trap*RETURN*) set +T ;; *:"$0") o2lab_before "$?" "$LINENO" "$_" || : ;; esac; } 251>/dev/null' DEBUG
 set -x

@@ -293,6 +293,10 @@ by_hand() {
   check 'status: a node that stands still does not answer' status_has '^  node1  does not answer SSH: '
   kill -CONT "$pid"
   check 'status --json: the same' test "$(lab status --json | jq -r '.[0].nodes[] | .state' | tr '\n' ' ')" = 'on off '
+  check 'status --lab: that lab' grep -q '^  node1 ' <(lab status --lab "$(lab status --json | jq -r '.[0].id')")
+  # timeout runs its command in the background of the terminal. 137 would mean that only SIGKILL ended it.
+  env "${env_of_lab[@]}" script -qc "bash -c 'timeout -k 20 3 $O2LAB shell node1; echo code \$?'" /dev/null </dev/null >"$tmp/out" 2>&1 || true
+  check 'shell: SIGTERM ends it in the background of a terminal' grep -q 'code 124' "$tmp/out"
   answer=$(lab down)
   check 'down: tells of kernel reports' grep -q 'node2 reported: .*sysrq' <<<"$answer"
   clean 'by hand'
@@ -601,21 +605,30 @@ scripts() {
 node1 'echo one >/mnt/log && sync /mnt/log'
 fault cut node1 node2 --for 1s
 wait_until 30 node2 grep -q one /mnt/log
+copy "$(dirname "$0")/data" nodes:/run/
+while read -r name; do node1 "touch /mnt/$name"; done <"$(dirname "$0")/data"
+expect b nodes 'test -e /mnt/b && cat /run/data'
+refuse nodes test -e /mnt/c
+node1 test -e /mnt/c && node2 false
+expect_report 'WARNING in example'
+node2 'printf "%s\n" "<4>WARNING: CPU: 0 PID: 1 at a.c:1 example+0x1/0x2" >/dev/kmsg'
 fault kill node1
 expect one node2 cat /mnt/log
 E
+  printf 'a\nb\n' >"$tmp/data"
   printf '# Nodes: 2\nnode1 true\nnode2 "echo no such thing; false"\nnode1 true\n' >"$tmp/fails.sh"
   printf '# Nodes: 2\nsleep 300\n' >"$tmp/stays.sh"
   limit=200 lab run "$tmp/works.sh" --results "$results" >"$results.out" 2>"$results.err" || code=$?
   code_is 'a script that works: 0' 0 "$code"
+  check 'a script that works: its warning' grep -q '^warning .*works.sh:9: node1 test -e /mnt/c failed before &&' "$results.out"
   code=0
   limit=200 lab run "$tmp/fails.sh" --bundles 0 --results "$results" >"$results.out" 2>"$results.err" || code=$?
   code_is 'a script that fails: 1' 1 "$code"
   check 'a script that fails: its line' grep -q 'fails.sh:3' "$results.out"
   check 'a script that fails: the page links its output' grep -q 'href="[^"]*/steps.log"' "$results/latest/index.html"
-  check 'a script that fails: its last words' grep -q 'ended with 1: no such thing' "$results.out"
+  check 'a script that fails: its last words' grep -q 'failed with exit 1: no such thing$' "$results.out"
   start run "$tmp/stays.sh"
-  until_true 60 pgrep -f "$results.*/steps.sh" >/dev/null
+  until_true 60 pgrep -f "^bash $tmp/stays.sh" >/dev/null
   kill -INT "$pid"
   wait_exit 20
   code_is 'a script and Ctrl-C: 130' 130 "$code"

@@ -96,6 +96,7 @@ std::vector<Place> places_of(StackChoice& choice) {
 
 /// Registers the cases that patterns such as Fencing.*/dlm mean.
 void add_cases_named_by(const std::vector<std::string>& patterns) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): add_case() changes the original
   const std::vector<RegisteredCase> cases = all_cases();
   for (const std::string& pattern : patterns) {
     if (pattern.find('/') == std::string::npos) continue;
@@ -153,16 +154,21 @@ std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std
     add_cases_named_by(patterns);
     return patterns;
   }
+  const bool names_file_system = !choice.file_systems.empty();
   const std::vector<Place> places = places_of(choice);
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): add_case() changes the original
   const std::vector<RegisteredCase> cases = all_cases();
   std::vector<std::string> names;
   for (const std::string& pattern : patterns.empty() ? std::vector<std::string>{"*"} : patterns) {
     std::string refusal =
         "no case of that name runs on this stack and file system: `list --stack` shows those that do";
     bool found = false;
-    for (const Place& place : places)
+    for (const Place& asked : places)
       for (const RegisteredCase& one : cases) {
-        const bool named = pattern == one.full_name() || pattern == one.full_name() + place.suffix();
+        const bool named = pattern == one.full_name() || pattern == one.full_name() + asked.suffix();
+        // Without --fs, a case that is named in full keeps its file system.
+        const Place own{asked.stack, one.spec.file_system};
+        const Place& place = named && !names_file_system && own.is_home_of(one.spec) ? own : asked;
         if (named && !why_not(one.spec, place).empty()) {
           refusal = why_not(one.spec, place);
         } else if (named || (says_it_is_for(one.spec, place) && pattern_matches(pattern, one.full_name()))) {

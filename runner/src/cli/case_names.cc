@@ -12,6 +12,7 @@
 #include "base/installed.h"
 #include "base/nearest_name.h"
 #include "caseapi/case_spec.h"
+#include "run/script_case.h"
 
 namespace o2lab {
 
@@ -60,10 +61,11 @@ std::string meant_by(const std::string& typed) {
 }  // namespace
 
 void expand_suites(std::vector<std::string>& patterns) {
-  for (std::string& pattern : patterns)
-    if (std::ranges::any_of(all_cases(),
-                            [&](const RegisteredCase& one) { return one.spec.suite == pattern; }))
+  for (std::string& pattern : patterns) {
+    const auto is_in_suite = [&](const RegisteredCase& one) { return one.spec.suite == pattern; };
+    if (std::ranges::any_of(all_cases(), is_in_suite) || std::ranges::any_of(invalid_scripts(), is_in_suite))
       pattern += ".*";
+  }
 }
 
 void refuse_case_name(const std::string& pattern) {

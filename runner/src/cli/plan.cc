@@ -108,6 +108,7 @@ void add_cases(NightPlan& plan, const PlanOptions& options) {
     PlanOptions of_leg = options;
     of_leg.selection = leg.selection;
     of_leg.run.flavour = leg.kernel;
+    refuse_invalid_scripts(of_leg);
     std::vector<const RegisteredCase*> cases;
     for (const RegisteredCase& one : all_cases()) {
       const std::string& flavour = flavour_in(one.spec, leg.kernel);

@@ -27,7 +27,15 @@ void refuse_unknown(const std::vector<std::string>& patterns) {
       refuse_case_name(pattern);
 }
 
+void refuse_invalid_scripts(const CaseChoice& asked) {
+  for (const RegisteredCase& one : invalid_scripts())
+    if (is_wanted(asked, one))
+      fail(ErrorKind::input, "{} is selected, but cannot be loaded: fix or remove {}", one.full_name(),
+           one.spec.file);
+}
+
 static void check_scripts(const CaseChoice& asked, const fs::path& repository) {
+  refuse_invalid_scripts(asked);
   for (const RegisteredCase& one : all_cases()) {
     if (!one.spec.file.ends_with(".sh") || !is_wanted(asked, one)) continue;
     const auto check_kernel = [&](const char* key, const std::string& kernel) {

@@ -23,6 +23,9 @@ void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector
 /// script names a kernel or topology that does not exist.
 void choose_cases(CaseChoice& asked, const RunOptions& run);
 
+/// Throws an input error if a script of cases/ would be selected but cannot be loaded: a run without it could
+/// pass.
+void refuse_invalid_scripts(const CaseChoice& asked);
 /// Throws an input error if a pattern matches no case.
 void refuse_unknown(const std::vector<std::string>& patterns);
 /// True if the case should run. A case that is named in full always runs, others only if they are in the

@@ -16,7 +16,7 @@
 #include "cli/schedule_file.h"
 #include "cluster/topology.h"
 #include "run/script_case.h"
-#include "run/script_failure.h"
+#include "run/script_syntax.h"
 #include "suite/suite_image.h"
 #include "suite/suite_report.h"
 #include "trials/expected_failures.h"
@@ -117,7 +117,7 @@ std::string expected(const fs::path& file) {
 std::string script(const fs::path& file) {
   const CaseSpec spec = script_spec(file, read_text(file));
   return fmt::format("{} {} {} {}", spec.nodes, spec.guards, spec.kernels.size(),
-                     ignored_result(read_text(file)));
+                     parse_script(read_text(file)).ignored_negation);
 }
 
 std::string schedule(const fs::path& file) {

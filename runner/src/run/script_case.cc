@@ -12,36 +12,24 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/paths.h"
-#include "base/process.h"
-#include "base/trimmed.h"
 #include "base/user_text.h"
-#include "base/valid_text.h"
 #include "caseapi/case_stacks.h"
 #include "run/lab_control.h"
 #include "run/lab_record.h"
-#include "run/script_failure.h"
+#include "run/script_files.h"
+#include "run/script_header.h"
+#include "run/script_run.h"
 
 namespace o2lab {
 
 namespace {
 
 constexpr int kDefaultTimeout = 900;  ///< seconds that a script may take
-constexpr const char* kCopy = "steps.sh";
-constexpr const char* kTrace = "steps.trace";
-constexpr const char* kFailed = "steps.failed";
-constexpr const char* kLog = "steps.log";
+/// Later commands are still named in failures, but not in the timeline, which is kept in memory.
+constexpr int kMaxTimelineSteps = 10000;
 
-std::string lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
-/// One "# Key: value" line of the header.
-struct Entry {
-  std::string key, value;
-  std::string place;  ///< file:line
-
+/// A setting with the parsers for its value.
+struct Entry : ScriptSetting {
   int number(int least, int most) const {
     int out = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
@@ -85,7 +73,7 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
       {"kernels", [](CaseSpec& spec, const Entry& e) { spec.kernels = e.kernels(); }},
       {"ready",
        [](CaseSpec& spec, const Entry& e) {
-         const std::optional<Ready> ready = ready_named(lower(e.value));
+         const std::optional<Ready> ready = ready_named(lower_case(e.value));
          if (!ready)
            fail(ErrorKind::input,
                 "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed", e.place,
@@ -94,91 +82,62 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
        }},
       {"mode",
        [](CaseSpec& spec, const Entry& e) {
-         if (lower(e.value) != "disk" && lower(e.value) != "user")
+         if (lower_case(e.value) != "disk" && lower_case(e.value) != "user")
            fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.place, e.value);
-         spec.heartbeat_mode = lower(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
+         spec.heartbeat_mode = lower_case(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
          if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = "10";
        }},
       {"stack",
        [](CaseSpec& spec, const Entry& e) {
-         spec.any_stack = lower(e.value) == "any";
+         spec.any_stack = lower_case(e.value) == "any";
          if (spec.any_stack) return;
-         spec.stack = lower(e.value);
+         spec.stack = lower_case(e.value);
          if (const std::string wrong = stack_error(spec.stack, "ocfs2"); !wrong.empty())
            fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, wrong);
        }},
       {"fs",
        [](CaseSpec& spec, const Entry& e) {
-         OnFileSystem(lower(e.value))(spec);
+         OnFileSystem(lower_case(e.value))(spec);
          if (const std::string wrong = stack_error("dlm", spec.file_system); !wrong.empty())
            fail(ErrorKind::input, "{}: Fs: {}", e.place, wrong);
        }},
       {"selection",
        [](CaseSpec& spec, const Entry& e) {
-         if (lower(e.value) != "lab-test" && lower(e.value) != "nightly")
+         if (lower_case(e.value) != "lab-test" && lower_case(e.value) != "nightly")
            fail(ErrorKind::input, "{}: Selection: \"{}\": use lab-test or nightly", e.place, e.value);
-         spec.selection = lower(e.value) == "nightly" ? Selection::nightly : Selection::ci;
+         spec.selection = lower_case(e.value) == "nightly" ? Selection::nightly : Selection::ci;
        }},
       {"timeout", [](CaseSpec&, const Entry& e) { e.number(1, 86400); }},
   };
   return all;
 }
 
-/// Returns the settings from the comments at the beginning of a script.
-std::vector<Entry> header_of(const fs::path& script, std::string_view text) {
-  std::vector<Entry> out;
-  int number = 0;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    const std::string line = trimmed(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-    ++number;
-    if (line.empty()) continue;
-    if (line.front() != '#') break;
-    const size_t colon = line.find(':');
-    if (colon == std::string::npos) continue;
-    const std::string key = trimmed(std::string_view(line).substr(1, colon - 1));
-    if (keys().count(lower(key)) > 0)
-      out.push_back({key, trimmed(std::string_view(line).substr(colon + 1)),
-                     fmt::format("{}:{}", script.native(), number)});
-    // "Node: 3" would count as a plain comment, and the script would run on the default number of nodes.
-    else if (keys().count(lower(key) + "s") > 0)
-      fail(ErrorKind::input, "{}:{}: {}: write {}s", script.native(), number, key, key);
-  }
-  return out;
-}
-
-Duration timeout_of(const fs::path& script) {
-  for (const Entry& one : header_of(script, read_text(script)))
-    if (lower(one.key) == "timeout") return std::chrono::seconds(one.number(1, 86400));
+Duration timeout_of(const ScriptHeader& header) {
+  for (const ScriptSetting& one : header.settings)
+    if (one.key == "Timeout") return std::chrono::seconds(Entry{one}.number(1, 86400));
   return std::chrono::seconds(kDefaultTimeout);
 }
 
-/// Adds the commands of the script to the timeline, from the trace that bash writes.
-class Trace {
- public:
-  Trace(fs::path file, Lab& lab) : file_(std::move(file)), lab_(lab) {}
+/// Returns the stack of a script. One that names only a file system gets the first stack that mounts it.
+std::string stack_of_script(const CaseSpec& spec) {
+  if (spec.stack.empty() && spec.file_system != "ocfs2" && spec.heartbeat_mode != HeartbeatMode::user)
+    for (const StackRow& row : stacks())
+      if (stack_error(row.name, spec.file_system).empty() &&
+          has_pacemaker(row.mounted) == has_pacemaker(spec.ready))
+        return row.name;
+  return stack_in(spec);
+}
 
-  void follow() {
-    const std::string all = read_file_or_empty(file_);
-    for (size_t end = all.find('\n', read_); end != std::string::npos; end = all.find('\n', read_)) {
-      const std::string line = all.substr(read_, end - read_);
-      read_ = end + 1;
-      // "+ steps.sh:12: node1 sync"; lines with more + signs or another file belong to helper functions.
-      const std::string mark = fmt::format("+ {}:", kCopy);
-      if (!line.starts_with(mark)) continue;
-      last_ = "line " + one_line(line.substr(mark.size()));
-      lab_.step(last_);
-    }
-  }
-  const std::string& last() const { return last_; }
+void refuse_ignored_negation(const fs::path& file, std::string_view text) {
+  if (const int line = parse_script(text).ignored_negation; line > 0)
+    fail(ErrorKind::input, "{}:{}: bash ignores the result of `! COMMAND`: write `refuse COMMAND`",
+         file.native(), line);
+}
 
- private:
-  const fs::path file_;
-  Lab& lab_;
-  size_t read_ = 0;
-  std::string last_;
-};
+std::vector<RegisteredCase>& invalid_script_list() {
+  static std::vector<RegisteredCase> all;
+  return all;
+}
 
 std::string lab_id() {
   for (const LabRecord& lab : running_labs())
@@ -196,39 +155,28 @@ std::set<int> dead_nodes(Lab& lab, size_t since) {
 
 void run_script(Lab& lab) {
   const fs::path script = lab.spec().file;
-  const fs::path dir = lab.cluster().plan().log_dir;
-  write_file(dir / kCopy, read_text(script));
-  for (const char* left : {kTrace, kFailed, kLog}) fs::remove(dir / left);
+  const ScriptHeader header = read_header(script, parse_script(read_text(script)));
+  for (const Finding& warning : header.warnings) lab.record().warn(warning);
   const LabControl control(lab.cluster().plan().runtime_dir, lab);
-  const Duration limit = timeout_of(script);
   const size_t begin = lab.events().position();
-  Process process = Process::start({.argv = {"bash", (dir / kCopy).native()},
-                                    .env = {{"BASH_ENV", (repository_root() / "lab/steps.bash").native()},
-                                            {"O2LAB", fs::read_symlink("/proc/self/exe").native()},
-                                            {"O2LAB_ROOT", repository_root().native()},
-                                            {"O2LAB_LAB", lab_id()},
-                                            {"O2LAB_NODES", std::to_string(lab.cluster().size())},
-                                            {"O2LAB_TRACE", (dir / kTrace).native()},
-                                            {"O2LAB_FAILED", (dir / kFailed).native()}},
-                                    .out = dir / kLog});
-  Trace trace(dir / kTrace, lab);
-  std::optional<ExitStatus> status;
-  try {
-    lab.wait_until(script.filename().native() + " to end", limit, [&] {
-      status = process.poll();
-      trace.follow();
-      return Seen{status.has_value(), trace.last()};
-    });
-  } catch (const Error&) {
-    process.stop_group(5s);
-    throw;
-  }
-  // Before what still runs in the background is stopped, and prints about that.
-  const std::optional<ScriptFailure> failure =
-      script_failure(read_file_or_empty(dir / kFailed), process.pid(), status->ok(), dead_nodes(lab, begin));
-  if (!status->ok() || failure)
-    lab.record().fail(FailureClass::expectation, finding_of(script, dir / kLog, failure, *status));
-  process.stop_group(5s);
+  int steps = 0;
+  ScriptRun run({.script = script,
+                 .log_dir = lab.cluster().plan().log_dir,
+                 .program = fs::read_symlink("/proc/self/exe"),
+                 .lab_id = lab_id(),
+                 .nodes = lab.cluster().size(),
+                 .on_step = [&](const std::string& step) {
+                   if (steps == kMaxTimelineSteps) return lab.record().set_step(step);
+                   ++steps;
+                   lab.step(step);
+                 }});
+  lab.wait_until(script.filename().native() + " to end", timeout_of(header), [&] {
+    const bool ended = run.poll();
+    return Seen{ended, lab.record().step()};
+  });
+  if (const std::optional<Finding> failure = run.failure(dead_nodes(lab, begin)))
+    lab.record().fail(FailureClass::expectation, *failure);
+  for (const Finding& warning : run.warnings()) lab.record().warn(warning);
 }
 
 }  // namespace
@@ -263,10 +211,11 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   spec.line = 1;
   spec.real_time = true;  // the script uses the host's clock
   spec.guards = "the steps of " + script.filename().native() + " succeed";
-  for (const Entry& one : header_of(script, text)) keys().at(lower(one.key))(spec, one);
+  for (const ScriptSetting& one : read_header(script, parse_script(text)).settings)
+    keys().at(lower_case(one.key))(spec, Entry{one});
   if (!spec.stack.empty() || spec.file_system != "ocfs2") {
     try {
-      put_on_stack(spec, stack_in(spec), std::string(spec.file_system));
+      put_on_stack(spec, stack_of_script(spec), std::string(spec.file_system));
     } catch (const Error& error) {
       fail(ErrorKind::input, "{}: {}", script.native(), error.what());
     }
@@ -280,7 +229,7 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   return spec;
 }
 
-std::string register_script(const fs::path& script, const std::string& suite, std::string name) {
+CaseSpec load_script(const fs::path& script) {
   std::error_code error;
   if (!fs::is_regular_file(script, error)) fail(ErrorKind::input, "{}: no such script", script.native());
   const std::string text = read_text(script);
@@ -290,10 +239,15 @@ std::string register_script(const fs::path& script, const std::string& suite, st
   if (text.find_first_of(std::string_view("\r\0", 2)) != std::string::npos)
     fail(ErrorKind::input, "{}: it has a CR within a line, or a NUL: save it as UTF-8 with LF",
          script.native());
-  if (const int line = ignored_result(text); line > 0)
-    fail(ErrorKind::input, "{}:{}: bash ignores the result of `! COMMAND`: write `refuse COMMAND`",
-         script.native(), line);
-  CaseSpec spec = script_spec(fs::absolute(script), text);
+  refuse_ignored_negation(script, text);
+  for (const ScriptFile& file : files_beside(script, text))
+    if (const fs::path path = script.parent_path() / file.name; file.sourced)
+      refuse_ignored_negation(path, read_text(path));
+  return script_spec(fs::absolute(script), text);
+}
+
+std::string register_script(const fs::path& script, const std::string& suite, std::string name) {
+  CaseSpec spec = load_script(script);
   spec.suite = suite;
   if (suite == "Bug") spec.selection = Selection::nightly;
   spec.name = name.empty() ? camel_case(script.stem().native()) : std::move(name);
@@ -315,17 +269,27 @@ void register_scripts_of(const fs::path& repository) {
     for (const fs::directory_entry& entry : fs::directory_iterator(cases, none))
       if (entry.path().extension() == ".sh") found.emplace_back(entry.path(), "Script");
     for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", none))
-      if (fs::exists(entry.path() / kCopy, none)) found.emplace_back(entry.path() / kCopy, "Bug");
+      if (fs::exists(entry.path() / kScriptName, none)) found.emplace_back(entry.path() / kScriptName, "Bug");
   }
   std::sort(found.begin(), found.end());
   for (const auto& [file, suite] : found) {
+    const std::string name =
+        camel_case((suite == "Bug" ? file.parent_path().filename() : file.stem()).native());
     try {
-      register_script(file, suite,
-                      suite == "Bug" ? camel_case(file.parent_path().filename().native()) : std::string());
+      register_script(file, suite, name);
     } catch (const Error& error) {
       fmt::print(stderr, "o2lab: left out: {}\n", error.what());
+      CaseSpec& invalid = invalid_script_list().emplace_back().spec;
+      invalid.suite = suite;
+      invalid.name = name;
+      invalid.file = file;
+      if (suite == "Bug") invalid.selection = Selection::nightly;
     }
   }
+}
+
+const std::vector<RegisteredCase>& invalid_scripts() {
+  return invalid_script_list();
 }
 
 }  // namespace o2lab

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/fd.h"
 #include "caseapi/case_spec.h"
@@ -13,11 +14,15 @@ namespace o2lab {
 /// line, and all are optional:
 ///
 ///   # Guards: a file keeps its name when its node dies after fsync
-///   # Nodes: 2              the same way: Volumes, Format, Topology, Kernel,
-///                           Kernels, Ready, Mode, Selection and Timeout
+///   # Nodes: 2              the same way: Volumes, Format, Topology, Kernel, Kernels,
+///                           Ready, Mode, Stack, Fs, Selection and Timeout
 ///
 /// The script runs on the host; lab/steps.bash defines the commands that it can use.
 CaseSpec script_spec(const fs::path& script, std::string_view text);
+
+/// Reads a script and returns its script_spec(). Throws an input error for a script that bash would misread,
+/// or in which bash would ignore a `! COMMAND`.
+CaseSpec load_script(const fs::path& script);
 
 /// Registers the script as a case of this program and returns its full name: Script.NAME, with NAME from the
 /// file name, unless `suite` and `name` are given. Throws an input error with file and line.
@@ -27,6 +32,8 @@ std::string register_script(const fs::path& script, const std::string& suite = "
 /// Registers all scripts in case_folders(): cases/NAME.sh as Script.NAME, cases/bugs/ID/steps.sh as
 /// Bug.ID. Names invalid ones on stderr and skips them.
 void register_scripts_of(const fs::path& repository);
+/// The scripts that register_scripts_of() has skipped, with the names that they would have and no body.
+const std::vector<RegisteredCase>& invalid_scripts();
 
 /// Converts text to a part of a case name: "lost-append" to "LostAppend".
 std::string camel_case(std::string_view text);

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Splits the text of a bash script into words and operators, for the parser in script_syntax.cc.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace o2lab {
+
+/// Accepts any text. An unterminated quote or here-document extends to the end.
+class ScriptLexer {
+ public:
+  /// `parse_substitution` consumes the commands of a `$(…)`, `<(…)` or backquote, up to its closing
+  /// character.
+  ScriptLexer(std::string_view text, std::function<void()> parse_substitution);
+
+  size_t position() const { return at_; }
+  bool at_end() const { return at_ >= text_.size(); }
+  /// The line of a position, from 1.
+  int line_of(size_t position) const;
+  /// The end of the last word or operator.
+  size_t token_end() const { return token_end_; }
+  /// The text from `start` to token_end().
+  std::string text_from(size_t start) const;
+  /// The comments that have a line to themselves, by line number.
+  const std::map<int, std::string>& comments() const { return comments_; }
+
+  /// Skips blanks and a comment, but not the end of the line.
+  void skip_blanks();
+  /// Also skips line ends, and the here-documents that follow them.
+  void skip_lines();
+  /// These skip blanks first. The take_*() functions consume nothing else if there is no match.
+  bool next_is(std::string_view characters);
+  bool take(std::string_view characters);
+  std::string_view next_keyword();
+  bool take_keyword(std::string_view keyword);
+  /// Returns a word with its quotes; empty if an operator is next.
+  std::string take_word();
+  /// Returns the operator of a redirection, such as "2>", and sets `target`; empty if none is next.
+  std::string take_redirection(std::string& target);
+  /// Consumes `((…))` or `[[ … ]]`.
+  bool take_test();
+  /// Consumes one character, to get past a syntax error.
+  void skip_character() { advance(1); }
+
+ private:
+  struct HereDocument {
+    std::string delimiter;
+    bool strips_tabs, expands;
+  };
+  char peek(size_t ahead = 0) const { return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0'; }
+  void advance(size_t count);
+  void scan_character();
+  void scan_in_quotes();
+  void scan_until(char close, char open = '\0');
+  void skip_quote(bool has_escapes);
+  void skip_here_document(const HereDocument& document);
+  /// Runs `scan` with the text cut off at `end`.
+  void within(size_t end, const std::function<void()>& scan);
+
+  std::string_view text_;
+  const std::function<void()> parse_substitution_;
+  std::vector<size_t> line_starts_{0};
+  size_t at_ = 0, token_end_ = 0;
+  int depth_ = 0;
+  std::vector<HereDocument> here_documents_;
+  std::map<int, std::string> comments_;
+};
+
+}  // namespace o2lab
