@@ -72,6 +72,23 @@ printf '# Node: 3\nnode1 true\n' >"$tmp/header.sh"
 refused 'run: a script that is not there' 2 'none\.sh: no such script' run "$tmp/none.sh"
 refused 'run: a script with CR alone as line end' 2 'save it as UTF-8 with LF' run "$tmp/dos.sh"
 refused 'run: a script whose header is wrong' 2 'header\.sh:1: Node: write Nodes' run "$tmp/header.sh"
+mkdir "$tree/cases"
+cp "$tmp/header.sh" "$tree/cases/invalid.sh"
+for command in run 'run Script' plan; do
+  got=0
+  # shellcheck disable=SC2086 # a command with its argument
+  lab $command >"$tmp/out" 2>"$tmp/err" </dev/null || got=$?
+  check "$command: a selected script of cases/ that cannot be loaded" \
+    test "$got" = 2 -a -n "$(grep 'Script\.Invalid is selected, but cannot be loaded' "$tmp/err")"
+done
+cat >"$tmp/with-files.sh" <<'SCRIPT'
+copy "$(dirname "$0")/steps.txt" "$(dirname "$0")/absent" node1:/root/
+SCRIPT
+lab new-bug with-files --from-script "$tmp/with-files.sh" >"$tmp/out" 2>"$tmp/err"
+check 'new-bug: copies the files beside the script' cmp "$tmp/steps.txt" "$tree/cases/bugs/with-files/steps.txt"
+check 'new-bug: names those that it lacks' grep -q 'absent: not copied' "$tmp/err"
+rm -r "$tree/cases"
+refused 'status --lab: no such lab' 2 'no lab' status --lab none
 # Its kernel is not there, so no node boots.
 got=0
 lab run Connections.LinksComeAndGoWhileConnectionsDo --kernel lab --results "$tmp/results" --no-skips >"$tmp/out" 2>"$tmp/err" </dev/null || got=$?

@@ -7,6 +7,7 @@
 #include "base/user_text.h"
 #include "cli/command.h"
 #include "run/script_case.h"
+#include "run/script_files.h"
 
 namespace o2lab {
 
@@ -78,6 +79,22 @@ std::string filled(std::string text, const std::string& name) {
   return text;
 }
 
+/// Copies the files beside the script that it uses, and names those that cannot be copied.
+void copy_script_files(const fs::path& script, std::string_view steps, const fs::path& dir) {
+  for (const ScriptFile& used : files_beside(script, steps)) {
+    std::error_code error;
+    if (used.missing.empty()) {
+      fs::create_directories((dir / used.name).parent_path(), error);
+      fs::copy_file(script.parent_path() / used.name, dir / used.name, error);
+    }
+    if (used.missing.empty() && !error)
+      fmt::print("{}\n", (dir / used.name).native());
+    else
+      fmt::print(stderr, "o2lab: {}: not copied, although the script uses it: {}\n", used.name,
+                 error ? error.message() : used.missing);
+  }
+}
+
 }  // namespace
 
 static int run_new_bug(const NewBugOptions& options) {
@@ -88,7 +105,7 @@ static int run_new_bug(const NewBugOptions& options) {
   std::string steps;
   if (!options.script.empty()) {
     steps = read_text(options.script);
-    script_spec(options.script, steps);  // reports an invalid header before anything is written
+    load_script(options.script);  // reports an invalid script before anything is written
   }
   std::error_code error;
   fs::create_directories(dir, error);
@@ -98,6 +115,7 @@ static int run_new_bug(const NewBugOptions& options) {
     write_file(dir / "case.cc", filled(kCase, camel_case(id)));
   else
     write_file(dir / "steps.sh", steps, 0755);
+  if (!options.script.empty()) copy_script_files(options.script, steps, dir);
   fmt::print(
       "{0}/bug.toml\n{0}/{2}\nFill in what says TODO, then: {3}{4} repro {1}\n"
       "With a fix beside them: {4} repro {1} --both\n",

@@ -173,6 +173,10 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, co
   if (!why.empty())
     fmt::print(stderr, "o2lab: the bundle lacks its own program ({}): the case runs as this one has it\n",
                why);
+  for (const auto& piece : manifest.at("pieces"))
+    if (const std::string name = piece.at("name"); name.starts_with("cases/") && piece.contains("missing"))
+      fmt::print(stderr, "o2lab: the bundle lacks {}, which its script uses: {}\n", one_line(name),
+                 one_line(piece.value("missing", "")));
   // Topologies and builds are then looked up in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
   require_host(options.results);

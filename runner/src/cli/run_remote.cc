@@ -19,6 +19,7 @@
 #include "base/shell_words.h"
 #include "base/supervisor.h"
 #include "base/temporary_dir.h"
+#include "base/user_text.h"
 #include "base/valid_text.h"
 #include "cli/inputs.h"
 #include "cli/make_ready.h"
@@ -31,6 +32,7 @@
 #include "run/case_library.h"
 #include "run/host_info.h"
 #include "run/kernel_choice.h"
+#include "run/script_files.h"
 #include "vm/clock_library.h"
 
 extern char** environ;
@@ -247,6 +249,13 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
     if (args[i].ends_with(".sh") && fs::is_regular_file(args[i], none)) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(args[i]).filename();
       out.files[sent] = args[i];
+      for (const ScriptFile& used : files_beside(args[i], read_text(args[i]))) {
+        if (used.missing.empty())
+          out.files[sent.parent_path() / used.name] = fs::path(args[i]).parent_path() / used.name;
+        else
+          fmt::print(stderr, "o2lab: {}: not sent, although {} uses it: {}\n", used.name, args[i],
+                     used.missing);
+      }
       out.words.push_back(sent);
       continue;
     }

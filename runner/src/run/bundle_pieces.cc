@@ -17,6 +17,7 @@
 #include "judge/lock_state.h"
 #include "run/case_bundle.h"
 #include "run/case_library.h"
+#include "run/script_files.h"
 #include "vm/clock_library.h"
 #include "vm/memory_dump.h"
 
@@ -95,7 +96,8 @@ class Pieces {
       file("bin/cases/" + library.filename().native(), library);
   }
 
-  /// Adds the script of a script case where register_scripts_of() finds it under the same name.
+  /// Adds the script of a script case where register_scripts_of() finds it under the same name, and the files
+  /// beside it that it uses.
   void script() {
     const fs::path ran = source_.case_dir / "steps.sh";
     const RegisteredCase* known = find_case(source_.result->full_name());
@@ -104,6 +106,13 @@ class Pieces {
     const fs::path from = known->spec.file;
     const fs::path folder = source_.result->suite == "Bug" ? "bugs" / from.parent_path().filename() : "";
     file(("cases" / folder / from.filename()).native(), ran);
+    for (const ScriptFile& used : files_beside(from, read_file(ran))) {
+      const fs::path name = "cases" / folder / used.name, path = from.parent_path() / used.name;
+      if (used.missing.empty())
+        out_.push_back({name, path, {}, "", ::access(path.c_str(), X_OK) == 0 ? 0755U : 0644U});
+      else
+        gone(name, used.missing);
+    }
     file("lab/steps.bash", source_.repository / "lab/steps.bash");
   }
 
