@@ -85,7 +85,7 @@ result_json() { # DIR
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
     --argjson memory_mib "$(least_memory)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
-    --argjson patches "$(patches_json)" --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" \
+    --slurpfile patch_list <(patches_json) --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" \
     --argjson parts "$(parts_whole | jq -R . | jq -s .)" \
     --argjson found_parts "$(parts_found "$src" | jq -R . | jq -s .)" \
     --argjson missing_fixes "$(fixes_missing | jq -R . | jq -s .)" \
@@ -95,7 +95,8 @@ result_json() { # DIR
     --argjson modules "$(find "$1/modules" -name '*.ko' | LC_ALL=C sort | while IFS= read -r file; do
       jq -n --arg name "${file#"$1/modules/"}" --arg build_id "$(build_id "$file")" '{$name, $build_id}'
     done | jq -s .)" \
-    '{$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
+    '$patch_list[0] as $patches |
+    {$flavour, $hash, $release, $memory_mib, source: {$kind, $path, $base, $version, $recorded}, $series, $patches, $parts,
       without: ([$without | scan("\\S+")] - [$patches[] | select(.origin == "fixes").name | split("-")[0]]),
       not_built: [$not_built | scan("\\S+")], $found_parts, $missing_fixes, $fragments, $compiler, $modules}'
 }
