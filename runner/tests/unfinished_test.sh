@@ -46,6 +46,10 @@ for run in interrupted killed; do
   check "$run: the page is not green" grep -qs '<header class="fail">' "runs/$run/index.html"
 done
 
+mkdir -p edited/no-progress
+cp runs/interrupted/results.json edited/no-progress
+answers 1 'the run did not finish' report edited/no-progress
+
 edited passed errors '.[2:4][].case += {verdict: "error", failure_class: "INFRA", seed: 0}' # the first round
 answers 1 '^2 passed, 2 failed' merge edited/errors --results merged
 edited filtered filter '.[0].asked.args |= map(sub("(?<flag>--gtest_filter=).*"; "\(.flag)*")) | .[:-1]'

@@ -29,7 +29,7 @@ std::vector<RunPart> parts_of(const RunResult& run) {
 
 std::string leg_of(const CaseResult& result) {
   const std::string folder = result.folder();
-  const size_t at = folder.rfind('@');
+  const size_t at = folder.find('@');  // the name of a leg can have one too: stock@none
   return at == std::string::npos ? "" : folder.substr(at + 1);
 }
 

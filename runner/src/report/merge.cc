@@ -130,7 +130,10 @@ class Merger {
     run.statistics = {};
     run.unmet.clear();
     for (const MergePart& part : parts_) add(part);
-    if (expected_.empty()) expected_ = cases_asked_of(parts_);
+    if (expected_.empty()) {
+      add_absent_shards();
+      expected_ = cases_asked_of(parts_);
+    }
     add_lost_cases();
     if (!out_.lost.empty())
       unfinished_.push_back(fmt::format("cases with lost results: {}", out_.lost.size()));
@@ -189,6 +192,20 @@ class Merger {
     CaseResult& lost = out_.run.cases.emplace_back(lost_case(name, why, out_.run.started));
     lost.dir = leg.empty() ? folder : folder + "@" + leg;
     return lost;
+  }
+
+  /// A part of a plan records only its own cases, so only the plan can show what an absent shard had to run.
+  void add_absent_shards() {
+    std::map<std::string, std::set<int>> shards;  // by leg
+    for (const MergePart& part : parts_) shards[key_of(part)].insert(part.asked.shard.index);
+    for (const MergePart& part : parts_) {
+      const auto of_leg = shards.extract(key_of(part));
+      if (!of_leg || part.asked.plan.empty() || std::ssize(of_leg.mapped()) >= part.asked.shard.total)
+        continue;
+      unfinished_.push_back(
+          fmt::format("leg {} has only {} of {} shards: give --plan to check that no case is lost",
+                      part.asked.leg, of_leg.mapped().size(), part.asked.shard.total));
+    }
   }
 
   void add_lost_cases() {

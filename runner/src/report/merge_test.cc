@@ -139,6 +139,21 @@ TEST(Merge, ReportsRequestedCasesThatAreLost) {
   EXPECT_THAT(merge_runs(parts).lost, SizeIs(0));
 }
 
+TEST(Merge, AnAbsentShardOfAPlanIsNoPass) {
+  std::vector<MergePart> parts{part("1", "lab", {"A"}), part("2", "lab", {"B"})};
+  for (const int index : {0, 1}) {
+    parts[index].asked.plan = "plan";
+    parts[index].asked.shard = {index, 2};
+  }
+  EXPECT_EQ(merge_runs(parts).run.unfinished, "");
+  EXPECT_NE(merge_runs({parts[0]}).run.unfinished.find("only 1 of 2 shards"), std::string::npos);
+}
+
+TEST(Merge, TheNameOfALegMayHaveAnAtSign) {
+  const MergedRun merged = merge_runs({part("1", "stock@none", {"A"}), part("2", "stock", {"A"})});
+  EXPECT_EQ(leg_of(merged.run.cases[0]), "stock@none");
+}
+
 TEST(Merge, SamePartsGiveTheSameId) {
   const std::vector<MergePart> parts{part("1", "lab", {"A"}), part("2", "lab", {"B"})};
   EXPECT_EQ(merge_runs(parts).run.id, merge_runs({parts[1], parts[0]}).run.id);

@@ -86,7 +86,16 @@ RunResult run_from_progress(const RunProgress& progress) {
 
 RunResult read_run(const fs::path& run_dir) {
   std::error_code error;
-  if (!fs::exists(run_dir / RunProgress::name, error)) return read_results(run_dir);
+  if (!fs::exists(run_dir / RunProgress::name, error)) {
+    RunResult run = read_results(run_dir);
+    // Earlier releases recorded an interrupt only as the reason for skipping the cases that were running.
+    const auto was_interrupted = [](const CaseResult& one) {
+      return one.verdict == Verdict::skip && one.reason() == "interrupted";
+    };
+    if (run.unfinished.empty() && std::ranges::any_of(run.cases, was_interrupted))
+      run.unfinished = "interrupted";
+    return run;
+  }
   if (!fs::exists(run_dir / "results.json", error))
     return with_tests(run_from_progress(RunProgress::read(run_dir)), run_dir);
   RunResult run = read_results(run_dir);

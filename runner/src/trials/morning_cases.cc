@@ -144,13 +144,15 @@ void judge_passing(MorningCase& c, double alpha) {
   c.why = text_of(all_of(c)) + (one_kernel ? "; the same kernel passed and failed it" : "");
 }
 
-/// A case whose other rounds passed must not hide the rounds that ended in an error or were lost.
+/// The rounds of a case that have a verdict must not hide the rounds that ended in an error or were lost.
 void judge_errors(MorningCase& c, const Endings& endings) {
   const auto is_error = [](const StoredCase* one) { return one->verdict == "error"; };
   const ptrdiff_t errors = std::ranges::count_if(endings.tonight, is_error);
   if (errors == 0) return;
-  c.standing = Standing::no_verdict;
-  if (c.tonight.ran > 0) c.why = fmt::format("{} of {} results are errors", errors, endings.tonight.size());
+  if (c.tonight.failed == 0) c.standing = Standing::no_verdict;
+  if (c.tonight.ran > 0)
+    c.why += fmt::format("{}{} of {} results are errors", c.why.empty() ? "" : "; ", errors,
+                         endings.tonight.size());
   // New unless the run before had errors too. Losing every verdict is new unless that run had none either.
   bool had_error = false, had_verdict = false;
   for (const StoredCase* one : endings.earlier)
@@ -158,7 +160,7 @@ void judge_errors(MorningCase& c, const Endings& endings) {
       had_error = had_error || is_error(one);
       had_verdict = had_verdict || one->has_verdict();
     }
-  c.is_new = !had_error || (c.tonight.ran == 0 && had_verdict);
+  c.is_new = c.is_new || !had_error || (c.tonight.ran == 0 && had_verdict);
 }
 
 const StoredCase& result_to_show(const Endings& endings, Standing standing) {
@@ -236,6 +238,7 @@ std::vector<MorningCase> morning_cases(const std::vector<StoredCase>& tonight,
     } else {
       judge_failing(c, alpha);
     }
+    if (c.tonight.failed > 0) judge_errors(c, endings);
     c.shown = result_to_show(endings, c.standing);
     for (const StoredCase* one : endings.tonight)
       if (one->failed()) c.failures.emplace_back(one->run, one->folder);

@@ -103,6 +103,15 @@ TEST(Morning, ErrorsBesideAPassAreReportedOnce) {
   EXPECT_FALSE(nights.morning().anything_new());
 }
 
+TEST(Morning, ErrorsBesideAnOldFailureAreNew) {
+  Nights nights;
+  nights.story("A.a", "FFF");
+  EXPECT_FALSE(nights.morning().anything_new());
+  nights.story("A.a", "--E");
+  EXPECT_TRUE(nights.morning().cases.at(0).why.ends_with("; 1 of 2 results are errors"));
+  EXPECT_TRUE(nights.morning().anything_new());
+}
+
 TEST(Morning, WithoutAVerdict) {
   const MorningCase c = standing_of("pppE");
   EXPECT_EQ(c.standing, Standing::no_verdict);
