@@ -28,6 +28,8 @@ struct AuditResult {
   std::vector<std::vector<int>> finding_nodes = {};
   /// The last finding only says that time ran out. Not stored.
   bool timed_out = false;
+  /// Evidence that the audit needed is missing, which the summary reports as a warning. Not stored.
+  std::string missing_evidence = {};
   bool operator==(const AuditResult&) const = default;
 };
 

@@ -2,6 +2,7 @@
 #include "judge/case_record.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "console/report_rules.h"
 #include "judge/audits.h"
@@ -206,6 +207,9 @@ void CaseRecord::audit(AuditResult result, FailureClass as) {
     }
     if (!result.findings.empty())
       result.outcome = wrong.empty() ? AuditResult::Outcome::expected : AuditResult::Outcome::fail;
+    if (!result.missing_evidence.empty())
+      warnings_.push_back(
+          {fmt::format("audit {}: {}", result.name, std::exchange(result.missing_evidence, {}))});
     audits_.push_back(result);
   }
   for (Finding& one : wrong) fail(as, std::move(one));

@@ -40,9 +40,11 @@ void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timelin
         }))
       unjudged.insert(death.node);
   }
-  for (const int node : unjudged)
-    result.looked_at +=
-        fmt::format("; the death of node{} is not judged: no survivor logged {}", node, missing);
+  for (const int node : unjudged) {
+    result.missing_evidence =
+        fmt::format("the death of node{} is not judged: no survivor logged {}", node, missing);
+    result.looked_at += "; " + result.missing_evidence;
+  }
   if (!unjudged.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
 }
 

@@ -6,6 +6,7 @@
 #include "judge/fence_audit.h"
 #include "judge/fence_order_audit.h"
 #include "judge/node_event_audit.h"
+#include "judge/results_for_test.h"
 
 namespace o2lab {
 namespace unjudged_deaths_test {
@@ -37,6 +38,14 @@ TEST_F(UnjudgedDeaths, PowerOffAtTheEndNeedsNoRecovery) {
   power_off(2);
   EXPECT_EQ(audit_writes_after_fence(events, {}, {}).outcome, Outcome::pass);
   EXPECT_EQ(audit_fence_order(events).outcome, Outcome::pass);
+}
+
+TEST_F(UnjudgedDeaths, AreAWarningOfTheCase) {
+  kill(2);
+  const CaseResult result =
+      recorded("A.a", [&](CaseRecord& record) { record.audit(audit_fence_order(events)); });
+  ASSERT_EQ(result.warnings.size(), 1U);
+  EXPECT_NE(result.warnings[0].text.find("the death of node2 is not judged"), std::string::npos);
 }
 
 TEST_F(UnjudgedDeaths, AuditsOfRecoveriesDoNotPassWithoutTheReplayLine) {
