@@ -14,6 +14,10 @@ run() { # NAME PROGRAM ARGUMENT…
   fi
 }
 
+# The lab mounts dlmfs only on the stack o2cb.
+for host in $O2LAB_HOSTS; do
+  ssh "$host" 'grep -q " /dlm " /proc/mounts || { modprobe ocfs2_dlmfs && mkdir -p /dlm && mount -t ocfs2_dlmfs none /dlm; }'
+done
 mnt=$O2LAB_MOUNT uuid=$(blkid -s UUID -o value "$O2LAB_DEVICE")
 mkdir "$mnt/racer" "$mnt/xattr" "$mnt/reflink"
 touch "$mnt/lock1" "$mnt/lock2"
@@ -30,4 +34,5 @@ run inline_data inline-data/multi-inline-data -i 1 -u "$uuid" "$mnt"
 run inline_dirs inline-data/multi-inline-dirs -i 1 -s "$rounds" -u "$uuid" "$mnt"
 run reflink reflink_tests/multi_reflink_test -i 1 -l 1048576 -n "$rounds" -w "$mnt/reflink" -f
 
+for host in $O2LAB_HOSTS; do ssh "$host" umount /dlm; done
 echo "1..$count"
