@@ -72,6 +72,10 @@ class Bisection : public Question {
   enum class Holds { always, this_time };
   void cannot_tell(size_t step, const std::string& why, Holds holds = Holds::always);
   std::string standing() const;
+  bool good_end_is_hidden(const NoisyBisect::Answer& answer) const {
+    return answer.found == NoisyBisect::Found::fails_everywhere &&
+           record_->has_trial_nearer_good_end(patches_at(answer.fails));
+  }
   std::string answer_text(const NoisyBisect::Answer& answer) const;
   Answer conclude(std::string& line);
 
@@ -119,7 +123,7 @@ void Bisection::read_request() {
     asked.kernel = kernel;
     asked.topology = options_.run.topology;
     if (const char* source = std::getenv("KERNEL_SRC"); source != nullptr && *source != '\0')
-      asked.source = fs::absolute(source).native();
+      asked.source = fs::exists(source) ? fs::absolute(source).native() : source;  // or a version
     asked.series = line_->series();
     asked.key = line_->key();
     asked.fix = wanted.find == "fix";
@@ -309,6 +313,11 @@ std::string Bisection::answer_text(const NoisyBisect::Answer& answer) const {
       return fmt::format("not reproduced: {} passed {} times", line_->name(patches_at(answer.fails)),
                          search_->tally(answer.fails).passed);
     case Found::fails_everywhere:
+      if (good_end_is_hidden(answer))
+        return fmt::format(
+            "inconclusive: {} shows it, and the steps towards the good end fail in another way or have no "
+            "verdict",
+            line_->name(patches_at(answer.fails)));
       return fmt::format("fails all along, from {} on", line_->name(patches_at(answer.fails)));
     case Found::place:
       break;
@@ -340,7 +349,9 @@ Question::Answer Bisection::conclude(std::string& line) {
   line = asked().test + ": " + text;
   record_->log(line);
   if (found.found != Found::nothing_yet) record_->answer(text);
-  Answer out{.code = found.found == Found::place ? 0 : found.found == Found::cannot_tell ? kCannotTell : 1};
+  Answer out{.code = found.found == Found::place                                      ? 0
+                     : found.found == Found::cannot_tell || good_end_is_hidden(found) ? kCannotTell
+                                                                                      : 1};
   if (found.found == Found::nothing_yet || !lost_.empty())
     out.remark = fmt::format("to go on: {} bisect --resume {}", typed_program(), shell_line({run_dir_}));
   try {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
 #include <nlohmann/json.hpp>
 
@@ -84,6 +85,11 @@ BisectRecord BisectRecord::read(const fs::path& run_dir) {
   } catch (const nlohmann::json::exception& bad) {
     fail(ErrorKind::input, "{}: not a bisect.json of this program: {}", file.native(), bad.what());
   }
+}
+
+bool BisectRecord::has_trial_nearer_good_end(size_t patches) const {
+  return std::ranges::any_of(
+      trials_, [&](const BisectTrial& one) { return asked_.fix ? one.step > patches : one.step < patches; });
 }
 
 void BisectRecord::save() const {

@@ -59,6 +59,8 @@ class BisectRecord {
   const BisectRequest& asked() const { return asked_; }
   const std::vector<BisectTrial>& trials() const { return trials_; }
   const std::map<size_t, std::string>& cannot_tell() const { return cannot_tell_; }
+  /// True if a step between the one with so many patches and the good end was tried.
+  bool has_trial_nearer_good_end(size_t patches) const;
   void add(const BisectTrial& trial) { trials_.push_back(trial); }
   void cannot_tell(size_t step, const std::string& why) { cannot_tell_[step] = why; }
   void answer(const std::string& text) { answer_ = text; }

@@ -29,6 +29,18 @@ class BisectLineTest : public testing::Test {
   StopFd stop_;
 };
 
+TEST(BisectRecord, KnowsWhetherTheGoodSideOfAStepWasTried) {
+  for (const bool fix : {false, true}) {
+    BisectRequest asked;
+    asked.fix = fix;
+    BisectRecord record("/nowhere", asked);
+    record.add({3, "fail", "another failure", "", 1});
+    EXPECT_EQ(record.has_trial_nearer_good_end(5), !fix);
+    EXPECT_EQ(record.has_trial_nearer_good_end(0), fix);
+    EXPECT_FALSE(record.has_trial_nearer_good_end(3));
+  }
+}
+
 TEST_F(BisectLineTest, AFolderOfPatchesIsALineByName) {
   const BisectLine patches = line();
   EXPECT_EQ(patches.size(), 4u);
