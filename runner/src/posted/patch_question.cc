@@ -11,6 +11,7 @@
 #include "base/valid_text.h"
 #include "cluster/builds.h"
 #include "run/admission.h"
+#include "run/first_lines.h"
 #include "run/labs.h"
 #include "suite/test_result.h"
 
@@ -86,8 +87,12 @@ void PatchQuestion::begin(Labs& labs) {
     trials_.know_without(one->full_name(), *results);
     ++kept;
   }
-  fmt::print(stderr, "o2lab: {}, base {}, {}; cases: {}, known to pass without the patch: {}\n",
-             run_dir_.native(), answer_.base_description, run.accel, options_.cases.size(), kept);
+  std::vector<Trial> planned;
+  for (const RegisteredCase* one : options_.cases)
+    for (const size_t patches : {size_t{0}, options_.trials.patches})
+      planned.push_back({.test = one->full_name(), .kernel = builds_.kernel(patches)});
+  print_first_lines(labs, run_, planned, stderr);
+  fmt::print(stderr, "o2lab: cases: {}, known to pass without the patch: {}\n", options_.cases.size(), kept);
 }
 
 std::optional<Trial> PatchQuestion::next(const Trial*) {
