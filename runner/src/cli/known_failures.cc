@@ -80,6 +80,10 @@ bool is_own_kernel(const KernelBuild& kernel) {
 ExpectedFailures known_failures_of(const RunArguments& options) {
   ExpectedFailures expected = listed_failures(options);
   const fs::path& repository = options.run.repository;
+  // Only a warning, because the name can be that of a build which this host does not have.
+  for (const auto& [place, name] : expected.kernel_names())
+    if (const std::string wrong = kernel_name_error(repository, name); !wrong.empty())
+      fmt::print(stderr, "o2lab: warning: {}: the entry never applies: kernel {}: {}\n", place, name, wrong);
   expected.match_kernels_by([repository](const std::string& name, const std::string& flavour) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
     return kernel ? names_kernel(name, *kernel) : name == flavour;

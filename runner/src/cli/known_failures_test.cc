@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/temporary_dir.h"
+
 namespace o2lab::known_failures_test {
 
 KernelBuild built(const char* build_json) {
@@ -38,6 +40,20 @@ TEST(KnownFailures, ADebianKernelNewerThanTheBugDoesNotHaveIt) {
   EXPECT_FALSE(has_bug_0001(kDebian, "6.1"));
   EXPECT_TRUE(has_bug_0001(kDebian, "6.12"));
   EXPECT_TRUE(has_bug_0001(kDebian, "7.3"));
+}
+
+TEST(KnownFailures, AnEntryForAnUnknownKernelGetsAWarning) {
+  const TemporaryDir dir(fs::temp_directory_path());
+  RunArguments options;
+  options.expected = dir.path() / "expected.toml";
+  write_file(
+      options.expected,
+      "[[expected]]\ncase = 'Suite.*'\nkernel = 'stok'\nreason = 'r'\nlink = 'l'\nexpires = 2099-01-01\n");
+  testing::internal::CaptureStderr();
+  known_failures_of(options);
+  EXPECT_NE(
+      testing::internal::GetCapturedStderr().find("expected.toml:1: the entry never applies: kernel stok"),
+      std::string::npos);
 }
 
 TEST(KnownFailures, ATreeOrAPatchOfTheUserMakesAKernelTheirOwn) {

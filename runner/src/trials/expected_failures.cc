@@ -135,6 +135,13 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
   }
 }
 
+std::map<std::string, std::string> ExpectedFailures::kernel_names() const {
+  std::map<std::string, std::string> out;
+  for (const Entry& entry : entries_)
+    if (!entry.kernel.empty()) out[entry.place] = entry.kernel;
+  return out;
+}
+
 bool ExpectedFailures::has_older_package(const Entry& entry) const {
   const std::string version = package_version_ ? package_version_(entry.package) : "";
   const std::string without_epoch = version.substr(version.find(':') + 1);

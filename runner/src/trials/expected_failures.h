@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,9 @@ class ExpectedFailures {
   void match_kernels_by(NamesKernel names_kernel) { names_kernel_ = std::move(names_kernel); }
   /// No failure is excused, and no pass is unexpected, in the results for which this holds.
   void exempt(std::function<bool(const CaseResult&)> is_exempt) { is_exempt_ = std::move(is_exempt); }
+
+  /// The value of `kernel =` by the place of each entry that has one.
+  std::map<std::string, std::string> kernel_names() const;
 
   /// Applies the entries to a result. If the case failed as expected, marks it so. If it passed, failed in
   /// another way or its entry has expired, makes it a failure with a message that names the entry.
