@@ -25,12 +25,14 @@ struct KvmProbe {
 };
 
 /// Checks whether KVM executes guests at a useful speed. The device node alone does not prove it: on some
-/// hosts KVM opens, creates a VM and runs about a million instructions a second, but never boots a guest
-/// (FACTS). So a forked child creates a temporary VM and runs a loop of a million rounds in it. If that takes
+/// hosts KVM opens, creates a VM and runs about a million instructions a second, but never boots a guest.
+/// So a forked child creates a temporary VM and runs a loop of a million rounds in it. If that takes
 /// longer than `limit`, the child is killed and the probe repeated once with twice the time, because the
 /// first guest after a host's boot waits for KVM to set itself up. Never throws: if the probe fails, KVM is
 /// not usable.
 KvmProbe probe_kvm(const fs::path& device = "/dev/kvm", Duration limit = 300ms);
+/// The result of a probe whose loop ended after this much CPU time.
+KvmProbe judge_loop_time(Duration cpu_time);
 /// What to do about a device of this mode and group that the user may not open.
 std::string remedy_for_closed(const fs::path& device, mode_t mode, gid_t owner);
 /// Calls `probe` with `limit`, and again with twice the limit if it timed out.

@@ -41,6 +41,11 @@ TEST(Accel, ASlowFirstGuestIsNoReasonToDoWithoutKvm) {
   EXPECT_EQ(asked, 1) << "what is not there does not come";
 }
 
+TEST(Accel, AKvmThatInterpretsIsNotUsableEvenIfItsLoopEndsInTime) {
+  EXPECT_TRUE(judge_loop_time(2ms).usable);
+  EXPECT_FALSE(judge_loop_time(550ms).usable);
+}
+
 TEST(Accel, EachReasonIsItsOwn) {
   EXPECT_THAT(probe_kvm("/nonexistent/kvm").reason, HasSubstr("does not exist"));
   EXPECT_THAT(probe_kvm("/dev/null").reason, HasSubstr("does not speak KVM"));
