@@ -203,14 +203,14 @@ o2lab_wait_until() {
 }
 
 # A node command passes its stdin on, as ssh does, and would use up the lines of `while read`. So `read` records its stdin, and
-# o2lab_on leaves that one alone. O2LAB_SINGLE_READS has the lines whose `read` does not feed a loop.
+# o2lab_on leaves that one alone. O2LAB_NON_LOOP_READ_LINES has the lines whose `read` does not feed a loop.
 declare -A o2lab_loop_inputs=()
 read() {
   local -
   set +xT
   # shellcheck disable=SC2162 # the caller chooses the options
   builtin read "$@" || return
-  if [[ ${BASH_SOURCE[1]-} != "$0" || $O2LAB_SINGLE_READS != *" ${BASH_LINENO[0]} "* ]] && o2lab_identify_input; then
+  if [[ ${BASH_SOURCE[1]-} != "$0" || $O2LAB_NON_LOOP_READ_LINES != *" ${BASH_LINENO[0]} "* ]] && o2lab_identify_input; then
     o2lab_loop_inputs[$o2lab_input]=1
   fi
 }

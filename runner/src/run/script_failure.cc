@@ -92,7 +92,7 @@ std::string or_nothing_printed(const std::string& line) {
 
 }  // namespace
 
-Finding script_note(const fs::path& file, int line, std::string_view text) {
+Finding finding_at_line(const fs::path& file, int line, std::string_view text) {
   const std::string place = one_line(file.filename().native()) + (line > 0 ? fmt::format(":{}", line) : "");
   return {fmt::format("{}: {}", place, text), file.native(), line};
 }
@@ -109,7 +109,7 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
       last_output_line(details.check == "run" ? failure.output : details.tail, details.nodes);
   const char* advice = failure.ended_script ? "" : "; if it may fail, add || true to it";
   Finding finding =
-      script_note(script.file, failure.line,
+      finding_at_line(script.file, failure.line,
                   fmt::format("{} {}{}", short_command(command), outcome_of(details, output), advice));
   finding.kind = FindingKind::check;
   finding.expected = details.check == "expect"   ? details.argument
@@ -125,7 +125,7 @@ Finding describe_exit(const ScriptSource& script, const ExitStatus& status, cons
                       const std::string& last_log_line) {
   const std::string ended = "the script ended with " + status.text();
   Finding finding =
-      script_note(script.file, last.line, last_log_line.empty() ? ended : ended + ": " + last_log_line);
+      finding_at_line(script.file, last.line, last_log_line.empty() ? ended : ended + ": " + last_log_line);
   finding.kind = FindingKind::check;
   finding.expected = "success";
   finding.seen = last_log_line.empty() ? status.text() : last_log_line;
@@ -134,7 +134,7 @@ Finding describe_exit(const ScriptSource& script, const ExitStatus& status, cons
 }
 
 Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed) {
-  return script_note(script.file, failed.first_line,
+  return finding_at_line(script.file, failed.first_line,
                      short_command(failed.text) + " failed before &&, so bash skipped the rest and went on");
 }
 

@@ -32,6 +32,6 @@ Finding describe_exit(const ScriptSource& script, const ExitStatus& status, cons
 /// For the failed `a` of `a && b`.
 Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed);
 /// Returns a note about a line of the script; line 0 stands for the whole file.
-Finding script_note(const fs::path& file, int line, std::string_view text);
+Finding finding_at_line(const fs::path& file, int line, std::string_view text);
 
 }  // namespace o2lab

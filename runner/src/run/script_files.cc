@@ -113,19 +113,19 @@ class FileFinder {
       add((*current_folder_ / word).lexically_normal(), sourced);
     } else if ((sourced || command == "copy" || command == "<" || word.starts_with("./")) &&
                fs::is_regular_file(dir_ / word, none)) {
-      lacks(fs::path(word).lexically_normal(),
+      report_missing(fs::path(word).lexically_normal(),
             "the script looks for it in the current folder: write \"$(dirname \"$0\")/NAME\"");
     }
   }
 
-  void lacks(const std::string& name, const char* why) { files_.emplace(name, ScriptFile{name, why}); }
+  void report_missing(const std::string& name, const char* why) { files_.emplace(name, ScriptFile{name, why}); }
 
   void add(const fs::path& path, bool sourced) {
     const std::string& name = path.native();
     std::error_code none;
-    if (name == "." || name == "./") return lacks("*", "the script uses its whole folder: name the files");
-    if (*path.begin() == "..") return lacks(name, "it is outside the folder of the script");
-    if (name.find_first_of("$`") != std::string::npos) return lacks(name, "its name is computed");
+    if (name == "." || name == "./") return report_missing("*", "the script uses its whole folder: name the files");
+    if (*path.begin() == "..") return report_missing(name, "it is outside the folder of the script");
+    if (name.find_first_of("$`") != std::string::npos) return report_missing(name, "its name is computed");
     if (fs::is_directory(dir_ / path, none)) return add_folder(path);
     if (fs::is_regular_file(dir_ / path, none)) return add_file(path, sourced);
     bool found = false;
@@ -135,7 +135,7 @@ class FileFinder {
         add_file(path.parent_path() / entry.path().filename(), false);
         found = true;
       }
-    if (!found) lacks(name, "there is no such file");
+    if (!found) report_missing(name, "there is no such file");
   }
 
   void add_folder(const fs::path& path) {
@@ -144,7 +144,7 @@ class FileFinder {
     for (const fs::directory_entry& entry :
          fs::recursive_directory_iterator(dir_ / path, fs::directory_options::skip_permission_denied, none)) {
       if (entry.is_regular_file(none)) found.push_back(entry.path().lexically_relative(dir_));
-      if (found.size() > kMaxFilesInFolder) return lacks(path, "the folder has more than 1000 files");
+      if (found.size() > kMaxFilesInFolder) return report_missing(path, "the folder has more than 1000 files");
     }
     for (const fs::path& file : found) add_file(file, false);
   }

@@ -87,7 +87,7 @@ bool is_typical_value(const std::string& key, const std::string& value) {
   return key == "Format" && word.size() > 1 && word[0] == '-' && word[1] != ' ';
 }
 
-enum class Meaning { comment, doubtful, setting };
+enum class Meaning { comment, ambiguous, setting };
 
 /// Reports have lines such as "Stack: ffff8881…", "FS: OCFS2 on iSCSI" and "Stack: corosync" (crm_mon).
 Meaning meaning_of_stack_or_fs(const SettingLine& line) {
@@ -98,12 +98,12 @@ Meaning meaning_of_stack_or_fs(const SettingLine& line) {
   std::vector<std::string> words;
   for (std::string word; in >> word && word.front() != '#';) words.push_back(word);
   if (words.empty() || words.front() == "corosync")
-    return words.empty() ? Meaning::comment : Meaning::doubtful;
+    return words.empty() ? Meaning::comment : Meaning::ambiguous;
   const auto typical = [&](const std::string& word) { return is_typical_value(line.key, word); };
   if (std::ranges::all_of(words, typical)) return Meaning::setting;
   const std::string& first = words.front();
   if (words.size() > 1)
-    return typical(first) && first != setting_defaults().at(line.key) ? Meaning::doubtful : Meaning::comment;
+    return typical(first) && first != setting_defaults().at(line.key) ? Meaning::ambiguous : Meaning::comment;
   static const Pattern name(R"([a-z][-a-z0-9]{1,11})"), hex(R"([0-9a-f]{4,})");
   return first.size() <= 12 && name.whole(first) && !hex.whole(first) ? Meaning::setting : Meaning::comment;
 }
@@ -123,7 +123,7 @@ Meaning meaning_of(const SettingLine& line, bool in_header) {
   // "#timeout=30" and "# timeout 30" may be commands that are commented out.
   const bool is_capitalized = line.written_key == line.key;
   if ((!has_sign || line.separator == "=") && !is_capitalized)
-    return in_header ? Meaning::doubtful : Meaning::comment;
+    return in_header ? Meaning::ambiguous : Meaning::comment;
   return Meaning::setting;
 }
 
@@ -149,8 +149,8 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
     if ((meaning == Meaning::setting && line->exact && in_header) || is_late_description) {
       out.settings.push_back({line->key, line->value, place});
       in_effect[line->key] = lower_case(line->value);
-    } else if (meaning == Meaning::doubtful) {
-      out.warnings.push_back(script_note(
+    } else if (meaning == Meaning::ambiguous) {
+      out.warnings.push_back(finding_at_line(
           script, number, fmt::format("this line is only a comment: a setting is `# {}: VALUE`", line->key)));
     } else if (meaning == Meaning::setting && lower_case(line->written_key) + "s" == lower_case(line->key)) {
       fail(ErrorKind::input, "{}: {}: write {}", place, line->written_key, line->key);

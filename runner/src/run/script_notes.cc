@@ -35,14 +35,14 @@ Number note_number(const std::string& text) {
 }
 
 /// True for commands whose exit status 1 means "no" or "not found".
-bool answers_by_status(const ScriptCommand& command) {
+bool is_test_command(const ScriptCommand& command) {
   static const std::set<std::string> names{"[",    "[[",    "((",      "test", "let",   "expr", "cmp",
                                            "diff", "pidof", "command", "type", "which", "read", "rg"};
   const std::string name = command.name.substr(command.name.rfind('/') + 1);
   return names.contains(name) || name.ends_with("grep");
 }
 
-bool lost_with(const std::set<int>& dead_nodes, const ScriptFailure& failure) {
+bool is_connection_to_dead_node(const std::set<int>& dead_nodes, const ScriptFailure& failure) {
   if (failure.code != kNoConnection || dead_nodes.empty()) return false;
   return failure.function == "nodes" || std::ranges::any_of(dead_nodes, [&](int node) {
            return failure.function == "node" + std::to_string(node);
@@ -119,7 +119,7 @@ bool ScriptNotes::is_error_in_substitution(const ScriptFailure& failure,
     if (match.pipeline->status_is_read || (statuses.size() == 1 && !printed)) return false;
     for (size_t i = 0; i < statuses.size(); ++i) {
       const ScriptCommand& stage = match.pipeline->stages[i];
-      if (statuses[i] != "0" && !answers_by_status(stage) && !stage.hides_stderr &&
+      if (statuses[i] != "0" && !is_test_command(stage) && !stage.hides_stderr &&
           (printed || !stage.words.empty()))
         return true;
     }
@@ -153,7 +153,7 @@ std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded,
   const int last_line = script_succeeded ? 0 : last_line_of_script_;
   for (const ScriptFailure& one : failures_) {
     if (last_line != 0 && one.line != last_line) continue;
-    if (one.process != script_ && lost_with(dead_nodes, one)) continue;
+    if (one.process != script_ && is_connection_to_dead_node(dead_nodes, one)) continue;
     ScriptFailure out = one;
     out.ended_script = last_line != 0;
     return out;

@@ -37,10 +37,10 @@ class ScriptParser {
     // The status of the last command is the status of the script.
     for (list(); !lexer_.at_end(); list()) lexer_.skip_character();
     out_.comments = lexer_.comments();
-    for (const Read& read : reads_) out_.single_read_lines.insert(read.line);
+    for (const Read& read : reads_) out_.non_loop_read_lines.insert(read.line);
     for (const Read& read : reads_)
       if (read.uses_stdin && (read.in_loop || loop_conditions_.contains(read.function)))
-        out_.single_read_lines.erase(read.line);
+        out_.non_loop_read_lines.erase(read.line);
     return std::move(out_);
   }
 

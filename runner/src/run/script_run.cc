@@ -77,7 +77,7 @@ Process ScriptRun::start() const {
                                  {"O2LAB_TRACE", (dir / kScriptTrace).native()},
                                  {"O2LAB_NOTES", (dir / kScriptNotes).native()},
                                  {"O2LAB_AND_LINES", line_list(and_lines)},
-                                 {"O2LAB_SINGLE_READS", line_list(source_.syntax.single_read_lines)}},
+                                 {"O2LAB_NON_LOOP_READ_LINES", line_list(source_.syntax.non_loop_read_lines)}},
                          .out = dir / kScriptLog});
 }
 
@@ -117,7 +117,7 @@ std::vector<Finding> ScriptRun::warnings() const {
     if (!failed || !failed->ended_script || failed->line != pipeline->last_line)
       out.push_back(describe_unchecked(source_, *pipeline));
   if (unix_text(read_file_or_empty(source_.file)) != source_.text)
-    out.push_back(script_note(source_.file, 0, "the file changed while bash was reading it: run it again"));
+    out.push_back(finding_at_line(source_.file, 0, "the file changed while bash was reading it: run it again"));
   return out;
 }
 

@@ -42,7 +42,7 @@ struct ScriptSyntax {
   std::map<int, std::string> comments;    ///< those that have a line to themselves, by line number
   int first_command_line = 0;             ///< 0 if there is no command
   int ignored_negation = 0;               ///< line of the first `! COMMAND` that has no effect; 0 if none
-  std::set<int> single_read_lines;        ///< lines with a `read` that does not feed a loop from stdin
+  std::set<int> non_loop_read_lines;        ///< lines with a `read` that does not feed a loop from stdin
 
   struct Match {
     const ScriptPipeline* pipeline;
