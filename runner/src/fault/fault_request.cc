@@ -105,6 +105,9 @@ const FaultKind& check(const FaultRequest& request) {
     fail(ErrorKind::input, "fault {}: --audit is for expect-audit", request.what);
   if (!request.text.empty() && request.what != "expect-report" && request.what != "expect-audit")
     fail(ErrorKind::input, "fault {}: --text is for expect-report and expect-audit", request.what);
+  if (request.audit == "no_hidden_kernel_report" && request.text.empty())
+    fail(ErrorKind::input, "fault {}: no_hidden_kernel_report needs a text, or any crash would pass",
+         request.what);
   if (request.heartbeat && request.data)
     fail(ErrorKind::input, "fault {}: --heartbeat or --data, not both", request.what);
   if (request.what == "cpu") check_range(request, 1, 99);

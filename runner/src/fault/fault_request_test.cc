@@ -28,6 +28,8 @@ TEST(FaultRequest, WhatMakesNoSenseIsRefusedWithWhatToWrite) {
   EXPECT_THAT(refused({.what = "clock-drift", .nodes = {2}, .percent = 0.5}), HasSubstr("whole number"));
   EXPECT_THAT(refused({.what = "clock", .nodes = {2}, .by = -1500ms}), HasSubstr("whole seconds"));
   EXPECT_THAT(refused({.what = "disk-rate", .nodes = {2}, .rate = 0}), HasSubstr("use disk-hang"));
+  EXPECT_THAT(refused({.what = "expect-audit", .audit = "no_hidden_kernel_report"}),
+              HasSubstr("needs a text"));
   EXPECT_EQ(refused({.what = "clock", .nodes = {2}, .by = -1h}), "accepted");
   EXPECT_THAT(refused({.what = "disk-hang", .nodes = {2}, .heartbeat = true, .data = true}),
               HasSubstr("not both"));

@@ -9,6 +9,16 @@
 
 namespace o2lab {
 
+namespace {
+
+/// The title of a crash names a function, so "gfs2" or "withdraw" could be part of it by chance.
+bool matches_without_kind(const KernelReport& report, const std::string& text) {
+  const bool is_crash = is_fault(report.kind) && report.kind != ReportKind::ocfs2_error;
+  return is_crash ? report.title.starts_with(text) : report.kind < ReportKind::boot;
+}
+
+}  // namespace
+
 void CaseRecord::reset() {
   const std::lock_guard lock(mutex_);
   step_.clear();
@@ -116,7 +126,7 @@ bool CaseRecord::report(int node, const KernelReport& report) {
     }
     Expected* match = nullptr;
     for (Expected& expected : expected_)
-      if ((expected.kind ? expected.kind == report.kind : report.kind < ReportKind::boot) &&
+      if ((expected.kind ? expected.kind == report.kind : matches_without_kind(report, expected.text)) &&
           report.title.find(expected.text) != std::string::npos && (match == nullptr || match->seen))
         match = &expected;
     if (match != nullptr) {
@@ -172,9 +182,9 @@ std::optional<Error> CaseRecord::interrupt_error() const {
   return interrupt_;
 }
 
-void CaseRecord::expect_audit(std::string name, std::string text) {
+void CaseRecord::expect_audit(std::string name, std::optional<std::string> text) {
   const std::lock_guard lock(mutex_);
-  expected_findings_.push_back({std::move(name), std::move(text)});
+  expected_findings_.push_back({std::move(name), text.value_or(""), text.has_value()});
 }
 
 bool CaseRecord::has_audit(const std::string& name) const {
@@ -188,9 +198,11 @@ void CaseRecord::audit(AuditResult result, FailureClass as) {
     const std::lock_guard lock(mutex_);
     for (size_t i = 0; i < result.findings.size(); ++i) {
       const std::string& found = result.findings[i];
+      const bool waited_in_vain = result.timed_out && i + 1 == result.findings.size();
       const auto expected =
           std::find_if(expected_findings_.begin(), expected_findings_.end(), [&](const ExpectedFinding& e) {
-            return e.audit == result.name && found.find(e.text) != std::string::npos;
+            return e.audit == result.name && (e.matches_timeout || !waited_in_vain) &&
+                   found.find(e.text) != std::string::npos;
           });
       if (expected != expected_findings_.end()) {
         expected->seen = true;
@@ -200,7 +212,6 @@ void CaseRecord::audit(AuditResult result, FailureClass as) {
       wrong.back().kind = FindingKind::audit;
       wrong.back().audit = result.name;
       wrong.back().seen = found;
-      const bool waited_in_vain = result.timed_out && i + 1 == result.findings.size();
       wrong.back().of_data = is_about_data(result.name) && !waited_in_vain;
       if (i < result.wrong_since.size()) wrong.back().at = result.wrong_since[i];
       if (i < result.finding_nodes.size()) wrong.back().nodes = result.finding_nodes[i];

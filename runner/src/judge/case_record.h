@@ -41,6 +41,7 @@ class CaseRecord {
   std::optional<Schedule> schedule() const;
   /// Expects a kernel report of this kind whose title contains `text`. It does not fail the case.
   /// Without a kind, the first matching report sets it, so that "gfs2" does not also excuse an oops in GFS2.
+  /// A crash, such as an oops or a WARN, sets it only if its title starts with `text`.
   void expect_report(std::optional<ReportKind> kind, std::string text);
   /// From now on, a disk of this node returns errors. If it gives up a journal for that, the case does not
   /// fail.
@@ -59,8 +60,9 @@ class CaseRecord {
   /// all reports.
   void only_note_reports(std::string text);
 
-  /// Expects the audit `name` to find something that contains `text`, once or more.
-  void expect_audit(std::string name, std::string text);
+  /// Expects the audit `name` to find something that contains `text`, once or more. Without a text, it may be
+  /// any finding except the timeout of the audit itself.
+  void expect_audit(std::string name, std::optional<std::string> text);
   /// Records the result of an audit. Findings that were not expected fail the case with class `as`; if it has
   /// failed before, its class stays the same.
   void audit(AuditResult result, FailureClass as = FailureClass::kernel);
@@ -101,6 +103,7 @@ class CaseRecord {
   struct ExpectedFinding {
     std::string audit;
     std::string text;
+    bool matches_timeout = false;
     bool seen = false;
   };
   std::vector<ExpectedFinding> expected_findings_;

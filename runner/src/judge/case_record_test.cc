@@ -109,6 +109,32 @@ TEST(CaseRecord, ReportExpectedByTextAloneExcusesOneKind) {
   EXPECT_TRUE(record.report(1, report(ReportKind::oops, "NULL pointer dereference in gfs2_llseek")));
 }
 
+TEST(CaseRecord, TextAloneExcusesACrashOnlyByTheStartOfItsTitle) {
+  CaseRecord record;
+  record.expect_report(std::nullopt, "withdraw");
+  EXPECT_TRUE(record.report(1, report(ReportKind::kasan, "KASAN: use-after-free Read in gfs2_withdraw")));
+  EXPECT_TRUE(record.report(1, report(ReportKind::warning, "WARNING in gfs2_withdraw")));
+  record.expect_report(std::nullopt, "WARNING in gfs2_");
+  EXPECT_FALSE(record.report(1, report(ReportKind::warning, "WARNING in gfs2_withdraw")));
+}
+
+TEST(CaseRecord, AuditExpectedWithoutTextDoesNotExcuseItsTimeout) {
+  const auto fails = [](std::optional<std::string> text, bool timed_out) {
+    CaseRecord record;
+    record.expect_audit("fsck_clean", std::move(text));
+    AuditResult audit;
+    audit.name = "fsck_clean";
+    audit.findings = {"waited 60 s for fsck"};
+    audit.timed_out = timed_out;
+    record.audit(audit);
+    return record.failed();
+  };
+  EXPECT_TRUE(fails(std::nullopt, true));
+  EXPECT_FALSE(fails(std::nullopt, false));
+  EXPECT_FALSE(fails("waited", true));
+  EXPECT_FALSE(fails("", true)) << "Lab::expect_audit()";
+}
+
 TEST(CaseRecord, StepIsAppendedToTheLegacyTextIfThereIsOne) {
   CaseRecord record;
   record.set_step("line 2: false");

@@ -136,7 +136,8 @@ std::string ManualFaults::begin(const FaultRequest& request, const Caller& calle
   }
   if (request.what == "expect-audit") {
     require_audit(request.audit);
-    lab_.expect_audit(request.audit, request.text);
+    lab_.record().expect_audit(request.audit,
+                               request.text.empty() ? std::nullopt : std::optional(request.text));
     return text_of(request);
   }
   const bool boots = request.what == "power-on";
