@@ -56,10 +56,9 @@ TEST(ScriptCase, MisplacedOrMisspeltSettingIsRefused) {
     EXPECT_THAT(refused(text),
                 HasSubstr(": this setting would be ignored: write `# Fs: gfs2` above the first command"))
         << text;
-  for (const char* text :
-       {"# Nodes: 5\ntrue\n# Nodes: 2\n", "# Stakc: dlm\n", "# Kernal: debug\n", "# Timout: 30\n",
-        "true\n# Kernel: stock@none\n", "true\n# Format: -b 1024\n", "# Stack: dml\n",
-        "# Stack: dlm, controld\n", "# Fs: gfs2 please\n", "# FS: xfs\n"})
+  for (const char* text : {"# Nodes: 5\ntrue\n# Nodes: 2\n", "# Stakc: dlm\n", "# Kernal: debug\n",
+                           "# Timout: 30\n", "true\n# Kernel: stock@none\n", "true\n# Format: -b 1024\n",
+                           "# Stack: dml\n", "# Stack: dlm, controld\n", "# Fs: gfs2 please\n"})
     EXPECT_THAT(refused(text), HasSubstr("steps.sh:")) << text;
   EXPECT_EQ(script_spec("a.sh",
                         "#\xC2\xA0"
@@ -67,6 +66,23 @@ TEST(ScriptCase, MisplacedOrMisspeltSettingIsRefused) {
                 .file_system,
             "gfs2");
   EXPECT_EQ(script_spec("a.sh", "set -u\n# Guards: late\n").guards, "late");
+}
+
+TEST(ScriptCase, AdviceForAnIgnoredSettingIsAValidSetting) {
+  for (const auto& [text, advice] : std::vector<std::pair<std::string, std::string>>{
+           {"set -eu\n# Topology: kernel-defaults", "# Topology: kernel-defaults"},
+           {"set -eu\n# Fs: gfs2  # needs dlm", "# Fs: gfs2"},
+           {"set -eu\n# Nodes: 2 (node3 is not needed)", "# Nodes: 2"},
+           {"set -eu\n# Timeout: 1800 seconds", "# Timeout: 1800"},
+           {"set -eu\n# Timeout: 60s", "# Timeout: 60"},
+           {"set -eu\n# Kernel: debian", "# Kernel: debian"},
+           {"set -eu\n# Kernel: debian-7.3", "# Kernel: debian-7.3"},
+           {"# Topolgy: kernel-defaults", "# Topology: kernel-defaults"},
+           {"# Filesystem: gfs2 (lock_dlm)", "# Fs: gfs2"},
+       }) {
+    EXPECT_THAT(refused(text), HasSubstr("write `" + advice + "` above")) << text;
+    EXPECT_EQ(refused(advice), "accepted");
+  }
 }
 
 TEST(ScriptCase, PastedTextStaysAComment) {
@@ -82,7 +98,9 @@ TEST(ScriptCase, PastedTextStaysAComment) {
   for (const char* text : {"node1 '\n# Fs: gfs2\n'\n", "cat <<END\n# Fs: gfs2\nEND\n", "true\n#timeout=30\n",
                            "true\n# Node: 1\n", "true\n# Kernel: panics here\n"})
     EXPECT_EQ(refused(text), "accepted") << text;
-  for (const char* text : {"# FS: GFS2 on iSCSI\n", "# Stack: corosync\n", "# fs=gfs2\n"})
+  for (const char* text :
+       {"# FS: GFS2 on iSCSI\n", "# Stack: corosync\n", "# fs=gfs2\n", "# FS: ext4\n", "# Stack: empty\n",
+        "true\n# Topology: short\n", "true\n# Timeout: 30 minutes\n", "true\n# Fs: gfs2 is needed\n"})
     EXPECT_EQ(read_header("a.sh", parse_script(text)).warnings.size(), 1U) << text;
 }
 

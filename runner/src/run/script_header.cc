@@ -9,10 +9,12 @@
 
 #include "base/error.h"
 #include "base/nearest_name.h"
+#include "base/paths.h"
 #include "base/pattern.h"
 #include "base/trimmed.h"
 #include "caseapi/case_spec.h"
 #include "cluster/stack.h"
+#include "cluster/topology.h"
 #include "run/script_failure.h"
 
 namespace o2lab {
@@ -69,7 +71,7 @@ std::optional<SettingLine> parse_setting(std::string comment) {
 
 /// True if the value is one that only this setting would have.
 bool is_typical_value(const std::string& key, const std::string& value) {
-  static const Pattern number(R"([0-9]{1,5} ?s?)"),
+  static const Pattern number(R"([0-9]{1,5})"),
       kernel(R"((stock|lab|debug|kasan|gcov|debian(-[0-9.]+)?)(@\S+)?)");
   if (value.empty() || value.size() > 200) return false;
   const std::string word = lower_case(value);
@@ -83,8 +85,18 @@ bool is_typical_value(const std::string& key, const std::string& value) {
   if (key == "Kernels")
     return word.starts_with("node") && word.find('=') <= std::string_view("node16").size();
   if (key == "Topology")
-    return word.find(' ') == std::string::npos && (word.ends_with("-node") || word.ends_with(".toml"));
+    return (word.find(' ') == std::string::npos && (word.ends_with("-node") || word.ends_with(".toml"))) ||
+           std::ranges::count(topology_names(repository_root() / "lab"), word) > 0;
   return key == "Format" && word.size() > 1 && word[0] == '-' && word[1] != ' ';
+}
+
+/// Returns the value without a remark in parentheses or after `#`, and a timeout without its unit.
+std::string bare_value(const SettingLine& line) {
+  static const Pattern remark(R"(\s[#(])"), seconds(R"(([0-9]+) ?(s|secs?|seconds))");
+  std::string value = line.value.substr(0, 256);
+  if (const auto match = remark.first(value)) value = trimmed(value.substr(0, value.find(match->groups[0])));
+  const auto match = seconds.whole(value);
+  return match && line.key == "Timeout" ? match->groups[1] : value;
 }
 
 enum class Meaning { comment, ambiguous, setting };
@@ -105,7 +117,23 @@ Meaning meaning_of_stack_or_fs(const SettingLine& line) {
   if (words.size() > 1)
     return typical(first) && first != setting_defaults().at(line.key) ? Meaning::ambiguous : Meaning::comment;
   static const Pattern name(R"([a-z][-a-z0-9]{1,11})"), hex(R"([0-9a-f]{4,})");
-  return first.size() <= 12 && name.whole(first) && !hex.whole(first) ? Meaning::setting : Meaning::comment;
+  if (first.size() > 12 || !name.whole(first) || hex.whole(first)) return Meaning::comment;
+  std::vector<std::string> names;
+  for (const StackRow& row : stacks()) names.emplace_back(row.name);
+  const bool is_misspelt = line.key == "Stack" && !nearest_name(first, names).empty();
+  return is_misspelt ? Meaning::setting : Meaning::ambiguous;
+}
+
+/// For a misplaced or misspelt line whose value, as a whole, is no typical one.
+Meaning meaning_of_other_value(const SettingLine& line, const std::string& value) {
+  if (trimmed(line.separator) != ":" || value.empty() ||
+      lower_case(line.written_key) + "s" == lower_case(line.key))
+    return Meaning::comment;
+  const std::string first = lower_case(value.substr(0, value.find_first_of(" \t,;")));
+  if (is_typical_value(line.key, first))
+    return first == setting_defaults().at(line.key) ? Meaning::comment : Meaning::ambiguous;
+  const bool has_its_key = line.key == "Topology" || (line.written_key == line.key && line.key != "Stack");
+  return has_its_key && first.size() == value.size() ? Meaning::ambiguous : Meaning::comment;
 }
 
 Meaning meaning_of(const SettingLine& line, bool in_header) {
@@ -116,7 +144,8 @@ Meaning meaning_of(const SettingLine& line, bool in_header) {
   if (line.key == "Guards")
     return in_header && trimmed(line.separator) == ":" && written.size() <= key.size() ? Meaning::setting
                                                                                        : Meaning::comment;
-  if (!is_typical_value(line.key, line.value)) return Meaning::comment;
+  if (const std::string value = bare_value(line); !is_typical_value(line.key, value))
+    return meaning_of_other_value(line, value);
   // "# Node 1" and "# Volume: 0" are headings of the steps below them.
   const bool has_sign = !trimmed(line.separator).empty();
   if ((!has_sign && written != key) || (!in_header && written + "s" == key)) return Meaning::comment;
@@ -150,13 +179,15 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
       out.settings.push_back({line->key, line->value, place});
       in_effect[line->key] = lower_case(line->value);
     } else if (meaning == Meaning::ambiguous) {
-      out.warnings.push_back(finding_at_line(
-          script, number, fmt::format("this line is only a comment: a setting is `# {}: VALUE`", line->key)));
+      out.warnings.push_back(finding_at_line(script, number,
+                                             fmt::format("this line is only a comment: a setting is `# {}: "
+                                                         "VALUE` with a valid value, above the first command",
+                                                         line->key)));
     } else if (meaning == Meaning::setting && lower_case(line->written_key) + "s" == lower_case(line->key)) {
       fail(ErrorKind::input, "{}: {}: write {}", place, line->written_key, line->key);
-    } else if (meaning == Meaning::setting && lower_case(line->value) != in_effect[line->key]) {
+    } else if (meaning == Meaning::setting && lower_case(bare_value(*line)) != in_effect[line->key]) {
       fail(ErrorKind::input, "{}: this setting would be ignored: write `# {}: {}` above the first command",
-           place, line->key, line->value);
+           place, line->key, bare_value(*line));
     }
   }
   return out;
