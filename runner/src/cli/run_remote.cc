@@ -250,11 +250,13 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(args[i]).filename();
       out.files[sent] = args[i];
       for (const ScriptFile& used : files_beside(args[i], read_text(args[i]))) {
-        if (used.missing.empty())
+        if (used.missing.empty()) {
           out.files[sent.parent_path() / used.name] = fs::path(args[i]).parent_path() / used.name;
-        else
+          fmt::print(stderr, "o2lab: {}: sent, because {} uses it\n", used.name, args[i]);
+        } else {
           fmt::print(stderr, "o2lab: {}: not sent, although {} uses it: {}\n", used.name, args[i],
                      used.missing);
+        }
       }
       out.words.push_back(sent);
       continue;

@@ -106,13 +106,18 @@ class Pieces {
     const fs::path from = known->spec.file;
     const fs::path folder = source_.result->suite == "Bug" ? "bugs" / from.parent_path().filename() : "";
     file(("cases" / folder / from.filename()).native(), ran);
+    std::string taken;
     for (const ScriptFile& used : files_beside(from, read_file(ran))) {
       const fs::path name = "cases" / folder / used.name, path = from.parent_path() / used.name;
       if (used.missing.empty())
         out_.push_back({name, path, {}, "", ::access(path.c_str(), X_OK) == 0 ? 0755U : 0644U});
       else
         gone(name, used.missing);
+      if (used.missing.empty()) taken += (taken.empty() ? "" : ", ") + used.name;
     }
+    if (!taken.empty())
+      fmt::print(stderr, "o2lab: {}: the bundle includes these files beside the script: {}\n",
+                 source_.result->full_name(), taken);
     file("lab/steps.bash", source_.repository / "lab/steps.bash");
   }
 

@@ -8,7 +8,9 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
+#include "base/pattern.h"
 #include "base/user_text.h"
 #include "run/script_syntax.h"
 
@@ -17,6 +19,7 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kMaxFilesInFolder = 1000;
+constexpr uintmax_t kMaxBytesBesideScript = 64 << 20;
 
 std::string without_quotes(std::string word) {
   std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
@@ -45,6 +48,19 @@ size_t expansion_length(std::string_view word) {
   return 0;
 }
 
+/// Returns how many words of a command, from the first, may name a file that the host reads.
+size_t input_word_count(const ScriptCommand& command) {
+  static const std::set<std::string> no_readers{"echo", "printf", "rm", "rmdir", "mkdir", "touch"};
+  static const Pattern node("node(s|[0-9]+)");
+  const std::vector<std::string>& words = command.words;
+  // A node command may follow expect, refuse or wait_until.
+  const auto end = std::ranges::find_if(words, [&](const std::string& word) {
+    return (word == command.name && no_readers.contains(word)) || (word.size() <= 6 && node.whole(word));
+  });
+  const bool has_target = end == words.end() && (command.name == "copy" || command.name == "cp");
+  return static_cast<size_t>(end - words.begin()) - (has_target ? 1 : 0);
+}
+
 class FileFinder {
  public:
   explicit FileFinder(const fs::path& script) : script_(script), dir_(script.parent_path()) {}
@@ -57,8 +73,9 @@ class FileFinder {
       for (const ScriptCommand& command : pipeline.stages) note_folders(command, pipeline, folder);
     for (const ScriptPipeline& pipeline : syntax.pipelines)
       for (const ScriptCommand& command : pipeline.stages)
-        for (const std::string& word : command.words) scan_word(without_quotes(word), command.name, folder);
-    for (const std::string& word : syntax.other_words) scan_word(without_quotes(word), "<", folder);
+        for (size_t i = 0, count = input_word_count(command); i < count; ++i)
+          scan_word(command.words[i], command.name, folder);
+    for (const std::string& word : syntax.other_words) scan_word(word, "<", folder);
   }
 
   std::vector<ScriptFile> files() const {
@@ -69,7 +86,13 @@ class FileFinder {
 
  private:
   bool names_script(std::string_view text) const {
-    return std::ranges::any_of(script_names_, [&](const std::string& name) { return has_text(text, name); });
+    if (has_text(text, "basename") || has_text(text, "##")) return false;
+    return std::ranges::any_of(script_names_, [&](const std::string& name) {
+      const size_t at = text.find(name), end = at + name.size();
+      return at != std::string_view::npos &&
+             (end == text.size() ||
+              (std::isalnum(static_cast<unsigned char>(text[end])) == 0 && text[end] != '_'));
+    });
   }
 
   /// Returns the path relative to the script, if the word starts with the folder of the script.
@@ -77,6 +100,7 @@ class FileFinder {
     const std::string expansion = word.substr(0, expansion_length(word)),
                       rest = word.substr(expansion.size());
     if (expansion.empty() || (!rest.empty() && rest.front() != '/')) return {};
+    if (starts_with_reused_variable(word)) return {};
     if (const auto known = folders_.find(expansion); known != folders_.end())
       return fs::path(known->second + rest).lexically_normal();
     const bool is_folder = has_text(expansion, "dirname") || has_text(expansion, "%/*");
@@ -92,75 +116,144 @@ class FileFinder {
       if (!is_assignment(word)) continue;
       const std::string name = word.substr(0, word.find('=')), value = word.substr(name.size() + 1);
       const std::optional<fs::path> path = resolve(value, folder);
+      const bool is_one_expansion = expansion_length(value) == value.size();
+      // `dir=$(realpath "$dir")` keeps the folder.
+      if (value.empty() || (!path && is_one_expansion && has_text(value, "$" + name))) continue;
       for (const std::string& use : {"$" + name, "${" + name + "}"}) {
+        values_[use].insert(path ? (*path / "").native() : "/");
         if (path) folders_[use] = path->native();
-        if (!path && names_script(value)) script_names_.insert(use);
+        if (!path && is_one_expansion && names_script(value)) script_names_.insert(use);
       }
     }
   }
 
-  void scan_word(std::string word, const std::string& command, const fs::path& folder) {
+  bool starts_with_reused_variable(const std::string& word) const {
+    const auto values = values_.find(word.substr(0, expansion_length(word)));
+    return values != values_.end() && values->second.size() > 1 && folders_.contains(values->first);
+  }
+
+  void scan_word(const std::string& quoted, const std::string& command, const fs::path& folder) {
+    std::string word = without_quotes(quoted);
     const bool assigns = is_assignment(word), sourced = command == "source" || command == ".";
     if (assigns || word.starts_with("--")) word.erase(0, word.find('=') + 1);
+    const bool only_names_folder =
+        assigns || command == "cd" || command == "pushd" || command == "realpath" || command == "readlink";
     std::error_code none;
-    if (const std::optional<fs::path> path = resolve(word, folder)) {
-      const bool only_names_folder = assigns || command == "cd" || command == "pushd" || command == "echo" ||
-                                     command == "realpath" || command == "readlink";
+    if (starts_with_reused_variable(word)) {
+      if (!only_names_folder)
+        report_missing(word, "its variable is assigned several paths: use one for each");
+    } else if (const std::optional<fs::path> path = resolve(word, folder)) {
       if (!only_names_folder || fs::is_regular_file(dir_ / *path, none)) add(*path, sourced);
     } else if (word.empty() || word.front() == '/' || word.size() > 255) {
       return;
-    } else if (current_folder_ && fs::is_regular_file(dir_ / *current_folder_ / word, none)) {
-      add((*current_folder_ / word).lexically_normal(), sourced);
+    } else if (current_folder_) {
+      const fs::path here = (*current_folder_ / word).lexically_normal();
+      if (fs::is_regular_file(dir_ / here, none))
+        add(here, sourced);
+      else if (word == quoted && word.find_first_of("*?") != std::string::npos && *here.begin() != "..")
+        add_matches(here);
+      else if (!fs::is_directory(dir_ / here, none))
+        return;
+      else if (command == "copy" || command == "cp")
+        add(here, false);
+      else if (!only_names_folder && word != command)
+        report_missing(
+            here,
+            "the script may only write to this folder: if it reads it, write \"$(dirname \"$0\")/NAME\"");
     } else if ((sourced || command == "copy" || command == "<" || word.starts_with("./")) &&
                fs::is_regular_file(dir_ / word, none)) {
       report_missing(fs::path(word).lexically_normal(),
-            "the script looks for it in the current folder: write \"$(dirname \"$0\")/NAME\"");
+                     "the script looks for it in the current folder: write \"$(dirname \"$0\")/NAME\"");
     }
   }
 
-  void report_missing(const std::string& name, const char* why) { files_.emplace(name, ScriptFile{name, why}); }
+  void report_missing(const std::string& name, const char* why) {
+    files_.emplace(name, ScriptFile{name, why});
+  }
 
   void add(const fs::path& path, bool sourced) {
     const std::string& name = path.native();
     std::error_code none;
-    if (name == "." || name == "./") return report_missing("*", "the script uses its whole folder: name the files");
+    if (name == "." || name == "./")
+      return report_missing("./", "it is the whole folder of the script: name each file");
     if (*path.begin() == "..") return report_missing(name, "it is outside the folder of the script");
     if (name.find_first_of("$`") != std::string::npos) return report_missing(name, "its name is computed");
     if (fs::is_directory(dir_ / path, none)) return add_folder(path);
     if (fs::is_regular_file(dir_ / path, none)) return add_file(path, sourced);
+    if (!add_matches(path)) report_missing(name, "there is no such file");
+  }
+
+  /// Returns the names in a folder, sorted, so that the same files are over the limit each time.
+  std::set<fs::path> entries_of(const fs::path& folder) const {
+    std::set<fs::path> out;
+    std::error_code none;
+    for (const fs::directory_entry& entry : fs::directory_iterator(dir_ / folder, none))
+      out.insert(folder / entry.path().filename());
+    return out;
+  }
+
+  bool add_matches(const fs::path& pattern) {
     bool found = false;
-    for (const fs::directory_entry& entry : fs::directory_iterator((dir_ / path).parent_path(), none))
-      if (entry.is_regular_file(none) &&
-          ::fnmatch(path.filename().c_str(), entry.path().filename().c_str(), FNM_PERIOD) == 0) {
-        add_file(path.parent_path() / entry.path().filename(), false);
+    std::error_code none;
+    for (const fs::path& path : entries_of(pattern.parent_path()))
+      if (::fnmatch(pattern.filename().c_str(), path.filename().c_str(), FNM_PERIOD) == 0) {
+        if (fs::is_regular_file(dir_ / path, none))
+          add_file(path, false);
+        else
+          report_missing(path, "a pattern takes no folders: name it");
         found = true;
       }
-    if (!found) report_missing(name, "there is no such file");
+    return found;
   }
 
   void add_folder(const fs::path& path) {
-    std::vector<fs::path> found;
+    std::vector<fs::path> folders{path.has_filename() ? path : path.parent_path()}, found;
     std::error_code none;
-    for (const fs::directory_entry& entry :
-         fs::recursive_directory_iterator(dir_ / path, fs::directory_options::skip_permission_denied, none)) {
-      if (entry.is_regular_file(none)) found.push_back(entry.path().lexically_relative(dir_));
-      if (found.size() > kMaxFilesInFolder) return report_missing(path, "the folder has more than 1000 files");
+    for (size_t i = 0; i < folders.size(); ++i) {
+      const fs::path folder = folders[i];
+      if (folder.filename().native().starts_with('.'))
+        report_missing(folder, "it is a hidden folder: name the files in it");
+      else if (leads_outside(folder) || (i > 0 && fs::is_symlink(dir_ / folder, none)))
+        report_missing(folder, "it is a link to another folder");
+      else
+        for (const fs::path& entry : entries_of(folder))
+          (fs::is_directory(dir_ / entry, none) ? folders : found).push_back(entry);
+      if (found.size() > kMaxFilesInFolder)
+        return report_missing(path, "the folder has more than 1000 files");
     }
-    for (const fs::path& file : found) add_file(file, false);
+    for (const fs::path& file : found)
+      if (fs::is_regular_file(dir_ / file, none)) add_file(file, false);
+  }
+
+  bool leads_outside(const fs::path& path) const {
+    std::error_code none;
+    const fs::path target = fs::canonical(dir_ / path, none).lexically_relative(fs::canonical(dir_, none));
+    return target.empty() || *target.begin() == "..";
   }
 
   void add_file(const fs::path& path, bool sourced) {
     if (path == script_.filename()) return;
     ScriptFile& file = files_[path];
-    const bool is_new_source = sourced && !file.sourced;
-    file = {path, "", sourced || file.sourced};
-    if (is_new_source) scan(unix_text(read_file_or_empty(dir_ / path)), "." / path.parent_path());
+    if (file.name.empty() || !file.missing.empty()) {
+      std::error_code none;
+      const uintmax_t size = fs::file_size(dir_ / path, none);
+      file.name = path;
+      file.missing = leads_outside(path) ? "it is a link that leads outside the folder of the script"
+                     : size > kMaxBytesBesideScript - bytes_
+                         ? "the files beside a script may have 64 MiB in all"
+                         : "";
+      if (file.missing.empty()) bytes_ += size;
+    }
+    if (sourced && !std::exchange(file.sourced, true))
+      scan(unix_text(read_file_or_empty(dir_ / path)), "." / path.parent_path());
   }
 
   const fs::path script_, dir_;
   std::set<std::string> script_names_{"$0", "${0", "BASH_SOURCE"};  ///< expansions with the script's path
   std::map<std::string, std::string> folders_;                      ///< variables with a path beside it
+  std::map<std::string, std::set<std::string>> values_;  ///< of all variables; "/" stands for any other text
   std::optional<fs::path> current_folder_;
+  uintmax_t bytes_ = 0;
   std::map<std::string, ScriptFile> files_;
 };
 
