@@ -39,6 +39,9 @@ o2lab_nodes_with() {
   [[ ! -e $2 ]] || awk -v failed="$1" '($2 != 0) == failed { printf "%s ", $1 }' "$2"
 }
 
+# Gives the result of each node to the enclosing expect, refuse or wait_until, if there is one.
+o2lab_pass_codes() { [[ -z ${o2lab_codes-} ]] || command cat "$1" >|"$o2lab_codes"; }
+
 o2lab_on() {
   local - target=$1 code=0 codes=$O2LAB_TMP/codes.$BASHPID failed='' options=()
   set +xT
@@ -49,13 +52,14 @@ o2lab_on() {
   elif ((${#o2lab_loop_inputs[@]})) && o2lab_identify_input && [[ -n ${o2lab_loop_inputs[$o2lab_input]-} ]]; then
     options=(-n)
   fi
-  if [[ ${o2lab_captured_pid-} == "$BASHPID" ]]; then
-    codes=$o2lab_output.codes
-    : >|"$codes"
-  fi
+  [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes"
   if [[ $target == nodes ]]; then options+=(--exit-codes "$codes" all); else options+=("$target"); fi
-  "$O2LAB" exec --lab "$O2LAB_LAB" "${options[@]}" -- "$@" && return
-  code=$?
+  "$O2LAB" exec --lab "$O2LAB_LAB" "${options[@]}" -- "$@" || code=$?
+  if [[ $target == nodes && -e $codes ]]; then
+    o2lab_pass_codes "$codes"
+    [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes.used"
+  fi
+  ((code != 0)) || return 0
   [[ $target != nodes ]] || failed=$(o2lab_nodes_with 1 "$codes")
   o2lab_describe run '' "$failed" '' "$code" "$target" "$@"
   return "$code"
@@ -85,12 +89,21 @@ o2lab_do_copy() {
   for ((n = 1; n <= O2LAB_NODES; n++)); do o2lab_do_copy "${@:1:$#-1}" "node$n:${target#nodes:}" || return; done
 }
 
+# Sets o2lab_seconds to the number of seconds in 90, 90s or 2m.
+o2lab_parse_seconds() {
+  local number=${1%[sm]}
+  [[ -n $number && $number != *[!0-9]* ]] || return 1
+  o2lab_seconds=$((10#$number))
+  [[ $1 != *m ]] || o2lab_seconds=$((o2lab_seconds * 60))
+}
+
 o2lab_do_expect_death() {
-  local candidates
-  (($# >= 3)) || o2lab_usage 'expect_death NODE[,NODE...] CAUSE SECONDS' || return
+  local candidates o2lab_seconds=${3-}
+  (($# >= 3)) && { o2lab_parse_seconds "$3" || [[ $3 == [0-9]*[0-9] ]]; } ||
+    o2lab_usage 'expect_death NODE[,NODE...] CAUSE SECONDS (such as 90, 90s or 2m)' || return
   IFS=, builtin read -r -a candidates <<<"$1"
   [[ $1 != *,* ]] || candidates+=(--one-of)
-  o2lab_do_fault expect-death "${candidates[@]}" --cause "$2" --by "$3s"
+  o2lab_do_fault expect-death "${candidates[@]}" --cause "$2" --by "${o2lab_seconds}s"
 }
 
 o2lab_do_expect_report() {
@@ -104,10 +117,13 @@ o2lab_do_expect_audit() {
 }
 
 # Runs a command with its output in the file $o2lab_output: a variable would hold all of it in memory. If the last node command
-# was `nodes`, then $o2lab_output.codes has the exit code of each node.
+# was `nodes`, then $o2lab_output.codes has the exit code of each node. If any was, then $o2lab_output.codes.used exists.
 o2lab_capture() {
-  : >|"$o2lab_output.codes"
-  { o2lab_captured_pid=$BASHPID && "$@"; } 2>&1 | command cat >|"$o2lab_output"
+  [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes"
+  local o2lab_codes=$o2lab_output.codes
+  : >|"$o2lab_codes"
+  [[ ! -e $o2lab_codes.used ]] || rm -f "$o2lab_codes.used"
+  { "$@"; } 2>&1 | command cat >|"$o2lab_output"
   return "${PIPESTATUS[0]}"
 }
 
@@ -129,6 +145,37 @@ o2lab_joined() {
   printf '%s' "${text//$'\n'/ / }"
 }
 
+# True if expect must find this text on each node. A text that starts with the name of a node is about the combined output.
+o2lab_is_per_node() {
+  [[ -e $o2lab_output.codes.used && $O2LAB_NODES -gt 1 && "$1 " != node[0-9]:\ * && "$1 " != node[0-9][0-9]:\ * ]] &&
+    { [[ $2 == nodes ]] || LC_ALL=C grep -aq '^node[0-9][0-9]*: ' "$o2lab_output"; }
+}
+
+# Searches the output of each node, with the lines that belong to no node, for a text. Sets `lacking` to the nodes without it
+# and `shown` to the output of the first of them.
+o2lab_search_nodes() {
+  local n failed holding='' results=$o2lab_output.results
+  failed=" $(o2lab_nodes_with 1 "$o2lab_output.codes")"
+  for ((n = O2LAB_NODES; n >= 1; n--)); do
+    LC_ALL=C sed -e "s/^node$n: //;t" -e '/^node[0-9][0-9]*: /d' "$o2lab_output" >|"$o2lab_output.node"
+    if o2lab_contains "$1" "$o2lab_output.node"; then
+      [[ $failed == *" node$n "* ]] || holding="node$n $holding"
+    else
+      lacking="node$n $lacking" shown=$o2lab_output.lacking
+      mv -f "$o2lab_output.node" "$shown"
+    fi
+  done
+  for ((n = 1; n <= O2LAB_NODES; n++)); do
+    if [[ $holding == *"node$n "* ]]; then echo "node$n 0"; else echo "node$n 1"; fi
+  done >|"$results"
+  o2lab_pass_codes "$results"
+  # `if expect …` takes a success on some nodes for a failure. refuse looks at each node itself.
+  [[ -n $holding && ${FUNCNAME[*]} != *o2lab_refuse* ]] || return 0
+  [[ -n $lacking || $failed == *node* ]] || holding=''
+  for ((n = 1; n < ${#BASH_SOURCE[@]} - 1; n++)); do [[ ${BASH_SOURCE[n]} != "$0" ]] || break; done
+  o2lab_note partial "${BASH_LINENO[n - 1]}" "$holding"
+}
+
 # The patterns of bug.toml and expected.toml match the messages that the next three functions print. Do not reword them.
 o2lab_expect() {
   local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code=0
@@ -139,24 +186,17 @@ o2lab_expect() {
     return 2
   fi
   o2lab_capture "${@:2}" || o2lab_code=$?
+  local lacking='' shown=$o2lab_output
+  if o2lab_is_per_node "$1" "${2-}"; then
+    o2lab_search_nodes "$1"
+    [[ -n $lacking || $o2lab_code != 0 ]] || return 0
+  elif ((o2lab_code == 0)) && o2lab_contains "$1" "$o2lab_output"; then
+    return 0
+  fi
   if ((o2lab_code != 0)); then
     command cat "$o2lab_output" >&2
     o2lab_describe expect "$1" "$(o2lab_nodes_with 1 "$o2lab_output.codes")" "$o2lab_output" "$o2lab_code" "${@:2}"
     return 1
-  fi
-  local n lacking='' shown=$o2lab_output
-  # A text that names a node is about the combined output.
-  if [[ -s $o2lab_output.codes && $O2LAB_NODES -gt 1 && $1 != *node[0-9]:* && $1 != *node[0-9][0-9]:* ]] &&
-    { [[ $2 == nodes ]] || ! LC_ALL=C grep -aqv '^node[0-9]*: ' "$o2lab_output"; }; then
-    for ((n = O2LAB_NODES; n >= 1; n--)); do
-      LC_ALL=C sed -n "s/^node$n: //p" "$o2lab_output" >|"$o2lab_output.node"
-      o2lab_contains "$1" "$o2lab_output.node" && continue
-      lacking="node$n $lacking" shown=$o2lab_output.lacking
-      mv -f "$o2lab_output.node" "$shown"
-    done
-    [[ -n $lacking ]] || return 0
-  elif o2lab_contains "$1" "$o2lab_output"; then
-    return 0
   fi
   printf 'expected "%s", got: %s\n' "${1//$'\n'/ / }" "$(o2lab_joined "$o2lab_output")" >&2
   o2lab_describe expect "$1" "$lacking" "$shown" 0 "${@:2}"
@@ -172,6 +212,7 @@ o2lab_refuse() {
   if ((o2lab_code >= 126)); then
     what="it could not run (exit $o2lab_code)"
   elif ((o2lab_code > 0)); then
+    LC_ALL=C grep -aF -m 1 '(error token is' "$o2lab_output" >&2 || : # the runner looks for errors of bash in the log
     succeeded=$(o2lab_nodes_with 0 "$o2lab_output.codes")
     [[ -n $succeeded && -n $(o2lab_nodes_with 1 "$o2lab_output.codes") ]] || return 0
     what="it succeeded on ${succeeded% }" o2lab_code=0
@@ -182,13 +223,15 @@ o2lab_refuse() {
 }
 
 o2lab_wait_until() {
-  local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code
+  local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code o2lab_seconds
   set +xT
-  # Without the seconds, "node1" would count as 0 s and its command would run on the host.
-  if (($# < 2)) || declare -F -- "$1" >/dev/null; then
-    o2lab_usage 'wait_until SECONDS COMMAND...' || o2lab_describe run '' '' '' 2 wait_until "$@"
+  # Without the seconds, "node1" would count as 0 s and its command would run on the host. They may be an expression: 2*30.
+  if (($# < 2)) || declare -F -- "$1" >/dev/null ||
+    ! { o2lab_parse_seconds "$1" || o2lab_seconds=$({ echo "$(($1))"; } 2>/dev/null); }; then
+    o2lab_usage 'wait_until SECONDS COMMAND... (SECONDS such as 90, 90s or 2m)' || o2lab_describe run '' '' '' 2 wait_until "$@"
     return 2
   fi
+  set -- "$o2lab_seconds" "${@:2}"
   local o2lab_end=$((SECONDS + $1))
   while true; do
     o2lab_capture "${@:2}" && return
@@ -196,6 +239,7 @@ o2lab_wait_until() {
     ((SECONDS < o2lab_end)) || break
     sleep 0.2
   done
+  o2lab_pass_codes "$o2lab_output.codes"
   printf 'waited %s s for: %s; last seen: ' "$1" "${*:2}" >&2
   if [[ -n $(o2lab_joined "$o2lab_output") ]]; then command cat "$o2lab_output" && echo; else echo 'no output'; fi >&2
   o2lab_describe wait_until "$1" "$(o2lab_nodes_with 1 "$o2lab_output.codes")" "$o2lab_output" "$o2lab_code" "${@:2}"
@@ -260,6 +304,12 @@ o2lab_before() {
   elif [[ $depth -le $o2lab_depth && $O2LAB_AND_LINES == *" ${o2lab_lines[depth]-0} "* ]]; then
     o2lab_note_status "$1" "$depth" "$2"
   fi
+  if ((BASHPID == $$)); then
+    [[ ${o2lab_trap_changed-} != 1 ]] || o2lab_hook_exit
+    if [[ "$BASH_COMMAND " == 'exit '* && $depth -gt 2 && ${BASH_SOURCE[2]} == "$0" ]]; then
+      o2lab_note exit "${BASH_LINENO[1]}" "${FUNCNAME[1]}"
+    fi
+  fi
   o2lab_previous=("${o2lab_lines[depth]-0}" "${o2lab_commands[depth]-}" "${o2lab_offsets[depth]-0}")
   o2lab_log_offset
   o2lab_depth=$depth o2lab_lines[depth]=$2 o2lab_commands[depth]=$BASH_COMMAND o2lab_offsets[depth]=$o2lab_offset
@@ -299,6 +349,25 @@ o2lab_failed() {
     "$stages" "${details[@]}"
 }
 
+# Puts o2lab_ending in front of the script's EXIT trap, so that the runner can tell the script from its cleanup.
+o2lab_hook_exit() {
+  # shellcheck disable=SC2016 # expanded when the trap runs
+  local hook='{ o2lab_ending "$?" && :; } 251>/dev/null; ' words=()
+  o2lab_trap_changed=0
+  eval "words=($(trap -p EXIT))"
+  # shellcheck disable=SC2064 # the text of the trap is composed now
+  [[ ${words[2]-} == "$hook"* ]] || trap -- "$hook${words[2]-}" EXIT
+}
+
+# Notes the status of the script and where the output of its last command is. The DEBUG trap has run for this trap, too.
+o2lab_ending() {
+  o2lab_log_offset
+  o2lab_note ending "$1" "${o2lab_recent_offsets[(o2lab_count + 15) % 16]-0}" "$o2lab_offset"
+  echo '+ end of the script' >>"$O2LAB_TRACE"
+  return "$1"
+}
+
+o2lab_hook_exit
 exec 250>&2 251>>"$O2LAB_TRACE" # numbers that a script is unlikely to use
 BASH_XTRACEFD=251
 PS4='+ ${BASH_SOURCE[0]##*/}:$LINENO: '
@@ -306,5 +375,5 @@ set -eET -o pipefail
 # The redirections keep the traps out of the trace. "$_" as the last argument keeps its value. With -T, the RETURN trap of a
 # function would also run after each function that it calls. A trap must be one line, or LINENO counts its lines, too.
 trap '{ o2lab_failed "$?" "$LINENO" "${PIPESTATUS[@]}"; } 251>/dev/null' ERR
-trap '{ case $BASH_COMMAND:${BASH_SOURCE-} in trap*RETURN*) set +T ;; *:"$0") o2lab_before "$?" "$LINENO" "$_" || : ;; esac; } 251>/dev/null' DEBUG
+trap '{ case $BASH_COMMAND:${BASH_SOURCE-} in trap*RETURN*) set +T ;; *:"$0") o2lab_before "$?" "$LINENO" "$_" || : ;;& trap\ *) o2lab_trap_changed=1 ;; esac; } 251>/dev/null' DEBUG
 set -x

@@ -108,9 +108,10 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
   const std::string output =
       last_output_line(details.check == "run" ? failure.output : details.tail, details.nodes);
   const char* advice = failure.ended_script ? "" : "; if it may fail, add || true to it";
-  Finding finding =
-      finding_at_line(script.file, failure.line,
-                  fmt::format("{} {}{}", short_command(command), outcome_of(details, output), advice));
+  Finding finding = finding_at_line(
+      script.file, failure.line,
+      fmt::format("{}{} {}{}", failure.in_exit_trap && failure.ended_script ? "EXIT trap: " : "",
+                  short_command(command), outcome_of(details, output), advice));
   finding.kind = FindingKind::check;
   finding.expected = details.check == "expect"   ? details.argument
                      : details.check == "refuse" ? "failure"
@@ -122,20 +123,45 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
 }
 
 Finding describe_exit(const ScriptSource& script, const ExitStatus& status, const TracedCommand& last,
-                      const std::string& last_log_line) {
+                      const ScriptEnd& end) {
   const std::string ended = "the script ended with " + status.text();
-  Finding finding =
-      finding_at_line(script.file, last.line, last_log_line.empty() ? ended : ended + ": " + last_log_line);
+  // The reason for `exit` is printed before it. After a syntax error or a signal, any command may be the
+  // last.
+  const bool by_exit = last.text == "exit" || last.text.starts_with("exit ");
+  const bool by_last_command = !by_exit && status.signal == 0 && !last.text.empty();
+  const bool in_function = by_exit && end.call_line != 0;
+  const std::string& output = by_last_command ? end.last_output : end.last_log_line;
+  const std::string where = in_function       ? fmt::format(" in {} (line {})", end.function, last.line)
+                            : by_last_command ? " after " + short_command(last.text)
+                                              : "";
+  Finding finding = finding_at_line(script.file, in_function ? end.call_line : last.line,
+                                    ended + where + (output.empty() ? "" : ": " + output));
   finding.kind = FindingKind::check;
   finding.expected = "success";
-  finding.seen = last_log_line.empty() ? status.text() : last_log_line;
-  finding.legacy_text = fmt::format("{}: {}", ended, or_nothing_printed(last_log_line));
+  finding.seen = output.empty() ? status.text() : output;
+  finding.legacy_text = fmt::format("{}: {}", ended, or_nothing_printed(end.last_log_line));
   return finding;
+}
+
+Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure& failure) {
+  return finding_at_line(
+      script.file, failure.line,
+      short_command(host_command(script, failure, {})) +
+          " ended with exit 1 in $(...), and bash went on; if it may fail, add || true to it");
+}
+
+Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes) {
+  return finding_at_line(script.file, line,
+                         fmt::format("expect held only on {}, which counts as false; if no node may print "
+                                     "the text, write `refuse expect ...`",
+                                     fmt::join(nodes, ", ")));
 }
 
 Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed) {
   return finding_at_line(script.file, failed.first_line,
-                     short_command(failed.text) + " failed before &&, so bash skipped the rest and went on");
+                         short_command(failed.text) +
+                             " failed before &&, so bash skipped the rest and went on; use if, or put the "
+                             "commands on separate lines");
 }
 
 }  // namespace o2lab

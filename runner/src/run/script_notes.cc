@@ -51,9 +51,9 @@ bool is_connection_to_dead_node(const std::set<int>& dead_nodes, const ScriptFai
 
 }  // namespace
 
-std::string last_log_line(const CappedFile& log, uint64_t to) {
+std::string last_log_line(const CappedFile& log, uint64_t to, uint64_t from) {
   for (const uint64_t max : {kOutputTail, CappedFile::kKeptBytes}) {
-    std::string text = log.read(0, to, max);
+    std::string text = log.read(from, to, max);
     text.erase(text.find_last_not_of(" \t\n\v\f\r") + 1);
     const size_t newline = text.rfind('\n');
     if (newline != std::string::npos || max != kOutputTail || to <= max)
@@ -66,8 +66,25 @@ void ScriptNotes::add(std::string_view line) {
   const std::vector<std::string> fields = note_fields(line, '\t');
   if (fields.size() >= 9 && fields[0] == "failed") add_failed(fields);
   if (fields.size() >= 6 && fields[0] == "ended") add_ended(fields);
+  if (fields.size() >= 4 && fields[0] == "ending" && !end_) add_ending(fields);
+  if (fields.size() >= 3 && fields[0] == "exit") {
+    exit_call_line_ = note_number(fields[1]);
+    exit_function_ = fields[2];
+  }
+  if (fields.size() >= 3 && fields[0] == "partial") {
+    // A later success on all nodes shows that the script was waiting for it.
+    partial_matches_.erase(note_number(fields[1]));
+    if (!fields[2].empty()) partial_matches_[note_number(fields[1])] = note_fields(fields[2], ' ');
+  }
   if (fields.size() >= 4 && fields[0] == "waited")
     std::erase_if(failures_, [&](const ScriptFailure& job) { return job.process == note_number(fields[3]); });
+}
+
+/// The fields: status, and start and end of the output of the last command.
+void ScriptNotes::add_ending(const std::vector<std::string>& fields) {
+  const auto to = note_number<uint64_t>(fields[3]);
+  end_ = {note_number(fields[1]), last_log_line(log_, to, note_number<uint64_t>(fields[2])),
+          last_log_line(log_, to), exit_function_, exit_call_line_};
 }
 
 /// The fields: line, status, process, command, start and end of the output, function, PIPESTATUS if the
@@ -85,7 +102,7 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
       });
     return;
   }
-  if (failure.process == script_) last_line_of_script_ = failure.line;
+  failure.in_exit_trap = end_.has_value();
   if (failures_.size() >= kMaxFailures) {
     if (failure.process != script_) return;
     failures_.pop_back();
@@ -94,7 +111,12 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   const auto to = note_number<uint64_t>(fields[6]);
   failure.output = log_.read(note_number<uint64_t>(fields[5]), to, kOutputTail);
   failure.function = fields[7];
-  if (!fields[8].empty() && !is_error_in_substitution(failure, note_fields(fields[8], ' '))) return;
+  const Severity severity =
+      fields[8].empty() ? Severity::error : severity_in_substitution(failure, note_fields(fields[8], ' '));
+  failure.is_warning = severity == Severity::warning;
+  const auto on_same_line = [&](const ScriptFailure& earlier) { return earlier.line == failure.line; };
+  if (severity == Severity::none || (failure.is_warning && std::ranges::any_of(failures_, on_same_line)))
+    return;
   failure.last_log_line = last_log_line(log_, to);
   if (fields.size() >= 16)
     failure.details = {fields[9],
@@ -107,26 +129,28 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   failures_.push_back(std::move(failure));
 }
 
-/// Decides about the exit status 1 of a host command in `$(…)`. It is an error unless the command reports a
-/// result that way, or the script expects it by hiding stderr or by reading `$?`. An unknown command on its
-/// own may be a test, so it must also have printed a message.
-bool ScriptNotes::is_error_in_substitution(const ScriptFailure& failure,
-                                           const std::vector<std::string>& statuses) const {
+/// Decides about the exit status 1 of a host command in `$(…)`. It does not count if the command reports a
+/// result that way, or the script expects it by hiding stderr or by reading `$?`. The commands in a function
+/// or a group are judged on their own. Any other command may be a test, unless it has printed a message.
+ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure& failure,
+                                                            const std::vector<std::string>& statuses) const {
   const bool printed = !failure.output.empty();
-  std::vector<ScriptSyntax::Match> matches = syntax_.find(failure.line, failure.command);
-  std::erase_if(matches, [&](const auto& match) { return match.pipeline->stages.size() != statuses.size(); });
-  const auto is_error = [&](const ScriptSyntax::Match& match) {
-    if (match.pipeline->status_is_read || (statuses.size() == 1 && !printed)) return false;
-    for (size_t i = 0; i < statuses.size(); ++i) {
+  std::vector<Severity> severities;
+  for (const ScriptSyntax::Match& match : syntax_.find(failure.line, failure.command)) {
+    if (match.pipeline->stages.size() != statuses.size()) continue;
+    Severity& severity = severities.emplace_back(Severity::none);
+    for (size_t i = 0; i < statuses.size() && !match.pipeline->status_is_read; ++i) {
       const ScriptCommand& stage = match.pipeline->stages[i];
-      if (statuses[i] != "0" && !is_test_command(stage) && !stage.hides_stderr &&
-          (printed || !stage.words.empty()))
-        return true;
+      if (statuses[i] == "0" || stage.name.empty() || syntax_.functions.contains(stage.name) ||
+          is_test_command(stage) || stage.hides_stderr)
+        continue;
+      // The message may be from an earlier stage, such as a node.
+      const bool is_its_message = i == 0 || failure.output.find(stage.name + ": ") != std::string::npos;
+      severity = std::max(severity, printed && is_its_message ? Severity::error : Severity::warning);
     }
-    return false;
-  };
-  return printed ? std::ranges::any_of(matches, is_error)
-                 : !matches.empty() && std::ranges::all_of(matches, is_error);
+  }
+  if (severities.empty()) return Severity::none;
+  return printed ? std::ranges::max(severities) : std::ranges::min(severities);
 }
 
 /// The fields: line, `$?` before the next command, process, command, and the line of the next command. If
@@ -148,10 +172,16 @@ void ScriptNotes::add_ended(const std::vector<std::string>& fields) {
     unchecked_.emplace(matches.front().pipeline->unchecked_and->start, matches.front().pipeline);
 }
 
-std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded,
-                                                  const std::set<int>& dead_nodes) const {
-  const int last_line = script_succeeded ? 0 : last_line_of_script_;
+std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded, const std::set<int>& dead_nodes,
+                                                  bool with_exit_trap) const {
+  const auto counts = [&](const ScriptFailure& one) {
+    return !one.is_warning && (with_exit_trap || !one.in_exit_trap);
+  };
+  int last_line = 0;
+  for (const ScriptFailure& one : failures_)
+    if (!script_succeeded && one.process == script_ && counts(one)) last_line = one.line;
   for (const ScriptFailure& one : failures_) {
+    if (!counts(one)) continue;
     if (last_line != 0 && one.line != last_line) continue;
     if (one.process != script_ && is_connection_to_dead_node(dead_nodes, one)) continue;
     ScriptFailure out = one;
@@ -159,6 +189,12 @@ std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded,
     return out;
   }
   return {};
+}
+
+std::vector<ScriptFailure> ScriptNotes::warnings() const {
+  std::vector<ScriptFailure> out = failures_;
+  std::erase_if(out, [](const ScriptFailure& one) { return !one.is_warning; });
+  return out;
 }
 
 std::vector<const ScriptPipeline*> ScriptNotes::unchecked_failures() const {

@@ -36,6 +36,17 @@ struct ScriptFailure {
   std::string last_log_line;  ///< whichever command printed it
   std::optional<Details> details;
   bool ended_script = false;  ///< false: the command ran in the background or in an argument
+  bool in_exit_trap = false;
+  bool is_warning = false;  ///< exit status 1 in `$(…)` without an error message, which may mean "not found"
+};
+
+/// How a script ended, before its EXIT trap ran.
+struct ScriptEnd {
+  int code = 0;
+  std::string last_output;    ///< the last line that its last command printed
+  std::string last_log_line;  ///< whichever command printed it
+  std::string function;       ///< the function that called `exit`, if any
+  int call_line = 0;          ///< the line that called this function
 };
 
 class ScriptNotes {
@@ -49,24 +60,37 @@ class ScriptNotes {
 
   /// Returns the failure that decides the verdict. A failure does not count if the script has checked the
   /// status itself, or if a connection was lost to one of `dead_nodes`: deaths are judged elsewhere.
-  std::optional<ScriptFailure> failure(bool script_succeeded, const std::set<int>& dead_nodes) const;
+  std::optional<ScriptFailure> failure(bool script_succeeded, const std::set<int>& dead_nodes,
+                                       bool with_exit_trap = true) const;
+  /// Returns the failures that only get a warning.
+  std::vector<ScriptFailure> warnings() const;
+  /// By line: the nodes on which an `expect` held, if it failed on the others.
+  const std::map<int, std::vector<std::string>>& partial_matches() const { return partial_matches_; }
+  /// Empty if bash ran no EXIT trap, as after `exec` or SIGKILL.
+  const std::optional<ScriptEnd>& end() const { return end_; }
   /// Returns the failed `a` of each `a && b` whose status nothing checks, in the order of the script.
   std::vector<const ScriptPipeline*> unchecked_failures() const;
 
  private:
   void add_failed(const std::vector<std::string>& fields);
   void add_ended(const std::vector<std::string>& fields);
-  bool is_error_in_substitution(const ScriptFailure& failure, const std::vector<std::string>& statuses) const;
+  void add_ending(const std::vector<std::string>& fields);
+  enum class Severity { none, warning, error };
+  Severity severity_in_substitution(const ScriptFailure& failure,
+                                    const std::vector<std::string>& statuses) const;
 
   const ScriptSyntax& syntax_;
   const CappedFile& log_;
   const pid_t script_;
   std::vector<ScriptFailure> failures_;
-  int last_line_of_script_ = 0;                        ///< of the last failure in the script's own process
+  std::map<int, std::vector<std::string>> partial_matches_;
+  std::optional<ScriptEnd> end_;
+  std::string exit_function_;
+  int exit_call_line_ = 0;
   std::map<size_t, const ScriptPipeline*> unchecked_;  ///< by the position of the list
 };
 
-/// Returns the last line with text that the log had at the offset `to`, shortened; empty if there is none.
-std::string last_log_line(const CappedFile& log, uint64_t to);
+/// Returns the last line with text that the log had between two offsets, shortened; empty if there is none.
+std::string last_log_line(const CappedFile& log, uint64_t to, uint64_t from = 0);
 
 }  // namespace o2lab

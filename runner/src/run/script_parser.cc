@@ -39,7 +39,7 @@ class ScriptParser {
     out_.comments = lexer_.comments();
     for (const Read& read : reads_) out_.non_loop_read_lines.insert(read.line);
     for (const Read& read : reads_)
-      if (read.uses_stdin && (read.in_loop || loop_conditions_.contains(read.function)))
+      if (read.uses_stdin && (read.loop_depth > 0 || loop_conditions_.contains(read.function)))
         out_.non_loop_read_lines.erase(read.line);
     return std::move(out_);
   }
@@ -53,7 +53,8 @@ class ScriptParser {
   using Statuses = std::vector<Status>;
   struct Read {
     int line;
-    bool uses_stdin, in_loop;
+    bool uses_stdin;
+    int loop_depth;
     std::string function;
   };
   static constexpr int kMaxDepth = 200;  ///< protects the stack
@@ -64,7 +65,10 @@ class ScriptParser {
     for (const Status& status : statuses) {
       if (status.in_subshell) continue;
       ScriptPipeline& pipeline = out_.pipelines[status.pipeline];
-      pipeline.unchecked_and = status.and_list;
+      // `[ $i = 2 ] && continue` is the short form of `if`.
+      const std::string& name = pipeline.stages.back().name;
+      if (name != "[" && name != "[[" && name != "test" && name != "((")
+        pipeline.unchecked_and = status.and_list;
       const bool is_first = out_.ignored_negation == 0 || pipeline.first_line < out_.ignored_negation;
       if (pipeline.negated && !status.and_list && is_first) out_.ignored_negation = pipeline.first_line;
     }
@@ -144,7 +148,9 @@ class ScriptParser {
     }
     Statuses inner;
     for (;;) {
+      const size_t first_read = reads_.size();
       append(inner, command(out.stages.emplace_back()));
+      if (out.stages.size() > 1) redirect_reads(first_read);
       if (lexer_.next_is("||") || !(lexer_.take("|&") || lexer_.take("|"))) break;
       lexer_.skip_lines();
     }
@@ -161,7 +167,7 @@ class ScriptParser {
 
   Statuses command(ScriptCommand& out) {
     lexer_.skip_blanks();
-    const size_t start = lexer_.position();
+    const size_t start = lexer_.position(), first_read = reads_.size();
     Statuses statuses;
     if (lexer_.take_test()) {
       out.name = text_.substr(start, 2);
@@ -184,10 +190,19 @@ class ScriptParser {
     } else {
       simple_command(out);
     }
-    for (std::string sign, target; !(sign = lexer_.take_redirection(target)).empty();)
+    for (std::string sign, target; !(sign = lexer_.take_redirection(target)).empty();) {
       if (sign.ends_with('<')) out_.other_words.push_back(target);
+      if (sign.starts_with('<') || sign.starts_with("0<")) redirect_reads(first_read);
+    }
     out.text = lexer_.text_from(start);
     return statuses;
+  }
+
+  /// The reads from `first` on have got their own input. It feeds only loops inside the redirected command.
+  void redirect_reads(size_t first) {
+    for (size_t i = first; i < reads_.size(); ++i)
+      if (reads_[i].loop_depth == loop_depth_ && reads_[i].function == function_)
+        reads_[i].uses_stdin = false;
   }
 
   Statuses if_branches() {
@@ -218,7 +233,7 @@ class ScriptParser {
   }
 
   void loop(std::string_view keyword) {
-    const bool outer = std::exchange(in_loop_, true);
+    ++loop_depth_;
     if (keyword == "while" || keyword == "until") {
       lexer_.take(keyword);
       const size_t first = out_.pipelines.size();
@@ -238,7 +253,7 @@ class ScriptParser {
     // Of the statuses of the rounds, only the last one could count.
     if (lexer_.take_keyword("do") || lexer_.take_keyword("{")) ignore(list());
     if (!lexer_.take_keyword("done")) lexer_.take_keyword("}");
-    in_loop_ = outer;
+    --loop_depth_;
   }
 
   void simple_command(ScriptCommand& out) {
@@ -265,7 +280,7 @@ class ScriptParser {
       out.words.push_back(std::move(word));
     }
     command_ends_.push_back(lexer_.token_end());
-    if (out.name == "read") reads_.push_back({line, uses_stdin, in_loop_, function_});
+    if (out.name == "read") reads_.push_back({line, uses_stdin, loop_depth_, function_});
   }
 
   /// The caller gets the status of the last command.
@@ -274,11 +289,12 @@ class ScriptParser {
     lexer_.skip_lines();
     if (depth_ >= kMaxDepth) return;
     ++depth_;
+    out_.functions.insert(name);
     const std::string outer = std::exchange(function_, std::move(name));
-    const bool in_loop = std::exchange(in_loop_, false);
+    const int loop_depth = std::exchange(loop_depth_, 0);
     ScriptCommand body;
     command(body);
-    in_loop_ = in_loop;
+    loop_depth_ = loop_depth;
     function_ = outer;
     --depth_;
   }
@@ -299,8 +315,8 @@ class ScriptParser {
   std::set<std::string> loop_conditions_;  ///< commands that `while` and `until` call
   Statuses substitution_negations_;        ///< of the last substitution
   std::string function_;
-  bool in_loop_ = false, in_substitution_ = false;
-  int depth_ = 0;
+  bool in_substitution_ = false;
+  int depth_ = 0, loop_depth_ = 0;
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "base/process.h"
 #include "base/temporary_dir.h"
 #include "run/capped_file.h"
+#include "run/script_errors.h"
 #include "run/script_failure.h"
 #include "run/script_notes.h"
 
@@ -54,10 +55,13 @@ class ScriptRun {
   const Options options_;
   const ScriptSource source_;
   const TemporaryDir scratch_;
+  const fs::path run_as_;
   CappedFile log_, trace_, notes_file_;
+  ArithmeticErrors errors_;
   Process process_;
   ScriptNotes notes_;
-  TracedCommand last_;
+  TracedCommand last_;  ///< before the EXIT trap
+  bool in_exit_trap_ = false;
   std::optional<ExitStatus> status_;
 };
 

@@ -13,6 +13,7 @@ namespace script_run_test {
 using testing::ElementsAre;
 using testing::EndsWith;
 using testing::IsEmpty;
+using testing::StartsWith;
 
 /// Two nodes that run each command in a shell of the host, with their name in $NODE. Other commands than exec
 /// print their arguments.
@@ -79,7 +80,6 @@ TEST_F(ScriptRunTest, FailureCountsAlthoughBashWentOn) {
            "refuse node1 true & wait",
            "wait_until 0 node1 false & wait",
            "node1 \"echo $(gzip -c /no/such | base64 -w0) >/dev/null\"",
-           "echo \"$(false | cat)\" `true`",
            "echo `gzip -c /no/such | cat`",
            "echo \"$(cat /no/such)\"",
        }) {
@@ -104,6 +104,11 @@ TEST_F(ScriptRunTest, FailureDoesNotCountWhereTheScriptChecksTheStatus) {
            "[[ $(cat /no/such 2>/dev/null | wc -l) == 0 ]]",
            "[[ $(cat /no/such; echo $?) == 1 ]]",
            "[[ -n $(diff <(echo a) <(echo b)) ]]",
+           "errors() { node1 echo a | grep ERROR; }; [ \"$(errors | wc -l)\" = 0 ]",
+           "errors() { node1 'echo note >&2' | grep ERROR; }; [ -z \"$(errors)\" ]",
+           "changes() { diff <(echo a) <(echo b); }; [ -n \"$(changes | head -1)\" ]",
+           "wait_until 30s node1 true; wait_until 2m true; wait_until 2*3 true",
+           "node1 'echo $((3s))' || true",
            "refuse node1 false",
            "set -u; IFS=:; expect $'a\\nb' node1 'echo a; echo b'; wait_until 1 nodes true",
        }) {
@@ -157,9 +162,11 @@ TEST_F(ScriptRunTest, FailureIsOneLineAndKeepsTheTextThatPatternsMatch) {
 }
 
 TEST_F(ScriptRunTest, ChecksThatCheckNothingFail) {
-  for (const char* text : {"refuse node1 no-such-program", "expect '' node1 echo a", "wait_until 5",
-                           "wait_until node1 true", "expect_report ''", "expect_report two words",
-                           "expect_audit fsck_clean ''", "expect_audit", "copy node1:/f"})
+  for (const char* text :
+       {"refuse node1 no-such-program", "expect '' node1 echo a", "wait_until 5", "wait_until node1 true",
+        "wait_until 0s node1 false\ntrue", "wait_until 0.5 true\ntrue", "expect_death node1 quorum soon",
+        "expect_report ''", "expect_report two words", "expect_audit fsck_clean ''", "expect_audit",
+        "copy node1:/f"})
     EXPECT_TRUE(run(text).failure) << text;
 }
 
@@ -179,6 +186,80 @@ TEST_F(ScriptRunTest, ExpectAndRefuseHoldOnEveryNode) {
     EXPECT_EQ(run(text).text(), "passed") << text;
 }
 
+TEST_F(ScriptRunTest, ChecksHoldOnEveryNodeBehindHelpersAndOtherChecks) {
+  const std::string start = "show() { nodes 'echo is-$NODE'; }; has() ( nodes '[ $NODE = node1 ]' )\n";
+  for (const char* text :
+       {"refuse expect is-node1 show", "wait_until 0 refuse expect is-node1 show",
+        "refuse expect a nodes '[ $NODE = node1 ] && echo a'", "refuse wait_until 0 has",
+        "f() { echo reading; show; }; expect is-node1 f", "f() { show | sort; }; expect is-node1 f",
+        "refuse has", "f() { has | cat; }; refuse f", "expect 'from node1: ok' nodes 'echo from $NODE: ok'"})
+    EXPECT_TRUE(run(start + text).failure) << text;
+  for (const char* text :
+       {"refuse expect stale show", "f() { show; echo done; }; expect done f",
+        "f() { echo reading; show | sort; }; expect is- f", "expect a node1 'echo node1: a'",
+        "show; expect a node1 'echo node1: a'", "if expect stale show; then exit 1; fi",
+        "t=is-node1; until expect $t show; do t=is-; done"}) {
+    const Ended seen = run(start + text);
+    EXPECT_EQ(seen.text(), "passed") << text;
+    EXPECT_THAT(seen.warnings, IsEmpty()) << text;
+  }
+  EXPECT_THAT(run(start + "if expect is-node1 show; then exit 1; fi").warnings,
+              ElementsAre(StartsWith("a.sh:2: expect held only on node1,")));
+  EXPECT_THAT(run(start + "expect is-node1 show").warnings, IsEmpty());
+}
+
+TEST_F(ScriptRunTest, ArithmeticErrorFailsTheCase) {
+  for (const std::string text :
+       {"after='4096 /mnt/f'; if [ $((after - 1)) -gt 10 ]; then exit 1; fi",
+        "for i in 1 2; do echo $((30s)); node1 false; done", "n=$(seq 2); echo $((n + 1))",
+        "f() { return $((1 / 0)); }; refuse f", "echo a >/dev/stderr; : $((08))"})
+    EXPECT_THAT(run("seq 1000\n" + text + "\ntrue").text(),
+                StartsWith("a.sh:2: bash skipped a command after an error: "))
+        << text;
+  write_file(dir_.path() / "lib.bash", "\ngrown() { echo $((1 / 0)); }\n");
+  EXPECT_THAT(run("source \"$(dirname \"$0\")/lib.bash\"\ngrown\ntrue").text(),
+              StartsWith("lib.bash:2: bash skipped"));
+  for (const std::string test : {"((n > 1))", "[ \"$n\" -gt 1 ]"}) {
+    const Ended seen = run("n='4 f'\nif " + test + "; then exit 1; fi");
+    EXPECT_EQ(seen.text(), "passed");
+    EXPECT_THAT(seen.warnings, ElementsAre(StartsWith("a.sh:2: bash took a test with an error for false")));
+  }
+}
+
+TEST_F(ScriptRunTest, StatusOneWithoutMessageInSubstitutionIsAWarning) {
+  for (const std::string command : {"false | cat", "node1 'echo note >&2' | timeout 5 grep a",
+                                    "echo b | env grep a", "echo b | $GREP a"}) {
+    const Ended seen = run("GREP=grep\n[ -z \"$(" + command + ")\" ]");
+    EXPECT_EQ(seen.text(), "passed");
+    EXPECT_THAT(seen.warnings,
+                ElementsAre(StartsWith("a.sh:2: " + command + " ended with exit 1 in $(...)")));
+  }
+}
+
+TEST_F(ScriptRunTest, FailureNamesTheLineThatEndedTheScript) {
+  struct Row {
+    const char *script, *text, *legacy;
+  };
+  for (const Row& row : std::vector<Row>{
+           {"die() { echo \"$*\" >&2; exit 1; }\ntrue\ndie why",
+            "3: the script ended with exit 1 in die (line 1): why", "the script ended with exit 1: why"},
+           {"trap 'node1 echo cleaning up' EXIT\necho why\nexit 1", "3: the script ended with exit 1: why",
+            "the script ended with exit 1: cleaning up"},
+           {"echo earlier\nnode1 false && node2 true", "2: the script ended with exit 1 after node1 false",
+            "the script ended with exit 1: earlier"},
+           {"clean() { node1 'echo busy; exit 4'; }\ntrap clean EXIT\nnode2 'echo no; false'",
+            "3: node2 'echo no; false' failed with exit 1: no",
+            "`clean() { node1 'echo busy; exit 4'; }` ended with 4: busy"},
+           {"trap 'node1 exit 4' EXIT\ntrue", "1: EXIT trap: node1 exit 4 failed with exit 4",
+            "`trap 'node1 exit 4' EXIT` ended with 4: it printed nothing"},
+       }) {
+    const Ended seen = run(row.script);
+    ASSERT_EQ(seen.text(), std::string("a.sh:") + row.text);
+    EXPECT_EQ(seen.failure->legacy_text, row.legacy);
+  }
+  EXPECT_EQ(run("trap 'echo $?' EXIT\nexit 3").log, "3\n");
+}
+
 TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
   for (const std::string text : {
            "node1 false && node2 true\ntrue",
@@ -193,8 +274,8 @@ TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
        }) {
     const Ended seen = run("true\n" + text);
     EXPECT_EQ(seen.text(), "passed") << text;
-    EXPECT_THAT(seen.warnings,
-                ElementsAre("a.sh:2: node1 false failed before &&, so bash skipped the rest and went on"))
+    EXPECT_THAT(seen.warnings, ElementsAre("a.sh:2: node1 false failed before &&, so bash skipped the rest "
+                                           "and went on; use if, or put the commands on separate lines"))
         << text;
   }
   for (const char* text : {
@@ -208,6 +289,7 @@ TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
            "true && (exit 0)\n(exit 0) && true\ntrue",
            "! node1 false && node2 true & wait",
            "node1 true && node2 true & wait",
+           "for i in 1 2; do [ $i = 2 ] && continue; ((i == 3)) && break; [[ -z $i ]] && break; done; true",
        }) {
     const Ended seen = run(text);
     EXPECT_EQ(seen.text(), "passed") << text;
@@ -225,6 +307,9 @@ TEST_F(ScriptRunTest, LoopOverLinesRunsEveryRound) {
            "next() { read -r x || return; :; }\nwhile next; do node1 echo $x; done <list",
            "while builtin read -r x; do node1 -n echo $x; done <list",
            "{ read -r x; echo $x; node1 cat; } <list",
+           "for n in node1; do { read -r x; echo $x; $n cat; } <list; done",
+           "for n in node1; do cat list | { read -r x; echo $x; $n cat; }; done",
+           "for n in node1; do { while read -r x; do $n echo $x; done; } <list; done",
        })
     EXPECT_EQ(run("cd \"$(dirname \"$0\")\"\n" + text).log, "a\nb\n") << text;
 }
@@ -250,11 +335,12 @@ TEST_F(ScriptRunTest, TrapsLeaveTheShellAsItWas) {
 TEST_F(ScriptRunTest, CommandsReachTheLab) {
   EXPECT_EQ(
       run("copy a b nodes:/d\nexpect_report '-a b'\nexpect_audit fsck_clean\nexpect_audit fsck_clean 'a b'\n"
-          "expect_death node1,node2 host_power 9")
+          "expect_death node1,node2 host_power 9\nexpect_death node1 quorum 2m")
           .log,
       "cp -- a b node1:/d\ncp -- a b node2:/d\nfault expect-report --text=-a b\n"
       "fault expect-audit --audit=fsck_clean\nfault expect-audit --audit=fsck_clean --text=a b\n"
-      "fault expect-death node1 node2 --one-of --cause host_power --by 9s\n");
+      "fault expect-death node1 node2 --one-of --cause host_power --by 9s\n"
+      "fault expect-death node1 --cause quorum --by 120s\n");
 }
 
 TEST_F(ScriptRunTest, ConnectionMayEndWithItsNode) {

@@ -40,9 +40,10 @@ struct ScriptSyntax {
   std::vector<ScriptPipeline> pipelines;  ///< nested ones come before the one that contains them
   std::vector<std::string> other_words;   ///< the lists of `for`, and the files of input redirections
   std::map<int, std::string> comments;    ///< those that have a line to themselves, by line number
+  std::set<std::string> functions;        ///< the names of those that it defines
   int first_command_line = 0;             ///< 0 if there is no command
   int ignored_negation = 0;               ///< line of the first `! COMMAND` that has no effect; 0 if none
-  std::set<int> non_loop_read_lines;        ///< lines with a `read` that does not feed a loop from stdin
+  std::set<int> non_loop_read_lines;      ///< lines with a `read` that does not feed a loop from stdin
 
   struct Match {
     const ScriptPipeline* pipeline;

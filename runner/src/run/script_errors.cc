@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "run/script_errors.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/valid_text.h"
+#include "run/script_failure.h"
+#include "run/script_files.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr std::string_view kLineMark = ": line ";
+constexpr size_t kMaxBashMessage = 4096;
+
+}  // namespace
+
+ArithmeticErrors::ArithmeticErrors(fs::path script, std::string_view text, const fs::path& run_as)
+    : script_(std::move(script)), run_as_(run_as) {
+  for (const ScriptFile& file : files_beside(script_, text))
+    if (file.sourced) sourced_.push_back(script_.parent_path() / file.name);
+}
+
+/// Bash prints "FILE: line 3: MESSAGE". Messages about other files are from other shells, such as a node's.
+void ArithmeticErrors::start_message(std::string_view line, size_t mark) {
+  message_.reset();
+  const std::string_view file = line.substr(0, mark), rest = line.substr(mark + kLineMark.size());
+  const auto sourced = std::ranges::find_if(
+      sourced_, [&](const fs::path& path) { return fs::path(file).filename() == path.filename(); });
+  const bool is_script = file.ends_with(run_as_);
+  const size_t end = rest.find(": ");
+  if ((!is_script && sourced == sourced_.end()) || end == std::string_view::npos) return;
+  message_ = Finding{std::string(rest.substr(end + 2)), (is_script ? script_ : *sourced).native()};
+  std::from_chars(rest.data(), rest.data() + end, message_->line);
+}
+
+void ArithmeticErrors::add(std::string_view line) {
+  if (const size_t mark = line.find(kLineMark); mark != std::string_view::npos)
+    start_message(line, mark);
+  else if (message_ && message_->text.size() < kMaxBashMessage)
+    message_->text.append(" / ").append(line);
+  else
+    return;
+  if (!message_) return;
+  const std::string& text = message_->text;
+  if (line.find("(error token is") == std::string_view::npos && !line.ends_with("substring expression < 0") &&
+      !line.ends_with("integer expression expected") && !line.ends_with("integer expected"))
+    return;
+  const bool in_test =
+      std::ranges::any_of(std::initializer_list<std::string_view>{"((: ", "[[: ", "[: ", "test: ", "let: "},
+                          [&](std::string_view name) { return text.starts_with(name); });
+  Finding finding = finding_at_line(
+      message_->file, message_->line,
+      (in_test ? "bash took a test with an error for false: " : "bash skipped a command after an error: ") +
+          one_line(text));
+  if (in_test) {
+    warnings_.emplace(finding.line, std::move(finding));
+  } else if (!failure_) {
+    finding.kind = FindingKind::check;
+    finding.expected = "success";
+    finding.seen = one_line(text);
+    finding.legacy_text = finding.text;
+    failure_ = std::move(finding);
+  }
+  message_.reset();
+}
+
+}  // namespace o2lab
