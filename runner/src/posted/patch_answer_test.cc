@@ -246,7 +246,8 @@ TEST(PatchAnswer, NothingMakesItTooLong) {
     answer.further_cases = 1000;
     answer.interrupted = true;
     for (int i = 0; i < 30; ++i)
-      answer.findings.one_sided.push_back({wide, kWithPatch, {FindingId{.what = std::to_string(i)}, {wide}}});
+      answer.findings.one_sided.push_back(
+          {wide, kWithPatch, {FindingId{FindingKind::check, "", std::to_string(i)}, {wide}}});
     answer.findings.differences.assign(30, differs(state, 5));
     answer.findings.differences[0].failure.name = answer.findings.differences[0].finding.seen = wide;
     answer.findings.first_blamed = answer.findings.last_blamed = 30;
