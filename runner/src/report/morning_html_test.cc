@@ -45,6 +45,12 @@ size_t longest_line(const std::string& text) {
   return out;
 }
 
+TEST(MorningHtml, HeadlineCountsErrorsBesideAnOldFailure) {
+  Nights nights;
+  nights.story("A.a", "FFF").story("A.a", "--E");
+  EXPECT_EQ(morning_headline(nights.morning()), "1 case lost its verdict");
+}
+
 TEST(MorningHtml, MostUrgentFirst) {
   const std::string page = page_of(eventful());
   size_t last = 0;

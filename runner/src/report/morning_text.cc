@@ -23,8 +23,8 @@ std::vector<const T*> new_ones(const std::vector<T>& all) {
 }
 
 std::vector<const MorningCase*> cases_without_verdict(const Morning& morning) {
-  std::vector<const MorningCase*> out = morning.of(Standing::no_verdict);
-  std::erase_if(out, [](const MorningCase* one) { return !one->is_new; });
+  std::vector<const MorningCase*> out = new_ones(morning.cases);
+  std::erase_if(out, [](const MorningCase* one) { return one->standing == Standing::new_failure; });
   return out;
 }
 
