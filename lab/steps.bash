@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The commands of a script case (o2lab run steps.sh), described in cases/README.md. Bash reads this file before the script.
 # runner/src/run/script_run.cc sets the O2LAB_* variables, and script_notes.cc reads the notes that are written here.
+# Local variables start with an underscore, because `local` fails for a name that the script has made readonly.
 
 unset BASH_ENV # scripts that the script starts have their own rules
 
@@ -22,12 +23,12 @@ wait_until() { o2lab_wait_until "$@"; }
 
 # o2lab_describe CHECK ARGUMENT NODES OUTPUT_FILE EXIT_CODE COMMAND…: keeps the details of a failure for its note.
 o2lab_describe() {
-  local IFS=$'\x1f' head='' tail=''
+  local IFS=$'\x1f' _head='' _tail=''
   if [[ -n $4 ]]; then
-    head=$(head -c 400 "$4" | tr -d '\0')
-    tail=$(tail -c 600 "$4" | tr -d '\0')
+    _head=$(head -c 400 "$4" | tr -d '\0')
+    _tail=$(tail -c 600 "$4" | tr -d '\0')
   fi
-  o2lab_details=("$1" "$2" "$3" "$head" "$tail" "$5" "${*:6}")
+  o2lab_details=("$1" "$2" "$3" "$_head" "$_tail" "$5" "${*:6}")
   # The job `a && b &` ends without any trap when `a` fails.
   if ((BASHPID != $$ && BASHPID == o2lab_pid)) && [[ ${BASH_SOURCE[3]-} == "$0" && $O2LAB_AND_LINES == *" ${BASH_LINENO[2]} "* ]]; then
     o2lab_note_status 1 "$o2lab_depth" 0
@@ -43,35 +44,36 @@ o2lab_nodes_with() {
 o2lab_pass_codes() { [[ -z ${o2lab_codes-} ]] || command cat "$1" >|"$o2lab_codes"; }
 
 o2lab_on() {
-  local - target=$1 code=0 codes=$O2LAB_TMP/codes.$BASHPID failed='' options=()
+  local - _target=$1 _code=0 _codes=$O2LAB_TMP/codes.$BASHPID _failed='' _options=()
   set +xT
   shift
   if [[ ${1-} == -n ]]; then
-    options=(-n)
+    _options=(-n)
     shift
   elif ((${#o2lab_loop_inputs[@]})) && o2lab_identify_input && [[ -n ${o2lab_loop_inputs[$o2lab_input]-} ]]; then
-    options=(-n)
+    _options=(-n)
   fi
   [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes"
-  if [[ $target == nodes ]]; then options+=(--exit-codes "$codes" all); else options+=("$target"); fi
-  "$O2LAB" exec --lab "$O2LAB_LAB" "${options[@]}" -- "$@" || code=$?
-  if [[ $target == nodes && -e $codes ]]; then
-    o2lab_pass_codes "$codes"
+  if [[ $_target == nodes ]]; then _options+=(--exit-codes "$_codes" all); else _options+=("$_target"); fi
+  "$O2LAB" exec --lab "$O2LAB_LAB" "${_options[@]}" -- "$@" || _code=$?
+  # The results of single nodes say nothing about output that a filter has changed: nodes dmesg | grep TEXT
+  if [[ $_target == nodes && -e $_codes && (! -p /dev/stdout || /dev/stdout -ef /dev/stderr) ]]; then
+    o2lab_pass_codes "$_codes"
     [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes.used"
   fi
-  ((code != 0)) || return 0
-  [[ $target != nodes ]] || failed=$(o2lab_nodes_with 1 "$codes")
-  o2lab_describe run '' "$failed" '' "$code" "$target" "$@"
-  return "$code"
+  ((_code != 0)) || return 0
+  [[ $_target != nodes ]] || _failed=$(o2lab_nodes_with 1 "$_codes")
+  o2lab_describe run '' "$_failed" '' "$_code" "$_target" "$@"
+  return "$_code"
 }
 
 o2lab_run() {
-  local - code
+  local - _code
   set +xT
   "o2lab_do_$1" "${@:2}" && return
-  code=$?
-  o2lab_describe run '' '' '' "$code" "$@"
-  return "$code"
+  _code=$?
+  o2lab_describe run '' '' '' "$_code" "$@"
+  return "$_code"
 }
 
 o2lab_usage() {
@@ -83,27 +85,27 @@ o2lab_do_fault() { "$O2LAB" fault --lab "$O2LAB_LAB" "$@"; }
 o2lab_do_heal() { "$O2LAB" heal --lab "$O2LAB_LAB" "$@"; }
 
 o2lab_do_copy() {
-  local n target=${*: -1}
+  local _n _target=${*: -1}
   (($# >= 2)) || o2lab_usage 'copy SOURCE... TARGET' || return
-  [[ $target == nodes:* ]] || { "$O2LAB" cp --lab "$O2LAB_LAB" -- "$@" </dev/null; return; }
-  for ((n = 1; n <= O2LAB_NODES; n++)); do o2lab_do_copy "${@:1:$#-1}" "node$n:${target#nodes:}" || return; done
+  [[ $_target == nodes:* ]] || { "$O2LAB" cp --lab "$O2LAB_LAB" -- "$@" </dev/null; return; }
+  for ((_n = 1; _n <= O2LAB_NODES; _n++)); do o2lab_do_copy "${@:1:$#-1}" "node$_n:${_target#nodes:}" || return; done
 }
 
 # Sets o2lab_seconds to the number of seconds in 90, 90s or 2m.
 o2lab_parse_seconds() {
-  local number=${1%[sm]}
-  [[ -n $number && $number != *[!0-9]* ]] || return 1
-  o2lab_seconds=$((10#$number))
+  local _number=${1%[sm]}
+  [[ -n $_number && $_number != *[!0-9]* ]] || return 1
+  o2lab_seconds=$((10#$_number))
   [[ $1 != *m ]] || o2lab_seconds=$((o2lab_seconds * 60))
 }
 
 o2lab_do_expect_death() {
-  local candidates o2lab_seconds=${3-}
+  local _candidates o2lab_seconds=${3-}
   (($# >= 3)) && { o2lab_parse_seconds "$3" || [[ $3 == [0-9]*[0-9] ]]; } ||
     o2lab_usage 'expect_death NODE[,NODE...] CAUSE SECONDS (such as 90, 90s or 2m)' || return
-  IFS=, builtin read -r -a candidates <<<"$1"
-  [[ $1 != *,* ]] || candidates+=(--one-of)
-  o2lab_do_fault expect-death "${candidates[@]}" --cause "$2" --by "${o2lab_seconds}s"
+  IFS=, builtin read -r -a _candidates <<<"$1"
+  [[ $1 != *,* ]] || _candidates+=(--one-of)
+  o2lab_do_fault expect-death "${_candidates[@]}" --cause "$2" --by "${o2lab_seconds}s"
 }
 
 o2lab_do_expect_report() {
@@ -129,20 +131,20 @@ o2lab_capture() {
 
 # o2lab_contains TEXT FILE. TEXT may have several lines, which rules out grep.
 o2lab_contains() {
-  local LC_ALL=C block window=''
-  while IFS='' builtin read -r -N 65536 block || [[ -n $block ]]; do
-    ((${#window} <= ${#1})) || window=${window: -${#1}}
-    window+=$block
-    [[ $window != *"$1"* ]] || return 0
+  local LC_ALL=C _block _window=''
+  while IFS='' builtin read -r -N 65536 _block || [[ -n $_block ]]; do
+    ((${#_window} <= ${#1})) || _window=${_window: -${#1}}
+    _window+=$_block
+    [[ $_window != *"$1"* ]] || return 0
   done <"$2"
   return 1
 }
 
 # Prints the start of a file as one line.
 o2lab_joined() {
-  local LC_ALL=C text
-  text=$(head -c 16384 "$1" | tr -d '\0')
-  printf '%s' "${text//$'\n'/ / }"
+  local LC_ALL=C _text
+  _text=$(head -c 16384 "$1" | tr -d '\0')
+  printf '%s' "${_text//$'\n'/ / }"
 }
 
 # True if expect must find this text on each node. A text that starts with the name of a node is about the combined output.
@@ -151,29 +153,30 @@ o2lab_is_per_node() {
     { [[ $2 == nodes ]] || LC_ALL=C grep -aq '^node[0-9][0-9]*: ' "$o2lab_output"; }
 }
 
-# Searches the output of each node, with the lines that belong to no node, for a text. Sets `lacking` to the nodes without it
-# and `shown` to the output of the first of them.
+# Searches the output of each node, with the lines that belong to no node, for a text. Sets _lacking to the nodes without it
+# and _shown to the output of the first of them.
 o2lab_search_nodes() {
-  local n failed holding='' results=$o2lab_output.results
-  failed=" $(o2lab_nodes_with 1 "$o2lab_output.codes")"
-  for ((n = O2LAB_NODES; n >= 1; n--)); do
-    LC_ALL=C sed -e "s/^node$n: //;t" -e '/^node[0-9][0-9]*: /d' "$o2lab_output" >|"$o2lab_output.node"
+  local _n _failed _holding='' _results=$o2lab_output.results _separator=''
+  [[ $1 != ': '* ]] || _separator=': '
+  _failed=" $(o2lab_nodes_with 1 "$o2lab_output.codes")"
+  for ((_n = O2LAB_NODES; _n >= 1; _n--)); do
+    LC_ALL=C sed -e "s/^node$_n: /$_separator/;t" -e '/^node[0-9][0-9]*: /d' "$o2lab_output" >|"$o2lab_output.node"
     if o2lab_contains "$1" "$o2lab_output.node"; then
-      [[ $failed == *" node$n "* ]] || holding="node$n $holding"
+      [[ $_failed == *" node$_n "* && ${FUNCNAME[*]} != *o2lab_refuse* ]] || _holding="node$_n $_holding"
     else
-      lacking="node$n $lacking" shown=$o2lab_output.lacking
-      mv -f "$o2lab_output.node" "$shown"
+      _lacking="node$_n $_lacking" _shown=$o2lab_output.lacking
+      mv -f "$o2lab_output.node" "$_shown"
     fi
   done
-  for ((n = 1; n <= O2LAB_NODES; n++)); do
-    if [[ $holding == *"node$n "* ]]; then echo "node$n 0"; else echo "node$n 1"; fi
-  done >|"$results"
-  o2lab_pass_codes "$results"
+  for ((_n = 1; _n <= O2LAB_NODES; _n++)); do
+    if [[ $_holding == *"node$_n "* ]]; then echo "node$_n 0"; else echo "node$_n 1"; fi
+  done >|"$_results"
+  o2lab_pass_codes "$_results"
   # `if expect …` takes a success on some nodes for a failure. refuse looks at each node itself.
-  [[ -n $holding && ${FUNCNAME[*]} != *o2lab_refuse* ]] || return 0
-  [[ -n $lacking || $failed == *node* ]] || holding=''
-  for ((n = 1; n < ${#BASH_SOURCE[@]} - 1; n++)); do [[ ${BASH_SOURCE[n]} != "$0" ]] || break; done
-  o2lab_note partial "${BASH_LINENO[n - 1]}" "$holding"
+  [[ -n $_holding && ${FUNCNAME[*]} != *o2lab_refuse* ]] || return 0
+  [[ -n $_lacking || $_failed == *node* ]] || _holding=''
+  for ((_n = 1; _n < ${#BASH_SOURCE[@]} - 1; _n++)); do [[ ${BASH_SOURCE[_n]} != "$0" ]] || break; done
+  o2lab_note partial "${BASH_LINENO[_n - 1]}" "$_holding"
 }
 
 # The patterns of bug.toml and expected.toml match the messages that the next three functions print. Do not reword them.
@@ -186,20 +189,22 @@ o2lab_expect() {
     return 2
   fi
   o2lab_capture "${@:2}" || o2lab_code=$?
-  local lacking='' shown=$o2lab_output
+  local _lacking='' _shown=$o2lab_output
   if o2lab_is_per_node "$1" "${2-}"; then
     o2lab_search_nodes "$1"
-    [[ -n $lacking || $o2lab_code != 0 ]] || return 0
+    [[ -n $_lacking || $o2lab_code != 0 ]] || return 0
   elif ((o2lab_code == 0)) && o2lab_contains "$1" "$o2lab_output"; then
     return 0
   fi
   if ((o2lab_code != 0)); then
     command cat "$o2lab_output" >&2
     o2lab_describe expect "$1" "$(o2lab_nodes_with 1 "$o2lab_output.codes")" "$o2lab_output" "$o2lab_code" "${@:2}"
+    # refuse must not take a command that could not run for the absence of the text.
+    ((o2lab_code < 126)) || [[ ${FUNCNAME[*]} != *o2lab_refuse* ]] || return "$o2lab_code"
     return 1
   fi
   printf 'expected "%s", got: %s\n' "${1//$'\n'/ / }" "$(o2lab_joined "$o2lab_output")" >&2
-  o2lab_describe expect "$1" "$lacking" "$shown" 0 "${@:2}"
+  o2lab_describe expect "$1" "$_lacking" "$_shown" 0 "${@:2}"
   return 1
 }
 
@@ -207,18 +212,18 @@ o2lab_refuse() {
   local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code=0
   set +xT
   o2lab_capture "$@" || o2lab_code=$?
-  local what='it succeeded' succeeded=''
+  local _what='it succeeded' _succeeded=''
   # From 126 on the command was not found, a signal ended it, or the node was lost.
   if ((o2lab_code >= 126)); then
-    what="it could not run (exit $o2lab_code)"
+    _what="it could not run (exit $o2lab_code)"
   elif ((o2lab_code > 0)); then
     LC_ALL=C grep -aF -m 1 '(error token is' "$o2lab_output" >&2 || : # the runner looks for errors of bash in the log
-    succeeded=$(o2lab_nodes_with 0 "$o2lab_output.codes")
-    [[ -n $succeeded && -n $(o2lab_nodes_with 1 "$o2lab_output.codes") ]] || return 0
-    what="it succeeded on ${succeeded% }" o2lab_code=0
+    _succeeded=$(o2lab_nodes_with 0 "$o2lab_output.codes")
+    [[ -n $_succeeded && -n $(o2lab_nodes_with 1 "$o2lab_output.codes") ]] || return 0
+    _what="it succeeded on ${_succeeded% }" o2lab_code=0
   fi
-  printf 'expected a failure of "%s", but %s: %s\n' "$*" "$what" "$(o2lab_joined "$o2lab_output")" >&2
-  o2lab_describe refuse '' "$succeeded" "$o2lab_output" "$o2lab_code" "$@"
+  printf 'expected a failure of "%s", but %s: %s\n' "$*" "$_what" "$(o2lab_joined "$o2lab_output")" >&2
+  o2lab_describe refuse '' "$_succeeded" "$o2lab_output" "$o2lab_code" "$@"
   return 1
 }
 
@@ -261,10 +266,10 @@ read() {
 
 # Sets o2lab_input to a name for the open file on stdin. The same file that is opened again differs by its offset of 0.
 o2lab_identify_input() {
-  local info
-  [[ -e /proc/self/fdinfo/0 ]] && builtin mapfile -t -u 9 info 9</proc/self/fdinfo/0 || return
-  [[ ${info[3]-} == ino:* ]] || info[3]=$(stat -Lc %i /dev/stdin) # before Linux 5.14
-  o2lab_input="${info[2]} ${info[3]} $((${info[0]#pos:} > 0))"
+  local _info
+  [[ -e /proc/self/fdinfo/0 ]] && builtin mapfile -t -u 9 _info 9</proc/self/fdinfo/0 || return
+  [[ ${_info[3]-} == ino:* ]] || _info[3]=$(stat -Lc %i /dev/stdin) # before Linux 5.14
+  o2lab_input="${_info[2]} ${_info[3]} $((${_info[0]#pos:} > 0))"
 }
 
 # A script that checks the status of a job is responsible for its failure: wait PID || true
@@ -277,13 +282,13 @@ wait() {
 
 # Appends one line with tabs between the fields. The fields are cut so that the line is written at once.
 o2lab_note() {
-  local LC_ALL=C field line=''
-  for field; do
-    field=${field:0:640}
-    field=${field//$'\t'/ }
-    line+=${field//$'\n'/$'\x1e'}$'\t'
+  local LC_ALL=C _field _line=''
+  for _field; do
+    _field=${_field:0:640}
+    _field=${_field//$'\t'/ }
+    _line+=${_field//$'\n'/$'\x1e'}$'\t'
   done
-  printf '%s\n' "$line" >>"$O2LAB_NOTES"
+  printf '%s\n' "$_line" >>"$O2LAB_NOTES"
 }
 
 # Sets o2lab_offset to the number of bytes that the script has printed.
@@ -296,67 +301,67 @@ declare -A o2lab_noted=()
 o2lab_lines=() o2lab_commands=() o2lab_offsets=() o2lab_previous=(0 '' 0) o2lab_depth=0 o2lab_pid=$$
 o2lab_recent_offsets=() o2lab_count=0
 o2lab_before() {
-  local - depth=${#FUNCNAME[@]}
+  local - _depth=${#FUNCNAME[@]}
   set +x
   if ((BASHPID != o2lab_pid)); then
     o2lab_pid=$BASHPID
     [[ $O2LAB_AND_LINES != *[0-9]* ]] || trap : EXIT # so that this function sees the end of the subshell's last command
-  elif [[ $depth -le $o2lab_depth && $O2LAB_AND_LINES == *" ${o2lab_lines[depth]-0} "* ]]; then
-    o2lab_note_status "$1" "$depth" "$2"
+  elif [[ $_depth -le $o2lab_depth && $O2LAB_AND_LINES == *" ${o2lab_lines[_depth]-0} "* ]]; then
+    o2lab_note_status "$1" "$_depth" "$2"
   fi
   if ((BASHPID == $$)); then
     [[ ${o2lab_trap_changed-} != 1 ]] || o2lab_hook_exit
-    if [[ "$BASH_COMMAND " == 'exit '* && $depth -gt 2 && ${BASH_SOURCE[2]} == "$0" ]]; then
+    if [[ "$BASH_COMMAND " == 'exit '* && $_depth -gt 2 && ${BASH_SOURCE[2]} == "$0" ]]; then
       o2lab_note exit "${BASH_LINENO[1]}" "${FUNCNAME[1]}"
     fi
   fi
-  o2lab_previous=("${o2lab_lines[depth]-0}" "${o2lab_commands[depth]-}" "${o2lab_offsets[depth]-0}")
+  o2lab_previous=("${o2lab_lines[_depth]-0}" "${o2lab_commands[_depth]-}" "${o2lab_offsets[_depth]-0}")
   o2lab_log_offset
-  o2lab_depth=$depth o2lab_lines[depth]=$2 o2lab_commands[depth]=$BASH_COMMAND o2lab_offsets[depth]=$o2lab_offset
+  o2lab_depth=$_depth o2lab_lines[_depth]=$2 o2lab_commands[_depth]=$BASH_COMMAND o2lab_offsets[_depth]=$o2lab_offset
   o2lab_recent_offsets[++o2lab_count % 16]=$o2lab_offset
 }
 
 # o2lab_note_status STATUS DEPTH NEXT_LINE
 o2lab_note_status() {
-  local line=${o2lab_lines[$2]-0} command=${o2lab_commands[$2]-}
-  [[ -z ${o2lab_noted["$line $1 $3 $command"]-} ]] || return 0
-  o2lab_noted["$line $1 $3 $command"]=1
-  o2lab_note ended "$line" "$1" "$BASHPID" "$command" "$3"
+  local _line=${o2lab_lines[$2]-0} _command=${o2lab_commands[$2]-}
+  [[ -z ${o2lab_noted["$_line $1 $3 $_command"]-} ]] || return 0
+  o2lab_noted["$_line $1 $3 $_command"]=1
+  o2lab_note ended "$_line" "$1" "$BASHPID" "$_command" "$3"
 }
 
 # The ERR trap: o2lab_failed STATUS LINE PIPESTATUS…. It notes the line of the script, also for a failure in a function of
 # another file. The status 0 means that the script checks the status of this line itself.
 o2lab_failed() {
-  local IFS=' ' code=$1 line=$2 depth=1 stages='' details=()
-  local running=("${o2lab_previous[@]}") # the DEBUG trap has run for this trap, too
-  while [[ "${BASH_SOURCE[depth]:-$0}" != "$0" ]]; do ((++depth)); done
-  if ((depth > 1)); then
-    local at=$((${#FUNCNAME[@]} - depth + 1))
-    line=${BASH_LINENO[depth - 1]} running=("${o2lab_lines[at]-0}" "${o2lab_commands[at]-}" "${o2lab_offsets[at]-0}")
-    [[ ${BASH_SOURCE[1]} != "${BASH_SOURCE[0]}" ]] || details=("${o2lab_details[@]}")
+  local IFS=' ' _code=$1 _line=$2 _depth=1 _stages='' _details=()
+  local _running=("${o2lab_previous[@]}") # the DEBUG trap has run for this trap, too
+  while [[ "${BASH_SOURCE[_depth]:-$0}" != "$0" ]]; do ((++_depth)); done
+  if ((_depth > 1)); then
+    local _at=$((${#FUNCNAME[@]} - _depth + 1))
+    _line=${BASH_LINENO[_depth - 1]} _running=("${o2lab_lines[_at]-0}" "${o2lab_commands[_at]-}" "${o2lab_offsets[_at]-0}")
+    [[ ${BASH_SOURCE[1]} != "${BASH_SOURCE[0]}" ]] || _details=("${o2lab_details[@]}")
   elif (($# > 3)); then
-    running[2]=${o2lab_recent_offsets[(o2lab_count + 18 - $#) % 16]-0} # the output of a pipeline starts with its first command
+    _running[2]=${o2lab_recent_offsets[(o2lab_count + 18 - $#) % 16]-0} # the output of a pipeline starts with its first command
   fi
-  ((running[0] == line)) || running[1]=''
+  ((_running[0] == _line)) || _running[1]=''
   if ((BASHPID != $$)) && [[ -p /dev/stdout ]]; then
     # In $(…), where bash has switched "set -e" off. The status 1 of grep is an answer there, that of gzip is an error.
-    ((depth > 1 || code > 1)) || stages=${*:3}
+    ((_depth > 1 || _code > 1)) || _stages=${*:3}
   elif [[ $- != *e* ]]; then
-    code=0
+    _code=0
   fi
   o2lab_log_offset
-  o2lab_note failed "$line" "$code" "$BASHPID" "${running[1]}" "${running[2]}" "$o2lab_offset" "${FUNCNAME[depth - 1]}" \
-    "$stages" "${details[@]}"
+  o2lab_note failed "$_line" "$_code" "$BASHPID" "${_running[1]}" "${_running[2]}" "$o2lab_offset" "${FUNCNAME[_depth - 1]}" \
+    "$_stages" "${_details[@]}"
 }
 
 # Puts o2lab_ending in front of the script's EXIT trap, so that the runner can tell the script from its cleanup.
 o2lab_hook_exit() {
   # shellcheck disable=SC2016 # expanded when the trap runs
-  local hook='{ o2lab_ending "$?" && :; } 251>/dev/null; ' words=()
+  local _hook='{ o2lab_ending "$?" && :; } 251>/dev/null; ' _words=()
   o2lab_trap_changed=0
-  eval "words=($(trap -p EXIT))"
+  eval "_words=($(trap -p EXIT))"
   # shellcheck disable=SC2064 # the text of the trap is composed now
-  [[ ${words[2]-} == "$hook"* ]] || trap -- "$hook${words[2]-}" EXIT
+  [[ ${_words[2]-} == "$_hook"* ]] || trap -- "$_hook${_words[2]-}" EXIT
 }
 
 # Notes the status of the script and where the output of its last command is. The DEBUG trap has run for this trap, too.

@@ -2,6 +2,7 @@
 #include "run/script_errors.h"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 
 #include "base/valid_text.h"
@@ -14,6 +15,14 @@ namespace {
 
 constexpr std::string_view kLineMark = ": line ";
 constexpr size_t kMaxBashMessage = 4096;
+
+/// True for the last line of bash's message about an invalid number or test.
+bool ends_bash_error(std::string_view line) {
+  static constexpr std::array kEndings{"substring expression < 0", "integer expression expected",
+                                       "integer expected", "operator expected", "too many arguments"};
+  return line.find("(error token is") != std::string_view::npos ||
+         std::ranges::any_of(kEndings, [&](const char* ending) { return line.ends_with(ending); });
+}
 
 }  // namespace
 
@@ -45,9 +54,7 @@ void ArithmeticErrors::add(std::string_view line) {
     return;
   if (!message_) return;
   const std::string& text = message_->text;
-  if (line.find("(error token is") == std::string_view::npos && !line.ends_with("substring expression < 0") &&
-      !line.ends_with("integer expression expected") && !line.ends_with("integer expected"))
-    return;
+  if (!ends_bash_error(line)) return;
   const bool in_test =
       std::ranges::any_of(std::initializer_list<std::string_view>{"((: ", "[[: ", "[: ", "test: ", "let: "},
                           [&](std::string_view name) { return text.starts_with(name); });

@@ -49,6 +49,7 @@ class ScriptParser {
     size_t pipeline;
     bool in_subshell = false;  ///< `set -e` applies to the subshell as a whole
     std::optional<ScriptPipeline::AndList> and_list = {};
+    bool guards_jump = false;  ///< the `&&` list ends in continue, break, return or exit
   };
   using Statuses = std::vector<Status>;
   struct Read {
@@ -67,8 +68,8 @@ class ScriptParser {
       ScriptPipeline& pipeline = out_.pipelines[status.pipeline];
       // `[ $i = 2 ] && continue` is the short form of `if`.
       const std::string& name = pipeline.stages.back().name;
-      if (name != "[" && name != "[[" && name != "test" && name != "((")
-        pipeline.unchecked_and = status.and_list;
+      const bool is_test = name == "[" || name == "[[" || name == "test" || name == "((";
+      if (!is_test || !status.guards_jump) pipeline.unchecked_and = status.and_list;
       const bool is_first = out_.ignored_negation == 0 || pipeline.first_line < out_.ignored_negation;
       if (pipeline.negated && !status.and_list && is_first) out_.ignored_negation = pipeline.first_line;
     }
@@ -125,9 +126,11 @@ class ScriptParser {
       const ScriptPipeline& second = out_.pipelines.back();
       const bool simple =
           std::ranges::any_of(second.stages, [](auto& stage) { return !stage.words.empty(); });
+      static const std::set<std::string> jumps{"continue", "break", "return", "exit"};
       if (!is_and) all.clear();
       for (Status& status : all) {
         status.in_subshell = false;
+        status.guards_jump = jumps.contains(second.stages.front().name);
         if (!status.and_list) status.and_list = {start, simple ? second.last_line : 0};
       }
       append(all, next);

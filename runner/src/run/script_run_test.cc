@@ -188,17 +188,21 @@ TEST_F(ScriptRunTest, ExpectAndRefuseHoldOnEveryNode) {
 
 TEST_F(ScriptRunTest, ChecksHoldOnEveryNodeBehindHelpersAndOtherChecks) {
   const std::string start = "show() { nodes 'echo is-$NODE'; }; has() ( nodes '[ $NODE = node1 ]' )\n";
-  for (const char* text :
-       {"refuse expect is-node1 show", "wait_until 0 refuse expect is-node1 show",
-        "refuse expect a nodes '[ $NODE = node1 ] && echo a'", "refuse wait_until 0 has",
-        "f() { echo reading; show; }; expect is-node1 f", "f() { show | sort; }; expect is-node1 f",
-        "refuse has", "f() { has | cat; }; refuse f", "expect 'from node1: ok' nodes 'echo from $NODE: ok'"})
+  for (const char* text : {"refuse expect is-node1 show", "wait_until 0 refuse expect is-node1 show",
+                           "refuse expect a nodes '[ $NODE = node1 ] && echo a'", "refuse wait_until 0 has",
+                           "f() { echo reading; show; }; expect is-node1 f", "refuse has",
+                           "refuse expect a nodes no-such-command", "refuse expect a node1 no-such-command",
+                           "expect 'from node1: ok' nodes 'echo from $NODE: ok'"})
     EXPECT_TRUE(run(start + text).failure) << text;
   for (const char* text :
        {"refuse expect stale show", "f() { show; echo done; }; expect done f",
-        "f() { echo reading; show | sort; }; expect is- f", "expect a node1 'echo node1: a'",
-        "show; expect a node1 'echo node1: a'", "if expect stale show; then exit 1; fi",
-        "t=is-node1; until expect $t show; do t=is-; done"}) {
+        "f() { echo reading; show | sort; }; expect is- f",
+        "f() { show | grep is-node2; }; expect is-node2 f", "f() { has | cat; }; refuse f",
+        "expect ': is-' show",
+        "readonly target=1 block=1 n=1 depth=1 line=1 code=1 failed=1 options=1 text=1; expect is- show; "
+        "refuse nodes false; refuse expect stale show",
+        "expect a node1 'echo node1: a'", "show; expect a node1 'echo node1: a'",
+        "if expect stale show; then exit 1; fi", "t=is-node1; until expect $t show; do t=is-; done"}) {
     const Ended seen = run(start + text);
     EXPECT_EQ(seen.text(), "passed") << text;
     EXPECT_THAT(seen.warnings, IsEmpty()) << text;
@@ -219,7 +223,7 @@ TEST_F(ScriptRunTest, ArithmeticErrorFailsTheCase) {
   write_file(dir_.path() / "lib.bash", "\ngrown() { echo $((1 / 0)); }\n");
   EXPECT_THAT(run("source \"$(dirname \"$0\")/lib.bash\"\ngrown\ntrue").text(),
               StartsWith("lib.bash:2: bash skipped"));
-  for (const std::string test : {"((n > 1))", "[ \"$n\" -gt 1 ]"}) {
+  for (const std::string test : {"((n > 1))", "[ \"$n\" -gt 1 ]", "[ $n -gt 1 ]", "[ $unset -gt 1 ]"}) {
     const Ended seen = run("n='4 f'\nif " + test + "; then exit 1; fi");
     EXPECT_EQ(seen.text(), "passed");
     EXPECT_THAT(seen.warnings, ElementsAre(StartsWith("a.sh:2: bash took a test with an error for false")));
@@ -295,6 +299,8 @@ TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
     EXPECT_EQ(seen.text(), "passed") << text;
     EXPECT_THAT(seen.warnings, IsEmpty()) << text;
   }
+  for (const char* text : {"[ 1 = 2 ] && [ 3 = 3 ]\ntrue", "[[ a == b ]] && echo same\ntrue"})
+    EXPECT_THAT(run(text).warnings, ElementsAre(testing::HasSubstr("failed before &&"))) << text;
 }
 
 TEST_F(ScriptRunTest, LoopOverLinesRunsEveryRound) {
