@@ -189,7 +189,7 @@ std::optional<Difference> TestComparison::worse() const {
   constexpr std::array kByWeight{State::chance, State::not_reached, State::unrepeated, State::unsure,
                                  State::sure};
   const FindingTally* lead = nullptr;
-  std::tuple<std::ptrdiff_t, bool, bool> lead_rank;
+  std::tuple<std::ptrdiff_t, bool, bool, int64_t> lead_rank;
   bool came_again = false;
   for (const FindingTally& tally : tallies_) {
     const std::optional<State> state = state_with_patch(tally);
@@ -198,8 +198,10 @@ std::optional<Difference> TestComparison::worse() const {
     const bool in_repetitions = (tally.id || !base_always_fails()) &&
                                 (tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1);
     came_again = came_again || (in_repetitions && state == open_state());
+    // The most frequent of the undecided findings will be decided first.
+    const int64_t frequency = state == open_state() ? tally.paired[kWithPatch].failed : 0;
     const std::tuple rank(std::ranges::find(kByWeight, *state) - kByWeight.begin(), in_repetitions,
-                          tally.id.has_value());
+                          tally.id.has_value(), frequency);
     if (lead != nullptr && rank <= lead_rank) continue;
     lead = &tally;
     lead_rank = rank;

@@ -268,4 +268,17 @@ TEST(PatchProgress, NamesSidePairAndTimeAndAnInterruptedRunHasTheRealRemainder) 
   EXPECT_EQ(answer_json(answer).at("exit"), 130);
 }
 
+TEST(PatchProgress, ARareSecondFindingDoesNotLengthenThePlan) {
+  PatchTrials trials({}, {"A.a"});
+  for (int i = 0; i < 8; ++i) {
+    const PatchTrial trial = trials.next().value();
+    trials.take(trial, {recorded("A.a", [&](CaseRecord& record) {
+                  if (trial.patches == 0) return;
+                  record_script_failure(record, 3, "no such file");
+                  if (trial.repetition >= 2) record_audit(record, "same_content_on_every_node", "differs");
+                })});
+  }
+  EXPECT_EQ(trials.planned_pairs("A.a"), 5U);
+}
+
 }  // namespace o2lab::difference_test
