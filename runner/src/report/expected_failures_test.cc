@@ -133,7 +133,9 @@ TEST(ExpectedFailures, AnotherFailureIsUnexpected) {
   EXPECT_TRUE(judged(entry + "verdict = \"it s.id\"\n", result(Verdict::fail)).failed_as_expected());
   const CaseResult other = judged(entry + "verdict = \"stale\"\n", result(Verdict::fail));
   EXPECT_TRUE(other.failed());
-  EXPECT_THAT(other.reason(), HasSubstr(":1: failed, but no message matches stale: loses a race"));
+  EXPECT_THAT(other.reason(),
+              testing::ContainsRegex(
+                  ":1: failed differently: .*it said.* .the known failure matches stale: loses a race"));
   EXPECT_TRUE(judged(entry + "verdict = \"it s.id\"\n", result(Verdict::pass)).failed());
 }
 
@@ -275,7 +277,7 @@ TEST(ExpectedFailures, TakeTestsOfASuite) {
             "by design (https://example.org/1)");
   const TestResult other = judged({"link/1", TestResult::Outcome::fail, "got EIO", "", {}});
   EXPECT_EQ(other.known, "");
-  EXPECT_THAT(other.text, testing::HasSubstr("no message matches EPERM"));
+  EXPECT_THAT(other.text, testing::HasSubstr("the known failure matches EPERM"));
   EXPECT_EQ(judged({"link/1", TestResult::Outcome::pass, "", "", {}}).outcome, TestResult::Outcome::fail)
       << "the entry is to go";
   EXPECT_EQ(judged({"open/1", TestResult::Outcome::pass, "", "", {}}).outcome, TestResult::Outcome::pass);

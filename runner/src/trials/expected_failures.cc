@@ -11,6 +11,7 @@
 #include "base/pattern.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "judge/finding_id.h"
 
 namespace o2lab {
 
@@ -173,8 +174,9 @@ void ExpectedFailures::judge_by_entry(const Entry& entry, const std::vector<Bug>
   const bool passed = result.verdict == Verdict::pass;
   if (!passed && entry.symptom != Symptom()) {
     if (!symptom_in(entry.symptom, result, {}))
-      return fail_case(result, fmt::format("{}: failed, but no message matches {}: {}", entry.place,
-                                           entry.symptom.verdict, entry.why()));
+      return fail_case(
+          result, fmt::format("{}: failed differently: {} (the known failure matches {}: {})", entry.place,
+                              one_line(main_failure_of(result)), entry.symptom.verdict, entry.why()));
     std::vector<Symptom> symptoms = symptoms_of(bugs);
     symptoms.push_back(entry.symptom);
     if (const std::vector<Finding> others = unexplained_findings(symptoms, result); !others.empty())
