@@ -89,7 +89,8 @@ class ModuleLines {
   /// can crash the node.
   bool is_init_code(Dwarf_Addr address) const {
     const int section = dwfl_module_relocate_address(module_, &address);
-    const char* name = section < 0 ? nullptr : dwfl_module_relocation_info(module_, section, nullptr);
+    if (section < 0) return false;
+    const char* name = dwfl_module_relocation_info(module_, static_cast<unsigned>(section), nullptr);
     return name != nullptr && std::string_view(name).starts_with(".init");
   }
 

@@ -70,8 +70,8 @@ void MailText::command(const std::string& text, const std::string& indent, size_
     const size_t end = rest[fits - 1] == '\\' ? fits - 1 : fits;
     // Inside single quotes a backslash does not continue the line, so the quotes are closed and opened again.
     const std::string quote = ends_in_single_quotes(rest.substr(0, end)) ? "'" : "";
-    add_line(before + rest.substr(0, end) + quote + "\\");
-    rest = quote + rest.substr(end);
+    add_line(before.append(rest, 0, end).append(quote).append("\\"));
+    rest.replace(0, end, quote);
     // A shell joins the halves of a word only if there is nothing between them.
     before.clear();
   }

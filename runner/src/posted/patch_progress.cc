@@ -19,7 +19,7 @@ PatchProgress::PatchProgress(const PatchTrials& trials, size_t patches,
 std::string PatchProgress::label(const PatchTrial& trial) const {
   if (trial.step == PatchTrial::Step::search)
     return fmt::format("with {} of {} patches", trial.patches, patches_);
-  const std::string side =
+  std::string side =
       fmt::format("{} the {}", trial.patches == 0 ? "without" : "with", patches_ == 1 ? "patch" : "series");
   if (trial.step == PatchTrial::Step::look) return side;
   return fmt::format("{}, pair {} of {}", side, trial.repetition, trials_.planned_pairs(trial.test));

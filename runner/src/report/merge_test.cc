@@ -141,9 +141,9 @@ TEST(Merge, ReportsRequestedCasesThatAreLost) {
 
 TEST(Merge, AnAbsentShardOfAPlanIsNoPass) {
   std::vector<MergePart> parts{part("1", "lab", {"A"}), part("2", "lab", {"B"})};
-  for (const int index : {0, 1}) {
-    parts[index].asked.plan = "plan";
-    parts[index].asked.shard = {index, 2};
+  for (int index = 0; MergePart & one : parts) {
+    one.asked.plan = "plan";
+    one.asked.shard = {index++, 2};
   }
   EXPECT_EQ(merge_runs(parts).run.unfinished, "");
   EXPECT_NE(merge_runs({parts[0]}).run.unfinished.find("only 1 of 2 shards"), std::string::npos);

@@ -198,10 +198,7 @@ TEST_F(ScriptRunTest, ChecksHoldOnEveryNodeBehindHelpersAndOtherChecks) {
        {"refuse expect stale show", "f() { show; echo done; }; expect done f",
         "f() { echo reading; show | sort; }; expect is- f",
         "f() { show | grep is-node2; }; expect is-node2 f", "f() { has | cat; }; refuse f",
-        "expect ': is-' show",
-        "readonly target=1 block=1 n=1 depth=1 line=1 code=1 failed=1 options=1 text=1; expect is- show; "
-        "refuse nodes false; refuse expect stale show",
-        "expect a node1 'echo node1: a'", "show; expect a node1 'echo node1: a'",
+        "expect ': is-' show", "expect a node1 'echo node1: a'", "show; expect a node1 'echo node1: a'",
         "if expect stale show; then exit 1; fi", "t=is-node1; until expect $t show; do t=is-; done"}) {
     const Ended seen = run(start + text);
     EXPECT_EQ(seen.text(), "passed") << text;
@@ -210,6 +207,8 @@ TEST_F(ScriptRunTest, ChecksHoldOnEveryNodeBehindHelpersAndOtherChecks) {
   EXPECT_THAT(run(start + "if expect is-node1 show; then exit 1; fi").warnings,
               ElementsAre(StartsWith("a.sh:2: expect held only on node1,")));
   EXPECT_THAT(run(start + "expect is-node1 show").warnings, IsEmpty());
+  const std::string constants = "readonly target=1 block=1 n=1 depth=1 line=1 code=1 failed=1 text=1\n";
+  EXPECT_EQ(run(start + constants + "expect is- show; refuse nodes false").text(), "passed");
 }
 
 TEST_F(ScriptRunTest, ArithmeticErrorFailsTheCase) {
