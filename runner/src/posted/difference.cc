@@ -199,7 +199,7 @@ std::optional<Difference> TestComparison::worse() const {
                                 (tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1);
     came_again = came_again || (in_repetitions && state == open_state());
     // The most frequent of the undecided findings will be decided first.
-    const int64_t frequency = state == open_state() ? tally.paired[kWithPatch].failed : 0;
+    const int64_t frequency = state == open_state() ? tally.all[kWithPatch].failed : 0;
     const std::tuple rank(std::ranges::find(kByWeight, *state) - kByWeight.begin(), in_repetitions,
                           tally.id.has_value(), frequency);
     if (lead != nullptr && rank <= lead_rank) continue;
