@@ -56,10 +56,9 @@ o2lab_on() {
   [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes"
   if [[ $_target == nodes ]]; then _options+=(--exit-codes "$_codes" all); else _options+=("$_target"); fi
   "$O2LAB" exec --lab "$O2LAB_LAB" "${_options[@]}" -- "$@" || _code=$?
-  # The results of single nodes say nothing about output that a filter has changed: nodes dmesg | grep TEXT
-  if [[ $_target == nodes && -e $_codes && (! -p /dev/stdout || /dev/stdout -ef /dev/stderr) ]]; then
+  if [[ $_target == nodes && -e $_codes && -n ${o2lab_codes-} ]]; then
     o2lab_pass_codes "$_codes"
-    [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes.used"
+    if [[ -p /dev/stdout && ! /dev/stdout -ef /proc/$o2lab_capturer/fd/1 ]]; then echo piped >>"$o2lab_codes.used"; else : >>"$o2lab_codes.used"; fi
   fi
   ((_code != 0)) || return 0
   [[ $_target != nodes ]] || _failed=$(o2lab_nodes_with 1 "$_codes")
@@ -120,12 +119,13 @@ o2lab_do_expect_audit() {
 
 # Runs a command with its output in the file $o2lab_output: a variable would hold all of it in memory. If the last node command
 # was `nodes`, then $o2lab_output.codes has the exit code of each node. If any was, then $o2lab_output.codes.used exists.
+# That file is empty unless the output of `nodes` went into a pipe or a substitution.
 o2lab_capture() {
   [[ -z ${o2lab_codes-} ]] || : >|"$o2lab_codes"
   local o2lab_codes=$o2lab_output.codes
   : >|"$o2lab_codes"
   [[ ! -e $o2lab_codes.used ]] || rm -f "$o2lab_codes.used"
-  { "$@"; } 2>&1 | command cat >|"$o2lab_output"
+  { o2lab_capturer=$BASHPID; "$@"; } 2>&1 | command cat >|"$o2lab_output"
   return "${PIPESTATUS[0]}"
 }
 
@@ -148,9 +148,14 @@ o2lab_joined() {
 }
 
 # True if expect must find this text on each node. A text that starts with the name of a node is about the combined output.
+# So is output from which a filter has removed all lines of a node: nodes dmesg | grep TEXT
 o2lab_is_per_node() {
-  [[ -e $o2lab_output.codes.used && $O2LAB_NODES -gt 1 && "$1 " != node[0-9]:\ * && "$1 " != node[0-9][0-9]:\ * ]] &&
-    { [[ $2 == nodes ]] || LC_ALL=C grep -aq '^node[0-9][0-9]*: ' "$o2lab_output"; }
+  local _n
+  [[ -e $o2lab_output.codes.used && $O2LAB_NODES -gt 1 && "$1 " != node[0-9]:\ * && "$1 " != node[0-9][0-9]:\ * ]] || return 1
+  if [[ -s $o2lab_output.codes.used ]]; then
+    for ((_n = 1; _n <= O2LAB_NODES; _n++)); do LC_ALL=C grep -aq "^node$_n: " "$o2lab_output" || return 1; done
+  fi
+  [[ $2 == nodes ]] || LC_ALL=C grep -aq '^node[0-9][0-9]*: ' "$o2lab_output"
 }
 
 # Searches the output of each node, with the lines that belong to no node, for a text. Sets _lacking to the nodes without it
@@ -193,6 +198,8 @@ o2lab_expect() {
   if o2lab_is_per_node "$1" "${2-}"; then
     o2lab_search_nodes "$1"
     [[ -n $_lacking || $o2lab_code != 0 ]] || return 0
+    # For refuse, a node that prints the text counts even if its command fails.
+    [[ -n $_lacking || ${FUNCNAME[*]} != *o2lab_refuse* || $o2lab_code -ge 126 ]] || return 0
   elif ((o2lab_code == 0)) && o2lab_contains "$1" "$o2lab_output"; then
     return 0
   fi

@@ -16,12 +16,18 @@ namespace {
 constexpr std::string_view kLineMark = ": line ";
 constexpr size_t kMaxBashMessage = 4096;
 
-/// True for the last line of bash's message about an invalid number or test.
-bool ends_bash_error(std::string_view line) {
-  static constexpr std::array kEndings{"substring expression < 0", "integer expression expected",
-                                       "integer expected", "operator expected", "too many arguments"};
+/// True for the last line of bash's message about an invalid number.
+bool ends_number_error(std::string_view line) {
   return line.find("(error token is") != std::string_view::npos ||
-         std::ranges::any_of(kEndings, [&](const char* ending) { return line.ends_with(ending); });
+         line.ends_with("substring expression < 0") || line.ends_with("integer expression expected") ||
+         line.ends_with("integer expected");
+}
+
+/// True for the message of `[` about its operands. Other commands use some of these words, too.
+bool is_operand_error(std::string_view line) {
+  static constexpr std::array kEndings{"operator expected", "argument expected", "too many arguments",
+                                       "' unexpected"};
+  return std::ranges::any_of(kEndings, [&](const char* ending) { return line.ends_with(ending); });
 }
 
 }  // namespace
@@ -54,10 +60,10 @@ void ArithmeticErrors::add(std::string_view line) {
     return;
   if (!message_) return;
   const std::string& text = message_->text;
-  if (!ends_bash_error(line)) return;
   const bool in_test =
       std::ranges::any_of(std::initializer_list<std::string_view>{"((: ", "[[: ", "[: ", "test: ", "let: "},
                           [&](std::string_view name) { return text.starts_with(name); });
+  if (!ends_number_error(line) && !(in_test && is_operand_error(line))) return;
   Finding finding = finding_at_line(
       message_->file, message_->line,
       (in_test ? "bash took a test with an error for false: " : "bash skipped a command after an error: ") +

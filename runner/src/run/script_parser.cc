@@ -130,7 +130,7 @@ class ScriptParser {
       if (!is_and) all.clear();
       for (Status& status : all) {
         status.in_subshell = false;
-        status.guards_jump = jumps.contains(second.stages.front().name);
+        status.guards_jump = jumps.contains(out_.pipelines[next.back().pipeline].stages.front().name);
         if (!status.and_list) status.and_list = {start, simple ? second.last_line : 0};
       }
       append(all, next);

@@ -188,17 +188,23 @@ TEST_F(ScriptRunTest, ExpectAndRefuseHoldOnEveryNode) {
 
 TEST_F(ScriptRunTest, ChecksHoldOnEveryNodeBehindHelpersAndOtherChecks) {
   const std::string start = "show() { nodes 'echo is-$NODE'; }; has() ( nodes '[ $NODE = node1 ]' )\n";
-  for (const char* text : {"refuse expect is-node1 show", "wait_until 0 refuse expect is-node1 show",
-                           "refuse expect a nodes '[ $NODE = node1 ] && echo a'", "refuse wait_until 0 has",
-                           "f() { echo reading; show; }; expect is-node1 f", "refuse has",
-                           "refuse expect a nodes no-such-command", "refuse expect a node1 no-such-command",
-                           "expect 'from node1: ok' nodes 'echo from $NODE: ok'"})
+  for (const char* text :
+       {"refuse expect is-node1 show", "wait_until 0 refuse expect is-node1 show",
+        "refuse expect a nodes '[ $NODE = node1 ] && echo a'", "refuse wait_until 0 has",
+        "f() { echo reading; show; }; expect is-node1 f", "refuse has",
+        "refuse expect a nodes no-such-command", "f() { has | cat; }; refuse f",
+        "f() { show | sort; }; expect is-node1 f", "f() { show 2>/dev/null; }; expect is-node1 f",
+        "f() { has 2>/dev/null; }; refuse f", "f() { out=$(has); }; refuse f",
+        "f() { echo \"$(show)\"; }; expect is-node1 f", "refuse expect stale nodes 'echo stale; false'",
+        "refuse expect a node1 no-such-command", "expect 'from node1: ok' nodes 'echo from $NODE: ok'"})
     EXPECT_TRUE(run(start + text).failure) << text;
   for (const char* text :
        {"refuse expect stale show", "f() { show; echo done; }; expect done f",
         "f() { echo reading; show | sort; }; expect is- f",
-        "f() { show | grep is-node2; }; expect is-node2 f", "f() { has | cat; }; refuse f",
-        "expect ': is-' show", "expect a node1 'echo node1: a'", "show; expect a node1 'echo node1: a'",
+        "f() { show | grep is-node2; }; expect is-node2 f", "expect ': is-' show",
+        "f() { show 2>&1 | grep is-node2; }; expect is-node2 f", "cd a b || true",
+        "for i in 1 2; do [ $i = 2 ] && { echo skip; continue; }; done; true",
+        "expect a node1 'echo node1: a'", "show; expect a node1 'echo node1: a'",
         "if expect stale show; then exit 1; fi", "t=is-node1; until expect $t show; do t=is-; done"}) {
     const Ended seen = run(start + text);
     EXPECT_EQ(seen.text(), "passed") << text;
@@ -222,7 +228,8 @@ TEST_F(ScriptRunTest, ArithmeticErrorFailsTheCase) {
   write_file(dir_.path() / "lib.bash", "\ngrown() { echo $((1 / 0)); }\n");
   EXPECT_THAT(run("source \"$(dirname \"$0\")/lib.bash\"\ngrown\ntrue").text(),
               StartsWith("lib.bash:2: bash skipped"));
-  for (const std::string test : {"((n > 1))", "[ \"$n\" -gt 1 ]", "[ $n -gt 1 ]", "[ $unset -gt 1 ]"}) {
+  for (const std::string test :
+       {"((n > 1))", "[ \"$n\" -gt 1 ]", "[ $n -gt 1 ]", "[ $unset -gt 1 ]", "[ 1 = 1 -a 2 -gt $unset ]"}) {
     const Ended seen = run("n='4 f'\nif " + test + "; then exit 1; fi");
     EXPECT_EQ(seen.text(), "passed");
     EXPECT_THAT(seen.warnings, ElementsAre(StartsWith("a.sh:2: bash took a test with an error for false")));
