@@ -4,6 +4,7 @@
 
 #include "caseapi/lab.h"
 #include "cluster/o2cb_script.h"
+#include "mode_guard_case.h"
 
 namespace o2lab {
 namespace mode_guard_cases {
@@ -16,27 +17,6 @@ void set_mode(Lab& lab, Node& node, HeartbeatMode mode, int known) {
   node.sh(o2cb_script::configure(topology, known, node.number()));
   if (mode == HeartbeatMode::user)
     node.sh(o2cb_script::make_region(topology, lab.o2cb().uuid(), known, node.number()));
-}
-
-/// `command` must fail on `node`, and node `teller` must log `reason`.
-void expect_refused(Lab& lab, Node& node, const std::string& command, int teller, const std::string& reason) {
-  const size_t before = lab.events().position();
-  const CommandResult result = node.run(command, 120s);
-  lab.step(fmt::format("{}: {}", command, result.err));
-  ASSERT_FALSE(result.ok()) << node.name() << " was not refused: " << command;
-  lab.wait_event("the reason for the refusal", before, 10s, line_of(teller, reason));
-}
-
-/// Gives the node a region with its own link alone.
-void link_only_itself(Lab& lab, Node& node) {
-  UserRegion region = lab.region(node, lab.o2cb().uuid());
-  ASSERT_EQ(region.make(), "ok");
-  ASSERT_EQ(region.link(node.number()).substr(0, 2), "ok");
-}
-
-/// Sectors that the node has written to the volume since its boot.
-std::string sectors_written(Node& node) {
-  return node.sh("set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/stat); echo ${7:?}");
 }
 
 /// Mounts the volume; returns whether the node waited for crashed nodes of the other mode.
@@ -88,11 +68,7 @@ LAB_CASE(ModeGuard, OneOfTwoModesThatStartTogetherIsRefused, Nodes(2), Until(Rea
   const size_t before = lab.events().position();
   Undo held = lab.fault_disk(late, disk_hang().writes());
   const auto mounting = lab.o2cb().begin_mount(late);
-  lab.wait_until("the first heartbeat of node 1 to be held", 30s, [&] {
-    const CommandResult writes = late.run(
-        "set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/inflight); [ $2 -gt 0 ]");
-    return Seen{writes.ok(), "no write is under way"};
-  });
+  wait_write_in_flight(lab, late);
   lab.o2cb().mount(lab.node(2));
   held.now();
   ASSERT_FALSE(mounting->wait(Deadline::in(120s)).ok()) << "both nodes have the volume mounted";

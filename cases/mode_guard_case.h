@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Steps shared by the cases in which the heartbeat area keeps a node from mounting.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include "caseapi/lab.h"
+
+namespace o2lab::mode_guard_cases {
+
+/// `command` must fail on `node`, and node `teller` must log `reason`.
+inline void expect_refused(Lab& lab, Node& node, const std::string& command, int teller,
+                           const std::string& reason) {
+  const size_t before = lab.events().position();
+  const CommandResult result = node.run(command, 120s);
+  lab.step(fmt::format("{}: {}", command, result.err));
+  ASSERT_FALSE(result.ok()) << node.name() << " was not refused: " << command;
+  lab.wait_event("the reason for the refusal", before, 10s, line_of(teller, reason));
+}
+
+/// Gives the node a region with its own link alone.
+inline void link_only_itself(Lab& lab, Node& node) {
+  UserRegion region = lab.region(node, lab.o2cb().uuid());
+  ASSERT_EQ(region.make(), "ok");
+  ASSERT_EQ(region.link(node.number()).substr(0, 2), "ok");
+}
+
+/// Sectors that the node has written to the volume since its boot.
+inline std::string sectors_written(Node& node) {
+  return node.sh("set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/stat); echo ${7:?}");
+}
+
+/// Waits until the node has submitted a write to the volume that has not completed.
+inline void wait_write_in_flight(Lab& lab, Node& node) {
+  lab.wait_until(fmt::format("a write of {} to be in flight", node.name()), 30s, [&] {
+    const CommandResult writes = node.run(
+        "set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/inflight); [ $2 -gt 0 ]");
+    return Seen{writes.ok(), "no write is in flight"};
+  });
+}
+
+}  // namespace o2lab::mode_guard_cases
