@@ -1,9 +1,56 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: the time of a direct write is still there after the last umount
-# Nodes: 1
-node1 'xfs_io -f -c "pwrite -q 0 1m" /mnt/file; touch -d @978307200 /mnt/file; sync'
-node1 'xfs_io -d -c "pwrite -q 0 4k" /mnt/file'
-time=$(node1 'stat -c %.Y /mnt/file')
-node1 'umount /mnt; mount -t ocfs2 /dev/shared0 /mnt'
-expect "$time" node1 'stat -c %.Y /mnt/file'
+# Guards: the mtime of a direct overwrite reaches other nodes and the disk, also while the file stays open
+# Nodes: 2
+old=978307200
+mtime() { "$1" "stat -c %.Y /mnt/$2"; }
+remount() { nodes 'umount /mnt' && nodes 'mount -t ocfs2 /dev/shared0 /mnt'; }
+
+# Creates a file on node $1 and overwrites it on node1 through a loop device, which keeps it open. Sets $loop and $time.
+overwrite_and_keep_open() {
+  "$1" "xfs_io -f -c 'pwrite -q 0 1m' /mnt/$2; touch -d @$old /mnt/$2; sync"
+  loop=$(node1 "modprobe loop; losetup --direct-io=on --find --show /mnt/$2")
+  expect 1 node1 "losetup -nO DIO $loop"
+  node1 "xfs_io -d -c 'pwrite -q 0 4k' $loop"
+  time=$(mtime node1 "$2")
+  [[ $time != "$old".* ]]
+}
+
+# Closing the file journals the time.
+node1 "xfs_io -f -c 'pwrite -q 0 1m' /mnt/closed; touch -d @$old /mnt/closed; sync"
+node1 'xfs_io -d -c "pwrite -q 0 4k" /mnt/closed'
+time=$(mtime node1 closed)
+remount
+expect "$time" mtime node1 closed
+
+# A node that has never read the inode sees the time, and a snapshot inherits it.
+overwrite_and_keep_open node1 new
+expect "$time" mtime node2 new
+node1 "o2work call reflink /mnt/new /mnt/snapshot && losetup -d $loop"
+remount
+expect "$time" mtime node1 new
+expect "$time" mtime node1 snapshot
+
+# The time survives the unmount of the lock master, which held the only copy of the LVB.
+overwrite_and_keep_open node2 mastered
+node2 'cat /mnt/mastered >/dev/null; umount /mnt'
+expect "$time" mtime node1 mastered
+node1 "losetup -d $loop"
+node2 'mount -t ocfs2 /dev/shared0 /mnt'
+
+# A time that is set after the write wins.
+overwrite_and_keep_open node1 touched
+node2 'touch -d @1000000000 /mnt/touched'
+node1 "losetup -d $loop"
+remount
+expect 1000000000.0 mtime node1 touched
+
+# The time is journaled after 30 s. The stat on node2 forces the checkpoint that debugfs needs.
+overwrite_and_keep_open node1 idle
+wait_until 45 node2 "stat /mnt/idle >/dev/null; debugfs.ocfs2 -R 'stat /idle' /dev/shared0 | grep -q 'mtime: $(printf %#x "${time%.*}")'"
+
+# fsync commits the time.
+overwrite_and_keep_open node1 synced
+node1 'sync /mnt/synced'
+fault kill node1
+expect "$time" mtime node2 synced
