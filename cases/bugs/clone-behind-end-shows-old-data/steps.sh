@@ -11,3 +11,9 @@ expect '8192*61 155648*00 32768*62' node1 'sync; echo 3 >/proc/sys/vm/drop_cache
 node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x63 0 40k" -c fsync h; cp --reflink=always h i'
 expect '40960*63 122880*00 32768*63' node1 'xfs_io -c "reflink -q /mnt/i 0 160k 32k" /mnt/i; o2work runs /mnt/i | xargs'
 node1 'rm /mnt/i' # fsck.ocfs2 1.8.7 aborts at a file that has a cluster twice
+
+# A clone of inline data is refused, and leaves the size of the target alone.
+node1 'cd /mnt; echo hi >inline; xfs_io -f -c "pwrite -q 0 8k" target'
+error=$(node1 'xfs_io -c "reflink -q /mnt/inline 0 160k 3" /mnt/target 2>&1 || true')
+expect 'size 8192.' node1 'stat -c "size %s." /mnt/target'
+expect 'not supported' echo "$error"
