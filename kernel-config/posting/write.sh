@@ -138,7 +138,7 @@ group_evidence() {
     elif [[ -n $patch ]]; then
       printf '  %s\n' "$(subject_of "$patch")"
       fix_evidence "$patch" "$bug" | sed 's/^/    /'
-      grep -q '^Fixes: ' "$patch" || echo '    No Fixes: tag, as no commit was found that introduced it.'
+      grep -q '^Fixes: \|^Cc: <stable+noautosel@' "$patch" || echo '    No Fixes: tag, as no commit was found that introduced it.'
     fi
   done < <(field Patch)
 }

@@ -54,6 +54,15 @@ test_posting() {
   expect_same 'lists of recipients' "$(count_of 'a list')" 2
 }
 
+test_posting_expects_no_fixes_tag_of_an_optimization() {
+  fresh_posting posting_optimization
+  sed -i 's/^Signed-off-by: /Cc: <stable+noautosel@kernel.org> # optimization\n&/' "$repo/kernel-config/fixes/01-a.patch"
+  post 'Ann Other <ann@example.invalid>'
+  expect_code 0
+  out=$(cat "$repo/build/posting/1-two/evidence.txt")
+  expect_same 'remarks on a missing tag' "$(count_of 'No Fixes: tag')" 1
+}
+
 test_posting_quotes_runs_of_the_same_patch_only() {
   fresh_posting posting_evidence
   local sum
