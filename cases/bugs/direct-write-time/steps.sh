@@ -31,6 +31,12 @@ remount
 expect "$time" mtime node1 new
 expect "$time" mtime node1 snapshot
 
+# A rename journals the ctime alone.
+overwrite_and_keep_open node1 unnamed
+node1 'mv /mnt/unnamed /mnt/renamed'
+expect "$time" mtime node2 renamed
+node1 "losetup -d $loop"
+
 # The time survives the unmount of the lock master, which held the only copy of the LVB.
 overwrite_and_keep_open node2 mastered
 node2 'cat /mnt/mastered >/dev/null; umount /mnt'
