@@ -10,7 +10,8 @@ node1 'defragfs.ocfs2 /mnt/f'
 
 node1 'set -e
   (for i in $(seq 30); do defragfs.ocfs2 /mnt/f >/dev/null || break; done; echo $i >/run/moves) &
-  until [ -e /run/moves ]; do dd if=/mnt/f bs=4k count=64 iflag=direct status=none; done | tr -d a | wc -c >/run/wrong
+  until [ -e /run/moves ]; do dd if=/mnt/f bs=4k count=64 iflag=direct status=none || touch /run/failed; done | tr -d a | wc -c >/run/wrong
   wait'
+refuse node1 'test -e /run/failed'
 expect 30 node1 'cat /run/moves'
 expect 'wrong bytes: 0.' node1 'echo "wrong bytes: $(cat /run/wrong)."'
