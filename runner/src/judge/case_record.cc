@@ -220,7 +220,8 @@ void CaseRecord::audit(AuditResult result, FailureClass as) {
       result.outcome = wrong.empty() ? AuditResult::Outcome::expected : AuditResult::Outcome::fail;
     if (!result.missing_evidence.empty())
       warnings_.push_back(
-          {fmt::format("audit {}: {}", result.name, std::exchange(result.missing_evidence, {}))});
+          {.text = fmt::format("audit {}: {}", result.name, std::exchange(result.missing_evidence, {})),
+           .audit = result.name});
     audits_.push_back(result);
   }
   for (Finding& one : wrong) fail(as, std::move(one));

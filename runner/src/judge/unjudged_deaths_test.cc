@@ -46,6 +46,7 @@ TEST_F(UnjudgedDeaths, AreAWarningOfTheCase) {
       recorded("A.a", [&](CaseRecord& record) { record.audit(audit_fence_order(events)); });
   ASSERT_EQ(result.warnings.size(), 1U);
   EXPECT_NE(result.warnings[0].text.find("the death of node2 is not judged"), std::string::npos);
+  EXPECT_NE(result.warnings[0].audit, "");
 }
 
 TEST_F(UnjudgedDeaths, AuditsOfRecoveriesDoNotPassWithoutTheReplayLine) {

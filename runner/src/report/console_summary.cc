@@ -115,14 +115,23 @@ void add_failures(Printer& out, const RunResult& run, const fs::path& run_dir) {
     if (times > shown) out.line("", fmt::format("{}: {} more failures", name, times - shown));
 }
 
-/// Prints each warning once, however often its case was repeated.
+/// Prints each warning once, however often its case was repeated. An audit that warns in many cases gets one
+/// line.
 void add_warnings(Printer& out, const std::vector<CaseResult>& cases) {
-  std::set<std::string> shown;
+  std::map<std::string, std::set<std::string>> cases_by_audit;
   for (const CaseResult& c : cases)
     for (const Finding& warning : c.warnings)
-      if (const std::string text = fmt::format("{}: {}", c.full_name(), one_line(warning.text));
-          shown.insert(text).second)
-        out.line("warning", text);
+      if (!warning.audit.empty()) cases_by_audit[warning.audit].insert(c.full_name());
+  std::set<std::string> shown;
+  for (const CaseResult& c : cases)
+    for (const Finding& warning : c.warnings) {
+      const size_t count = cases_by_audit[warning.audit].size();
+      const std::string text =
+          count > 2 ? fmt::format("audit {} lacked evidence in {} cases, which the report marks",
+                                  warning.audit, count)
+                    : fmt::format("{}: {}", c.full_name(), one_line(warning.text));
+      if (shown.insert(text).second) out.line("warning", text);
+    }
 }
 
 void add_skips(Printer& out, const std::vector<CaseResult>& cases) {

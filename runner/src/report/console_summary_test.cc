@@ -44,6 +44,19 @@ TEST(ConsoleSummary, WarningOfAPassedCaseIsInEveryReport) {
   EXPECT_EQ(nlohmann::json(run.cases[0]).get<CaseResult>().warnings, run.cases[0].warnings);
 }
 
+TEST(ConsoleSummary, AnAuditThatWarnsInManyCasesGetsOneLine) {
+  RunResult run = example_run();
+  run.cases.resize(1);
+  run.cases[0].warnings = {{.text = "audit fence: node2 is not judged", .audit = "fence"}};
+  EXPECT_THAT(console_summary(run, "r"), HasSubstr("node2 is not judged"));
+  for (const char* name : {"Second", "Third"}) {
+    run.cases.push_back(run.cases[0]);
+    run.cases.back().name = name;
+  }
+  EXPECT_THAT(console_summary(run, "r"), HasSubstr("warning   audit fence lacked evidence in 3 cases"));
+  EXPECT_THAT(console_summary(run, "r"), Not(HasSubstr("node2 is not judged")));
+}
+
 TEST(ConsoleSummary, LastLineHasTheCounts) {
   EXPECT_THAT(console_summary(RunResult{}, "r"), EndsWith("\n0 passed, 0 failed, 0 skipped\n"));
   RunResult run = example_run();
