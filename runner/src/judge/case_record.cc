@@ -184,7 +184,8 @@ std::optional<Error> CaseRecord::interrupt_error() const {
 
 void CaseRecord::expect_audit(std::string name, std::optional<std::string> text) {
   const std::lock_guard lock(mutex_);
-  expected_findings_.push_back({std::move(name), text.value_or(""), text.has_value()});
+  const bool has_text = text.has_value();
+  expected_findings_.push_back({std::move(name), std::move(text).value_or(""), has_text});
 }
 
 bool CaseRecord::has_audit(const std::string& name) const {
