@@ -10,10 +10,11 @@ namespace agent_managed_cases {
 
 constexpr Duration kCommand = 120s;
 
-LAB_CASE(AgentStack, VolumeThatWouldNotWaitForFencingIsRefused, OnTopology("stack-three-node"), Nodes(1),
-         Until(Ready::pacemaker), UserMode(), Part("10"), Nightly(),
-         Guards("the agent refuses a clone with requires=quorum or requires=nothing, set on the clone, its "
-                "template or the defaults, and names the setting")) {
+LAB_CASE(
+    AgentStack, VolumeThatWouldNotWaitForFencingIsRefused, OnTopology("stack-three-node"), Nodes(1),
+    Until(Ready::pacemaker), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "the agent refuses a clone with requires=quorum or requires=nothing, set on the clone, its template or the defaults, and names the setting")) {
   PacemakerCase stack(lab);
   Pacemaker& pacemaker = stack.pacemaker();
   Node& node = lab.node(1);
@@ -25,11 +26,11 @@ LAB_CASE(AgentStack, VolumeThatWouldNotWaitForFencingIsRefused, OnTopology("stac
   pacemaker.add_resource(
       R"(<primitive id="other" template="careless"><meta_attributes id="other-meta">)"
       R"(<nvpair id="other-managed" name="is-managed" value="false"/></meta_attributes></primitive>)");
-  const CommandResult refused =
-      node.run(fmt::format("OCF_RESOURCE_INSTANCE=other OCF_RESKEY_device={} OCF_RESKEY_directory={} "
-                           "/usr/lib/ocf/resource.d/o2lab/o2member validate-all",
-                           o2cb_script::device(0), o2cb_script::mount_point(0)),
-               kCommand);
+  const CommandResult refused = node.run(
+      fmt::format(
+          "OCF_RESOURCE_INSTANCE=other OCF_RESKEY_device={} OCF_RESKEY_directory={} /usr/lib/ocf/resource.d/o2lab/o2member validate-all",
+          o2cb_script::device(0), o2cb_script::mount_point(0)),
+      kCommand);
   EXPECT_EQ(refused.exit_status, 6) << refused.err;
   EXPECT_NE(refused.err.find("requires=quorum"), std::string::npos) << refused.err;
 

@@ -8,9 +8,10 @@
 namespace o2lab {
 namespace agent_stack_cases {
 
-LAB_CASE(AgentStack, StartNeverMountsOverANodeThatIsOnNoList, Agents(2, Ready::o2cb),
-         Guards("a start by hand, or with lists that omit a node that has the volume mounted, fails and "
-                "replays no journal")) {
+LAB_CASE(
+    AgentStack, StartNeverMountsOverANodeThatIsOnNoList, Agents(2, Ready::o2cb),
+    Guards(
+        "a start by hand, or with lists that omit a node that has the volume mounted, fails and replays no journal")) {
   Agent first(lab, 1), second(lab, 2);
   first.expect(kDone, "start", lists(" ", "node1", " "));
   const size_t before = lab.events().position();
@@ -24,8 +25,8 @@ LAB_CASE(AgentStack, StartNeverMountsOverANodeThatIsOnNoList, Agents(2, Ready::o
 
 LAB_CASE(
     AgentStack, SecondResourceNeverMountsOverTheFirst, Agents(2, Ready::o2cb),
-    Guards("a start fails while a node has the volume mounted, also when Pacemaker says that this resource "
-           "is stopped there")) {
+    Guards(
+        "a start fails while a node has the volume mounted, also when Pacemaker says that this resource is stopped there")) {
   Agent first(lab, 1), second(lab, 2);
   first.expect(kDone, "start", lists(" ", "node1", " "));
   second.report_all_stopped({1, 2});
@@ -37,8 +38,7 @@ LAB_CASE(AgentStack, SnapshotDoesNotTakeTheVolumesPlace, Agents(1, Ready::o2cb),
          Guards("a start by UUID fails while a second disk has the volume's UUID")) {
   Agent agent(lab, 1);
   agent.node().sh(
-      "dd if=/dev/shared0 of=/dev/shared1 bs=1M count=1 oflag=direct && "
-      "mkdir -p /dev/disk/by-uuid && ln -s /dev/shared0 /dev/disk/by-uuid/volume");
+      "dd if=/dev/shared0 of=/dev/shared1 bs=1M count=1 oflag=direct && mkdir -p /dev/disk/by-uuid && ln -s /dev/shared0 /dev/disk/by-uuid/volume");
   Settings told = lists(" ", "node1", " ");
   told["device"] = "/dev/disk/by-uuid/volume";
   agent.expect(kFailed, "start", told, "different disks with one UUID");
@@ -47,9 +47,10 @@ LAB_CASE(AgentStack, SnapshotDoesNotTakeTheVolumesPlace, Agents(1, Ready::o2cb),
   agent.expect(kDone, "start", told);
 }
 
-LAB_CASE(AgentStack, NodeWhoseSbdReadsAnotherSlotDoesNotStart, Agents(1, Ready::o2cb), Volumes(2),
-         Guards("a start fails while no sbd runs, or sbd reads another slot than the one that fencing "
-                "messages for the node go to")) {
+LAB_CASE(
+    AgentStack, NodeWhoseSbdReadsAnotherSlotDoesNotStart, Agents(1, Ready::o2cb), Volumes(2),
+    Guards(
+        "a start fails while no sbd runs, or sbd reads another slot than the one that fencing messages for the node go to")) {
   Agent agent(lab, 1);
   Sbd sbd(lab);
   agent.expect(kDone, "start", lists(" ", "node1", " "));
@@ -116,9 +117,10 @@ void expect_stop_left_to_the_fence(Lab& lab, const std::string& text, const std:
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(AgentStack, StopFailsWhenTheDiskIsGone, Agents(2, Ready::mounted),
-         Guards("a stop that comes before the next monitor does not unmount a volume whose device has "
-                "disappeared while another node has it")) {
+LAB_CASE(
+    AgentStack, StopFailsWhenTheDiskIsGone, Agents(2, Ready::mounted),
+    Guards(
+        "a stop that comes before the next monitor does not unmount a volume whose device has disappeared while another node has it")) {
   expect_stop_left_to_the_fence(lab, "is gone", [&] {
     remove_disk(lab, lab.node(2));
     return Undo(nullptr);

@@ -15,9 +15,10 @@ std::string below_elsewhere(Node& node) {
   return node.sh(fmt::format("find {} -mindepth 1 | sort", kElsewhere));
 }
 
-LAB_CASE(AgentStack, ClusterIsFoundWhereClustersAre, Agents(1, Ready::o2cb),
-         Guards("without a cluster parameter the agent takes the cluster name from configfs, whatever its "
-                "current directory contains")) {
+LAB_CASE(
+    AgentStack, ClusterIsFoundWhereClustersAre, Agents(1, Ready::o2cb),
+    Guards(
+        "without a cluster parameter the agent takes the cluster name from configfs, whatever its current directory contains")) {
   Agent agent(lab, 1, kElsewhere);
   agent.node().sh(fmt::format("mkdir -p {0}/other/heartbeat {0}/other/node", kElsewhere));
   const std::string before = below_elsewhere(agent.node());
@@ -41,9 +42,10 @@ LAB_CASE(AgentStack, RegionIsMadeInConfigfsFromAnywhere, Agents(1, Ready::o2cb),
   agent.expect_nothing_left();
 }
 
-LAB_CASE(AgentStack, LinksAreMadeInTheRegion, Agents(2, Ready::o2cb),
-         Guards("two nodes that start at once each link both nodes in the volume's region, and create no "
-                "link elsewhere")) {
+LAB_CASE(
+    AgentStack, LinksAreMadeInTheRegion, Agents(2, Ready::o2cb),
+    Guards(
+        "two nodes that start at once each link both nodes in the volume's region, and create no link elsewhere")) {
   on_each(lab.nodes(), [](Node& node) { node.sh(fmt::format("mkdir -p {}", kElsewhere)); });
   on_each(lab.nodes(), [&](Node& node) {
     Agent(lab, node.number(), kElsewhere).expect(kDone, "start", lists(" ", "node1 node2", " "));
@@ -75,9 +77,10 @@ LAB_CASE(
   agent.expect_nothing_left();
 }
 
-LAB_CASE(AgentStack, RegionStaysWhenUmountFails, Agents(2, Ready::mounted),
-         Guards("a node whose stop action cannot unmount the volume keeps its region and links, does not "
-                "fence itself, and keeps working")) {
+LAB_CASE(
+    AgentStack, RegionStaysWhenUmountFails, Agents(2, Ready::mounted),
+    Guards(
+        "a node whose stop action cannot unmount the volume keeps its region and links, does not fence itself, and keeps working")) {
   Agent agent(lab, 2);
   agent.adopt();
   const auto writer = lab.append(agent.node(), "/mnt/log2");
@@ -114,9 +117,10 @@ LAB_CASE(
   EXPECT_EQ(agent.links(), "node10 node2");
 }
 
-LAB_CASE(AgentStack, StartEndsAtALinkThatFails, Agents(1, Ready::o2cb),
-         Guards("a start fails without mounting and leaves no region behind when the kernel refuses to link "
-                "a peer")) {
+LAB_CASE(
+    AgentStack, StartEndsAtALinkThatFails, Agents(1, Ready::o2cb),
+    Guards(
+        "a start fails without mounting and leaves no region behind when the kernel refuses to link a peer")) {
   Agent agent(lab, 1);
   const std::string peer = o2cb_script::cluster_dir(lab.topology()) + "/node/node3";
   agent.node().sh("mkdir " + peer);  // without number and address
@@ -142,9 +146,10 @@ LAB_CASE(AgentStack, MonitorChangesNoMember, Agents(2, Ready::mounted),
   nobody_misses_anybody(lab, before);
 }
 
-LAB_CASE(AgentStack, MountThatTheKernelRefusesLeavesNothing, Agents(1, Ready::o2cb),
-         Guards("a start whose mount fails reports mount's error and removes its region, and the next start "
-                "succeeds")) {
+LAB_CASE(
+    AgentStack, MountThatTheKernelRefusesLeavesNothing, Agents(1, Ready::o2cb),
+    Guards(
+        "a start whose mount fails reports mount's error and removes its region, and the next start succeeds")) {
   Agent agent(lab, 1);
   Settings wrong = lists(" ", "node1", " ");
   wrong["options"] = "nosuchoption";
@@ -179,9 +184,10 @@ LAB_CASE(
   agent.expect_nothing_left();
 }
 
-LAB_CASE(AgentStack, WhatIsMountedOnTopGoesFirst, Agents(1, Ready::mounted),
-         Guards("stop first unmounts everything on top of the volume: nested mounts, bind mounts and loop "
-                "mounts of its files")) {
+LAB_CASE(
+    AgentStack, WhatIsMountedOnTopGoesFirst, Agents(1, Ready::mounted),
+    Guards(
+        "stop first unmounts everything on top of the volume: nested mounts, bind mounts and loop mounts of its files")) {
   Agent agent(lab, 1);
   agent.adopt();
   // mkfs.ocfs2 runs on a loop device: its AIO reads with O_DIRECT, done directly on an OCFS2 file, cause a
@@ -203,9 +209,10 @@ LAB_CASE(AgentStack, WhatIsMountedOnTopGoesFirst, Agents(1, Ready::mounted),
       "");
 }
 
-LAB_CASE(AgentStack, DeviceThatIsGoneKeepsNoStopBack, Agents(2, Ready::mounted),
-         Guards("the only member stops the volume although its device has disappeared, and the next node "
-                "that starts recovers its slot")) {
+LAB_CASE(
+    AgentStack, DeviceThatIsGoneKeepsNoStopBack, Agents(2, Ready::mounted),
+    Guards(
+        "the only member stops the volume although its device has disappeared, and the next node that starts recovers its slot")) {
   Agent first(lab, 1), second(lab, 2);
   second.report_all_stopped({1, 2});
   for (Agent* agent : {&first, &second}) agent->adopt();

@@ -26,9 +26,8 @@ struct Attempt {
 
 /// All visible state: configfs items, links and attributes, the heartbeat mode and the live nodes.
 std::vector<std::string> state_of(Node& node) {
-  std::istringstream lines(
-      node.sh("cd /sys/kernel/config; find . -exec ls -ld --time-style=+ {} +; grep -r . . ; "
-              "cat /sys/fs/o2cb/heartbeat_mode /sys/kernel/debug/o2hb/livenodes"));
+  std::istringstream lines(node.sh(
+      "cd /sys/kernel/config; find . -exec ls -ld --time-style=+ {} +; grep -r . . ; cat /sys/fs/o2cb/heartbeat_mode /sys/kernel/debug/o2hb/livenodes"));
   std::vector<std::string> out;
   for (std::string line; std::getline(lines, line);) out.push_back(line);
   // Recreated entries change their position in the directory.
@@ -73,10 +72,11 @@ void report(Lab& lab, const Attempt& attempt, int failures) {
   lab.events().add(0, "case", "allocations_failed", {{"call", attempt.what}, {"count", failures}});
 }
 
-LAB_CASE(Allocation, EachFailureInACallIsToldAndChangesNothing, Nodes(1), Until(Ready::o2cb), UserMode(),
-         OnKernel("debug", {"kasan"}), Part("10"),
-         Guards("when any allocation fails while clusters, nodes, regions or links are made or removed, the "
-                "call returns ENOMEM and changes nothing")) {
+LAB_CASE(
+    Allocation, EachFailureInACallIsToldAndChangesNothing, Nodes(1), Until(Ready::o2cb), UserMode(),
+    OnKernel("debug", {"kasan"}), Part("10"),
+    Guards(
+        "when any allocation fails while clusters, nodes, regions or links are made or removed, the call returns ENOMEM and changes nothing")) {
   Node& node = lab.node(1);
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
   ConfigCalls calls = lab.calls(node);
@@ -114,10 +114,11 @@ LAB_CASE(Allocation, EachFailureInACallIsToldAndChangesNothing, Nodes(1), Until(
   all({rmdir(region), write(self + "/local", "0", "1")});
 }
 
-LAB_CASE(Allocation, EachFailureBeforeThereIsAClusterChangesNothing, Nodes(1), Until(Ready::o2cb), UserMode(),
-         OnKernel("debug", {"kasan"}), Part("10"),
-         Guards("when any allocation fails while a cluster is created or the heartbeat mode is set, the call "
-                "returns ENOMEM and changes nothing")) {
+LAB_CASE(
+    Allocation, EachFailureBeforeThereIsAClusterChangesNothing, Nodes(1), Until(Ready::o2cb), UserMode(),
+    OnKernel("debug", {"kasan"}), Part("10"),
+    Guards(
+        "when any allocation fails while a cluster is created or the heartbeat mode is set, the call returns ENOMEM and changes nothing")) {
   Node& node = lab.node(1);
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
   ConfigCalls calls = lab.calls(node);

@@ -59,16 +59,17 @@ LAB_CASE(Audit, VolumeWithUsedQuotasIsInOrder, Nodes(2), Until(Ready::heartbeat)
   for (Node* node : lab.nodes()) node->sh(o2cb_script::mount(0) + " -o usrquota,grpquota", 120s);
   // One node at a time: a new owner needs the cluster lock on the quota files.
   for (Node* node : lab.nodes())
-    node->sh(fmt::format(
-                 "cd /mnt && for u in 1001 1002 1003 1004 1005; do echo $u > {0}-$u && chown $u:$u {0}-$u; "
-                 "done; rm {0}-1001; sync",
-                 node->name()),
-             120s);
+    node->sh(
+        fmt::format(
+            "cd /mnt && for u in 1001 1002 1003 1004 1005; do echo $u > {0}-$u && chown $u:$u {0}-$u; done; rm {0}-1001; sync",
+            node->name()),
+        120s);
 }
 
-LAB_CASE(Audit, VolumeOfSmallBlocksIsInOrder, Nodes(2), FormattedBy("-b 1024 -C 65536"),
-         Guards("the audit accepts a volume with 1 KiB blocks, whose system directory mkfs.ocfs2 creates "
-                "without an index")) {
+LAB_CASE(
+    Audit, VolumeOfSmallBlocksIsInOrder, Nodes(2), FormattedBy("-b 1024 -C 65536"),
+    Guards(
+        "the audit accepts a volume with 1 KiB blocks, whose system directory mkfs.ocfs2 creates without an index")) {
   on_each(lab.nodes(), [](Node& node) {
     node.sh("mkdir /mnt/$(hostname) && cd /mnt/$(hostname) && touch $(seq 1 100) && rm 5*", 60s);
   });

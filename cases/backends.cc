@@ -17,9 +17,10 @@ std::string listed(Node& node, const std::string& name) {
   return node.sh(fmt::format("sed -n 's/^{0} .*/&/p' /sys/kernel/debug/o2hb/backends | tr -d '\\n'", name));
 }
 
-LAB_CASE(Backends, SecondOneRegisters, Nodes(1), Until(Ready::booted), Part("04"),
-         Guards("a second heartbeat backend can register and is listed, while disk heartbeat stays active "
-                "and counts its clusters")) {
+LAB_CASE(
+    Backends, SecondOneRegisters, Nodes(1), Until(Ready::booted), Part("04"),
+    Guards(
+        "a second heartbeat backend can register and is listed, while disk heartbeat stays active and counts its clusters")) {
   Node& node = lab.node(1);
   Probe probe = lab.probe(node);
   EXPECT_EQ(listed(node, "disk"), "disk ocfs2_nodemanager active 0");
@@ -44,9 +45,10 @@ LAB_CASE(Backends, SecondOneRegisters, Nodes(1), Until(Ready::booted), Part("04"
   EXPECT_EQ(listed(node, "o2probe"), "");
 }
 
-LAB_CASE(Backends, OneInUseCanNeitherGoNorBeLeft, Nodes(1), Until(Ready::booted), Part("09"),
-         Guards("the active heartbeat backend creates all regions, cannot be unregistered, and cannot be "
-                "replaced while a cluster directory exists")) {
+LAB_CASE(
+    Backends, OneInUseCanNeitherGoNorBeLeft, Nodes(1), Until(Ready::booted), Part("09"),
+    Guards(
+        "the active heartbeat backend creates all regions, cannot be unregistered, and cannot be replaced while a cluster directory exists")) {
   Node& node = lab.node(1);
   Probe probe = lab.probe(node);
   ConfigCalls calls = lab.calls(node);

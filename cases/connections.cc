@@ -84,9 +84,10 @@ std::string decisions(Lab& lab, size_t position) {
   return out;
 }
 
-LAB_CASE(Connections, CutsAroundTheIdleTimeoutFenceNobody, Nightly(), Until(Ready::o2cb), FromPart("01"),
-         Guards("links that are repeatedly cut and healed around the idle timeout trigger no quorum "
-                "decision, and quorum still counts every connected node")) {
+LAB_CASE(
+    Connections, CutsAroundTheIdleTimeoutFenceNobody, Nightly(), Until(Ready::o2cb), FromPart("01"),
+    Guards(
+        "links that are repeatedly cut and healed around the idle timeout trigger no quorum decision, and quorum still counts every connected node")) {
   set_short_timeouts(lab);
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
   const size_t before = lab.events().position();
@@ -175,9 +176,10 @@ void leave_decision_pending(Lab& lab, const Topology& timeouts, size_t since) {
   });
 }
 
-LAB_CASE(Connections, NodeThatDiesConnectedAsksForNoDecision, OnStack("o2cb"), Until(Ready::o2cb), Nightly(),
-         Guards("a node that dies while connected triggers no quorum decision on the survivors, not even one "
-                "left pending by an earlier silence")) {
+LAB_CASE(
+    Connections, NodeThatDiesConnectedAsksForNoDecision, OnStack("o2cb"), Until(Ready::o2cb), Nightly(),
+    Guards(
+        "a node that dies while connected triggers no quorum decision on the survivors, not even one left pending by an earlier silence")) {
   Topology timeouts = lab.topology();
   timeouts.dead_threshold = 4;
   timeouts.idle_timeout = 18s;  // longer than a node takes to die
@@ -293,10 +295,11 @@ void disturb(Lab& lab, const Linkers& linkers, Random& random) {
   }
 }
 
-LAB_CASE(Connections, LinksComeAndGoWhileConnectionsDo, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
-         OnKernel("debug"), FromPart("10"),
-         Guards("making and removing membership links on eight threads never deadlocks with connections that "
-                "are cut, reset and remade")) {
+LAB_CASE(
+    Connections, LinksComeAndGoWhileConnectionsDo, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
+    OnKernel("debug"), FromPart("10"),
+    Guards(
+        "making and removing membership links on eight threads never deadlocks with connections that are cut, reset and remade")) {
   set_short_timeouts(lab);
   for (Node* node : lab.nodes())
     for (const char* name : {"A", "B"}) EXPECT_EQ(lab.region(*node, name).make(), "ok");

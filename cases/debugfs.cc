@@ -131,9 +131,10 @@ void check_lists_across_death(Lab& lab, const std::function<void()>& declare_dea
   }
 }
 
-LAB_CASE(Debugfs, ListsAreRightInDiskMode, OnStack("o2cb"), Nightly(),
-         Guards("with disk heartbeat, debugfs lists exactly the live nodes, their connections and the lock "
-                "owners, before and after a node dies")) {
+LAB_CASE(
+    Debugfs, ListsAreRightInDiskMode, OnStack("o2cb"), Nightly(),
+    Guards(
+        "with disk heartbeat, debugfs lists exactly the live nodes, their connections and the lock owners, before and after a node dies")) {
   Node& node = lab.node(1);
   const std::string uuid = lab.o2cb().uuid();
   const int elapsed = std::stoi(read(node, "o2hb/" + uuid + "/elapsed_time_in_ms"));
@@ -145,9 +146,10 @@ LAB_CASE(Debugfs, ListsAreRightInDiskMode, OnStack("o2cb"), Nightly(),
   });
 }
 
-LAB_CASE(Debugfs, ListsAreRightInUserMode, UserMode(), Part("10"),
-         Guards("in user mode, debugfs lists exactly the linked nodes, their connections and the lock "
-                "owners, before and after a node dies")) {
+LAB_CASE(
+    Debugfs, ListsAreRightInUserMode, UserMode(), Part("10"),
+    Guards(
+        "in user mode, debugfs lists exactly the linked nodes, their connections and the lock owners, before and after a node dies")) {
   check_lists_across_death(lab, [&] {
     for (Node* node : lab.survivors())
       EXPECT_EQ(lab.region(*node, lab.o2cb().uuid()).unlink(3),
@@ -186,10 +188,11 @@ LAB_CASE(
   mount_pins(lab);
 }
 
-LAB_CASE(Debugfs, MountPinsItsRegionInUserMode, Nightly(), Nodes(2), Volumes(2), Until(Ready::heartbeat),
-         UserMode(), Part("10"),
-         Guards("in user mode, a mount pins only the region of its own volume, and after umount the node's "
-                "own link can be removed")) {
+LAB_CASE(
+    Debugfs, MountPinsItsRegionInUserMode, Nightly(), Nodes(2), Volumes(2), Until(Ready::heartbeat),
+    UserMode(), Part("10"),
+    Guards(
+        "in user mode, a mount pins only the region of its own volume, and after umount the node's own link can be removed")) {
   mount_pins(lab);
   const std::string uuid = lab.o2cb().uuid(0);
   EXPECT_EQ(lab.region(lab.node(1), uuid).unlink(1), fmt::format("ok, {} 1 down", uuid));
@@ -209,9 +212,10 @@ std::string tracked(Node& node) {
   return out;
 }
 
-LAB_CASE(Debugfs, MessageThatIsNotAnsweredIsTracked, OnStack("o2cb"), Nightly(), Nodes(2),
-         Guards("o2net/send_tracking lists each unanswered message with its process and target node until "
-                "the reply arrives")) {
+LAB_CASE(
+    Debugfs, MessageThatIsNotAnsweredIsTracked, OnStack("o2cb"), Nightly(), Nodes(2),
+    Guards(
+        "o2net/send_tracking lists each unanswered message with its process and target node until the reply arrives")) {
   Node& node = lab.node(1);
   node.sh("mkdir /mnt/first");  // so that node 1 has every old lock the next mkdir needs
   std::unique_ptr<RemoteProcess> maker;
@@ -283,10 +287,10 @@ class Reader {
   std::unique_ptr<RemoteProcess> process_;
 };
 
-LAB_CASE(Debugfs, ListsAreReadWhileVolumesComeAndGo, Nightly(), Nodes(2), Until(Ready::heartbeat),
-         FromPart("01"),
-         Guards("with disk heartbeat, the debugfs files stay readable and well-formed while nodes mount, "
-                "unmount and connect")) {
+LAB_CASE(
+    Debugfs, ListsAreReadWhileVolumesComeAndGo, Nightly(), Nodes(2), Until(Ready::heartbeat), FromPart("01"),
+    Guards(
+        "with disk heartbeat, the debugfs files stay readable and well-formed while nodes mount, unmount and connect")) {
   Reader first(lab.node(1)), second(lab.node(2));
   for (int round = 0; round < 2 || !first.read_enough() || !second.read_enough(); ++round) {
     on_each(lab.nodes(), [&](Node& node) { lab.o2cb().mount(node); });
@@ -302,10 +306,11 @@ LAB_CASE(Debugfs, ListsAreReadWhileVolumesComeAndGo, Nightly(), Nodes(2), Until(
   second.stop();
 }
 
-LAB_CASE(Debugfs, FilesOfADomainGoBeforeItsThreads, OnStack("o2cb"), Nightly(), Nodes(1),
-         Until(Ready::heartbeat), Part("00"),
-         Guards("the debugfs files of a DLM domain disappear before its threads end, even while a process "
-                "has one of them open")) {
+LAB_CASE(
+    Debugfs, FilesOfADomainGoBeforeItsThreads, OnStack("o2cb"), Nightly(), Nodes(1), Until(Ready::heartbeat),
+    Part("00"),
+    Guards(
+        "the debugfs files of a DLM domain disappear before its threads end, even while a process has one of them open")) {
   Node& node = lab.node(1);
   const std::string directory = fmt::format("{}/o2dlm/{}", kDebugfs, lab.o2cb().uuid());
   const auto show_state = [&] { return node.run(fmt::format("cat {}/dlm_state", directory)).out; };
@@ -327,9 +332,10 @@ LAB_CASE(Debugfs, FilesOfADomainGoBeforeItsThreads, OnStack("o2cb"), Nightly(), 
   EXPECT_NE(show_state(), "") << "dlm_state once the first domain is freed";
 }
 
-LAB_CASE(Debugfs, ListsAreReadWhileMembersComeAndGo, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("in user mode, the debugfs files stay readable and well-formed while regions, members and "
-                "connections come and go")) {
+LAB_CASE(
+    Debugfs, ListsAreReadWhileMembersComeAndGo, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "in user mode, the debugfs files stay readable and well-formed while regions, members and connections come and go")) {
   Reader first(lab.node(1)), second(lab.node(2));
   for (int round = 0; round < 8 || !first.read_enough() || !second.read_enough(); ++round) {
     on_each(lab.nodes(), [&](Node& node) {

@@ -25,9 +25,10 @@ LAB_CASE(
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(Disk, DataHangsWhileHeartbeatGoesOn, Nightly(),
-         Guards("a node whose data requests hang longer than the write timeout is not fenced while its "
-                "heartbeat writes succeed")) {
+LAB_CASE(
+    Disk, DataHangsWhileHeartbeatGoesOn, Nightly(),
+    Guards(
+        "a node whose data requests hang longer than the write timeout is not fenced while its heartbeat writes succeed")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(5, 30s);
   const Duration hang_for = lab.topology().write_timeout_latest() + 3s;
@@ -57,9 +58,10 @@ LAB_CASE(Disk, HeartbeatWritesFail, OnStack("o2cb"), Nightly(),
   keep_working(lab);
 }
 
-LAB_CASE(Disk, HeartbeatReadsFail, OnStack("o2cb"), Nightly(),
-         Guards("a node whose heartbeat reads fail with EIO fences itself instead of declaring the other "
-                "nodes dead")) {
+LAB_CASE(
+    Disk, HeartbeatReadsFail, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a node whose heartbeat reads fail with EIO fences itself instead of declaring the other nodes dead")) {
   lab.wait_heartbeat_write(lab.node(2));
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   const Undo failing = lab.fault_disk(lab.node(2), disk_eio().reads().to_heartbeat());
@@ -81,9 +83,10 @@ LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, OnStack("o2cb"), Nightl
   keep_working(lab);
 }
 
-LAB_CASE(Disk, SlowHeartbeatOverTheTimeoutFences, OnStack("o2cb"), Nightly(),
-         Guards("a node whose heartbeat writes take longer than the write timeout fences itself before the "
-                "first one completes")) {
+LAB_CASE(
+    Disk, SlowHeartbeatOverTheTimeoutFences, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a node whose heartbeat writes take longer than the write timeout fences itself before the first one completes")) {
   lab.wait_heartbeat_write(lab.node(2));
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   Undo slow = lab.fault_disk(
@@ -114,9 +117,10 @@ LAB_CASE(
   keep_working(lab);
 }
 
-LAB_CASE(Disk, PathBackAfterTheFenceIsTooLate, OnStack("o2cb"), Nightly(), WithoutUmount(),
-         Guards("the audit reports writes of a fenced node that reach the disk after its recovery, which no "
-                "kernel prevents")) {
+LAB_CASE(
+    Disk, PathBackAfterTheFenceIsTooLate, OnStack("o2cb"), Nightly(), WithoutUmount(),
+    Guards(
+        "the audit reports writes of a fenced node that reach the disk after its recovery, which no kernel prevents")) {
   lab.expect_audit("no_write_after_fence", "node2 wrote to shared0 after node");
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(5, 30s);
@@ -131,9 +135,10 @@ LAB_CASE(Disk, PathBackAfterTheFenceIsTooLate, OnStack("o2cb"), Nightly(), Witho
   path.release();
 }
 
-LAB_CASE(Disk, PathThatFlapsAndThenStaysAwayFences, OnStack("o2cb"), Nightly(),
-         Guards("a disk path that recovers restarts the write timeout, so the node fences itself a full "
-                "timeout after its last heartbeat write")) {
+LAB_CASE(
+    Disk, PathThatFlapsAndThenStaysAwayFences, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a disk path that recovers restarts the write timeout, so the node fences itself a full timeout after its last heartbeat write")) {
   for (int round = 1; round <= 2; ++round) {
     lab.wait_heartbeat_write(lab.node(2));
     const Undo hung = lab.fault_disk(lab.node(2), disk_hang());

@@ -8,9 +8,10 @@
 namespace o2lab {
 namespace disk_error_cases {
 
-LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnFileSystem("ocfs2"),
-         Guards("a node that cannot write its journal returns EIO from fsync, then panics at the next change "
-                "despite errors=remount-ro")) {
+LAB_CASE(
+    DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnFileSystem("ocfs2"),
+    Guards(
+        "a node that cannot write its journal returns EIO from fsync, then panics at the next change despite errors=remount-ro")) {
   lab.expect_report(ReportKind::ocfs2_error, "abort");
   lab.expect_report(ReportKind::panic, "panic forced after error");
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -32,9 +33,10 @@ LAB_CASE(DiskError, JournalThatCannotBeWrittenPanicsAtTheNextChange, OnFileSyste
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(DiskError, UmountWithoutTheDiskLeavesNothingToReplay, Nodes(2), UserMode(), Part("10"), Nightly(),
-         Guards("the journal that a umount leaves dirty because its disk fails undoes no later change of "
-                "another node when it is replayed")) {
+LAB_CASE(
+    DiskError, UmountWithoutTheDiskLeavesNothingToReplay, Nodes(2), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "the journal that a umount leaves dirty because its disk fails undoes no later change of another node when it is replayed")) {
   const std::string state = "cd /mnt && find . -type f -printf '%p %s %m ' -exec md5sum {} ';' | sort";
   lab.node(2).sh("cd /mnt && for name in a b c; do seq 9999 >$name; done && sync a b c .");
   lab.node(1).sh(state);  // which has node 2 checkpoint its journal
@@ -59,9 +61,10 @@ LAB_CASE(DiskError, BothVolumesOfAnIdleNodeFail, OnStack("o2cb"), Nightly(), Vol
   for (const int volume : {0, 1}) keep_working(lab, lab.survivors(), volume);
 }
 
-LAB_CASE(DiskError, ReadsOfDataFail, OnFileSystem("ocfs2"), Nightly(),
-         Guards("a failed data read returns EIO to the program, fences no node, and succeeds again once the "
-                "disk works")) {
+LAB_CASE(
+    DiskError, ReadsOfDataFail, OnFileSystem("ocfs2"), Nightly(),
+    Guards(
+        "a failed data read returns EIO to the program, fences no node, and succeeds again once the disk works")) {
   // Too large for inline data.
   lab.node(1).sh("dd if=/dev/urandom of=/mnt/data bs=64k count=16 conv=fsync");
   const std::string wanted = lab.node(1).sh("md5sum /mnt/data");

@@ -8,9 +8,10 @@
 namespace o2lab {
 namespace disk_stall_cases {
 
-LAB_CASE(DiskStall, OfAllNodesFencesNobody, OnStack("o2cb"), OnTopology("patient-three-node"),
-         Guards("a storage stall on all nodes, twice as long as the write timeout, fences no node because "
-                "the nodes negotiate")) {
+LAB_CASE(
+    DiskStall, OfAllNodesFencesNobody, OnStack("o2cb"), OnTopology("patient-three-node"),
+    Guards(
+        "a storage stall on all nodes, twice as long as the write timeout, fences no node because the nodes negotiate")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(5, 30s);
   for (Node* node : lab.nodes()) lab.wait_heartbeat_write(*node);
@@ -104,9 +105,10 @@ LAB_CASE(
   keep_working(lab, lab.nodes({1, 3}));
 }
 
-LAB_CASE(DiskStall, OfTheNodeThatRecoversAnother, OnStack("o2cb"), Nightly(),
-         Guards("a node that loses its disk while it replays a dead node's journal fences itself, and the "
-                "last node recovers both")) {
+LAB_CASE(
+    DiskStall, OfTheNodeThatRecoversAnother, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a node that loses its disk while it replays a dead node's journal fences itself, and the last node recovers both")) {
   HeldReplay replay(lab);
   Node& stalled = replay.by();
   replay.let_go(replay.other());

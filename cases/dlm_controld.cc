@@ -14,8 +14,8 @@ void wait_idle(Lab& lab) {
 
 LAB_CASE(
     Controld, CutOffIsFencedRecoveredAndMountedAgain, OnStack("controld"), Nightly(), TakesLong(),
-    Guards("Pacemaker fences a node that is cut off, the DLM recovers it only then, and Pacemaker mounts the "
-           "volume when it is back")) {
+    Guards(
+        "Pacemaker fences a node that is cut off, the DLM recovers it only then, and Pacemaker mounts the volume when it is back")) {
   PacemakerCase managed(lab);
   DlmVictim victim(lab);
   {
@@ -47,8 +47,8 @@ LAB_CASE(Controld, StandbyLeavesInOrder, OnStack("controld"), Nightly(),
 LAB_CASE(
     Controld, CutOffIsPoisonedBeforeItsLocksGo, OnStack("controld"), OnFileSystem("ocfs2"), Volumes(2),
     Nightly(), TakesLong(),
-    Guards("with sbd in place of a power switch, a node that is cut off resets itself at its poison pill, "
-           "and the DLM recovers it only after sbd's message timeout")) {
+    Guards(
+        "with sbd in place of a power switch, a node that is cut off resets itself at its poison pill, and the DLM recovers it only after sbd's message timeout")) {
   PacemakerCase managed(lab);
   lab.step("give the second disk to sbd");
   lab.node(1).sh(

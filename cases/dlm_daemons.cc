@@ -26,8 +26,8 @@ LAB_CASE(Dlm, NodeWithoutCorosyncIsFenced, OnStack("dlm"), Nightly(),
 
 LAB_CASE(
     Dlm, StoppedDlmControldHoldsUpAMount, OnStack("dlm"), Nightly(),
-    Guards("while dlm_controld stands still on one node, locks work, nobody is fenced and no node joins; the "
-           "mount succeeds once it goes on")) {
+    Guards(
+        "while dlm_controld stands still on one node, locks work, nobody is fenced and no node joins; the mount succeeds once it goes on")) {
   const size_t before = lab.events().position();
   lab.stack().umount(lab.node(2));
   lab.stack().wait_members(lab.nodes({1, 3}), {1, 3}, Deadline::in(30s));
@@ -42,9 +42,10 @@ LAB_CASE(
   expect_nobody_fenced(lab, before);
 }
 
-LAB_CASE(Dlm, FcntlLockGoesFromNodeToNode, OnStack("dlm"), Nightly(),
-         Guards("an fcntl lock has one holder in the cluster, and goes to a waiting node when that lets go "
-                "or dies")) {
+LAB_CASE(
+    Dlm, FcntlLockGoesFromNodeToNode, OnStack("dlm"), Nightly(),
+    Guards(
+        "an fcntl lock has one holder in the cluster, and goes to a waiting node when that lets go or dies")) {
   auto first = lab.lock(lab.node(1), "/mnt/lock", LockKind::fcntl);
   first->wait_granted(30s);
   const auto second = lab.lock(lab.node(3), "/mnt/lock", LockKind::fcntl);

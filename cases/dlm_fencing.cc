@@ -22,8 +22,8 @@ LAB_CASE(
 
 LAB_CASE(
     Dlm, NodeBackBeforeItsFence, OnStack("dlm"), Nightly(),
-    Guards("a dead node that boots and joins before anybody could fence it is recovered without a fence, and "
-           "mounts again")) {
+    Guards(
+        "a dead node that boots and joins before anybody could fence it is recovered without a fence, and mounts again")) {
   DlmVictim victim(lab);
   lab.cluster().host_power().set(Supply::refuses);
   lab.kill(lab.node(3));
@@ -56,8 +56,7 @@ LAB_CASE(Dlm, OneOfTwoIsFencedAndRecoveredByTheOther, OnStack("dlm"), Nodes(2), 
 LAB_CASE(
     Dlm, KilledInTheMiddleOfAReplay, OnStack("dlm"), Nodes(5), Nightly(),
     Guards(
-        "when a node dies while it replays a journal, the others replay both journals, and no acknowledged "
-        "write is lost")) {
+        "when a node dies while it replays a journal, the others replay both journals, and no acknowledged write is lost")) {
   const auto writers = write_on_each(lab, 10);
   const std::vector<Node*> survivors = lab.nodes({1, 2, 3, 4});
   for (const Node* node : survivors) writers.at(node->number())->stop();
@@ -106,8 +105,8 @@ LAB_CASE(
 
 LAB_CASE(
     Dlm, SteppedClocksChangeNoFence, OnStack("dlm"), Nightly(),
-    Guards("a node that is cut off is fenced and then recovered, although the wall clocks of the others jump "
-           "between its loss and its fence")) {
+    Guards(
+        "a node that is cut off is fenced and then recovered, although the wall clocks of the others jump between its loss and its fence")) {
   DlmVictim victim(lab);
   lab.cluster().host_power().set(Supply::holds);
   const Undo cut = lab.cut({3}, {1, 2});
@@ -130,8 +129,7 @@ LAB_CASE(Dlm, FenceAgentThatLiesIsNamed, OnStack("dlm"), WithoutUmount(), Nightl
   // In place and past the journal, so that it needs no lock that it does not have.
   lab.node(3).sh("dd if=/dev/zero of=/mnt/file bs=64k count=1 conv=fsync status=none");
   const auto writes = lab.node(3).start(
-      "while dd if=/dev/zero of=/mnt/file bs=4k count=1 conv=notrunc oflag=direct status=none; do echo "
-      "written; sleep 1; done");
+      "while dd if=/dev/zero of=/mnt/file bs=4k count=1 conv=notrunc oflag=direct status=none; do echo written; sleep 1; done");
   lab.wait_until("node 3 to write", 30s, [&] { return Seen{writes->lines().size() >= 2, "it has not"}; });
   const size_t before = lab.events().position();
   const Undo cut = lab.cut({3}, {1, 2});
@@ -169,14 +167,15 @@ void expect_split_without_quorum_is_safe(Lab& lab, const std::function<Undo()>& 
 
 LAB_CASE(
     Dlm, QuorumLostByAllAndBack, OnStack("dlm"), Nightly(),
-    Guards("when every node loses every other and meets it again, no lock is given away without a fence, and "
-           "no acknowledged write is lost")) {
+    Guards(
+        "when every node loses every other and meets it again, no lock is given away without a fence, and no acknowledged write is lost")) {
   expect_split_without_quorum_is_safe(lab, [&] { return lab.cut({1, 2, 3}, {1, 2, 3}); });
 }
 
-LAB_CASE(Dlm, TwoEqualHalvesHealed, OnStack("dlm"), Nodes(4), Nightly(),
-         Guards("when four nodes split in half and meet again, no lock is given away without a fence, and no "
-                "acknowledged write is lost")) {
+LAB_CASE(
+    Dlm, TwoEqualHalvesHealed, OnStack("dlm"), Nodes(4), Nightly(),
+    Guards(
+        "when four nodes split in half and meet again, no lock is given away without a fence, and no acknowledged write is lost")) {
   expect_split_without_quorum_is_safe(lab, [&] { return lab.cut({1, 2}, {3, 4}); });
 }
 

@@ -18,9 +18,10 @@ LAB_CASE(
   Node& node = lab.node(1);
   const bool gfs2 = lab.topology().file_system == "gfs2";
   // mkfs.ocfs2 takes no other name than that of the running cluster: this is ci_cluster of the superblock.
-  node.sh(gfs2 ? "tunegfs2 -o locktable=other:volume0 /dev/shared0"
-               : "printf other | dd of=/dev/shared0 bs=1 seek=$((2 * 4096 + 192 + 168)) conv=notrunc,fsync "
-                 "status=none");
+  node.sh(
+      gfs2
+          ? "tunegfs2 -o locktable=other:volume0 /dev/shared0"
+          : "printf other | dd of=/dev/shared0 bs=1 seek=$((2 * 4096 + 192 + 168)) conv=notrunc,fsync status=none");
   const size_t before = lab.events().position();
   EXPECT_FALSE(node.run(lab.stack().mount_script(0), 60s).ok()) << "it is mounted";
   lab.wait_event("the kernel to name both clusters", before, 10s,
@@ -44,10 +45,10 @@ void write_and_read(Lab& lab, const std::string& stack, std::string& lines) {
     expect_same_data(lab, node->sh("cat /mnt/lines"), lines, "the file on " + node->name());
 }
 
-LAB_CASE(Dlm, VolumeMovesToUserModeAndBack, OnStack("dlm"), OnFileSystem("ocfs2"), FromPart("10"), Nightly(),
-         Guards("a volume keeps its data when it moves from pcmk to o2cb in user mode and back, and is "
-                "refused by the "
-                "stack that it does not name")) {
+LAB_CASE(
+    Dlm, VolumeMovesToUserModeAndBack, OnStack("dlm"), OnFileSystem("ocfs2"), FromPart("10"), Nightly(),
+    Guards(
+        "a volume keeps its data when it moves from pcmk to o2cb in user mode and back, and is refused by the stack that it does not name")) {
   std::string lines;
   write_and_read(lab, "pcmk", lines);
   umount_everywhere(lab);

@@ -71,10 +71,9 @@ void wait_locks(Lab& lab, int node, const std::string& domain, const std::string
 
 /// "1 2": members of the domain in debugfs of `node`.
 std::string members(Node& node, const std::string& domain) {
-  return node.sh(
-      fmt::format("sed -n 's/^Domain Map: *//p' /sys/kernel/debug/o2dlm/{}/dlm_state | tr -s ' ' | sed 's/ "
-                  "$//' | tr -d '\\n'",
-                  domain));
+  return node.sh(fmt::format(
+      "sed -n 's/^Domain Map: *//p' /sys/kernel/debug/o2dlm/{}/dlm_state | tr -s ' ' | sed 's/ $//' | tr -d '\\n'",
+      domain));
 }
 
 /// A process that requests the lock exclusively and holds it until drop() or the end of this object.
@@ -126,9 +125,10 @@ void pass_lock(Lab& lab, const std::string& domain) {
   EXPECT_EQ(lab.node(1).sh("head -c 10 " + file), "from node2");
 }
 
-LAB_CASE(Dlmfs, LockGoesFromNodeToNode, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
-         Guards("with disk heartbeat, a dlmfs lock excludes the other node and passes to it with its value "
-                "once released")) {
+LAB_CASE(
+    Dlmfs, LockGoesFromNodeToNode, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
+    Guards(
+        "with disk heartbeat, a dlmfs lock excludes the other node and passes to it with its value once released")) {
   join_everywhere(lab, "free");
   for (Node* node : lab.nodes()) EXPECT_EQ(members(*node, "free"), "1 2") << node->name();
   pass_lock(lab, "free");
@@ -188,10 +188,11 @@ std::string pinned(Lab& lab, int node, const std::string& region) {
   return lab.node(node).sh(fmt::format("cat /sys/kernel/debug/o2hb/{}/pinned", region));
 }
 
-LAB_CASE(Dlmfs, DomainWithoutARegionGoesByAllRegions, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"),
-         Guards("in user mode, a dlmfs domain without a region of its name admits members of any region and "
-                "recovers nodes that lose their last link")) {
+LAB_CASE(
+    Dlmfs, DomainWithoutARegionGoesByAllRegions, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
+    Part("10"),
+    Guards(
+        "in user mode, a dlmfs domain without a region of its name admits members of any region and recovers nodes that lose their last link")) {
   EXPECT_EQ(join(lab, 1, "free"), "EINVAL") << "node 1 is in no region";
   link_region(lab, "A", {1, 2});
   join_everywhere(lab, "free");
@@ -258,16 +259,18 @@ void remove_own_link(Lab& lab, const std::string& domain) {
   umount_dlmfs(lab);
 }
 
-LAB_CASE(Dlmfs, OwnLinkRemovedUnderADomainFences, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("removing a node's own link from a region used only by a dlmfs domain fences the node, and "
-                "its lock is recovered")) {
+LAB_CASE(
+    Dlmfs, OwnLinkRemovedUnderADomainFences, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "removing a node's own link from a region used only by a dlmfs domain fences the node, and its lock is recovered")) {
   remove_own_link(lab, "A");
 }
 
-LAB_CASE(Dlmfs, LastOwnLinkRemovedUnderAFreeDomainFences, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"),
-         Guards("a node in a dlmfs domain without a region of its name fences itself when its last own link "
-                "is removed")) {
+LAB_CASE(
+    Dlmfs, LastOwnLinkRemovedUnderAFreeDomainFences, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
+    Part("10"),
+    Guards(
+        "a node in a dlmfs domain without a region of its name fences itself when its last own link is removed")) {
   remove_own_link(lab, "free");
 }
 

@@ -58,9 +58,10 @@ std::vector<std::string> with_global_events(const std::vector<ProbeEvent>& event
   return out;
 }
 
-LAB_CASE(Events, BoundHearTheirRegionUnboundTheUnion, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("a callback bound to a region gets only its events, and an unbound one gets each node's "
-                "first up and last down")) {
+LAB_CASE(
+    Events, BoundHearTheirRegionUnboundTheUnion, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "a callback bound to a region gets only its events, and an unbound one gets each node's first up and last down")) {
   lab.add_nodes(lab.node(1), 2, 3);
   Probe probe = lab.probe(lab.node(1));
   UserRegion a = lab.region(lab.node(1), "A");
@@ -120,9 +121,10 @@ LAB_CASE(Events, LnAndRmReturnAfterTheLastCallback, Nodes(1), Until(Ready::o2cb)
   EXPECT_EQ(text_of(probe.events()), "global 2 up, A 2 up, global 2 down, A 2 down");
 }
 
-LAB_CASE(Events, PrioritiesAreKept, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("membership callbacks run in priority order, whatever region they are bound to and whenever "
-                "they were registered")) {
+LAB_CASE(
+    Events, PrioritiesAreKept, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "membership callbacks run in priority order, whatever region they are bound to and whenever they were registered")) {
   lab.add_nodes(lab.node(1), 2, 2);
   Probe probe = lab.probe(lab.node(1));
   UserRegion a = lab.region(lab.node(1), "A");
@@ -149,10 +151,11 @@ LAB_CASE(Events, PrioritiesAreKept, Nodes(1), Until(Ready::o2cb), UserMode(), Pa
   EXPECT_EQ(order(b.unlink(2)), "B:-6 -:-5 B:4");
 }
 
-LAB_CASE(Events, CallbackThatComesDuringADeliveryHearsTheNextOne, Nodes(1), Until(Ready::o2cb), UserMode(),
-         Part("10"),
-         Guards("registering a callback during an event delivery waits for its end, and the callback gets "
-                "only later events")) {
+LAB_CASE(
+    Events, CallbackThatComesDuringADeliveryHearsTheNextOne, Nodes(1), Until(Ready::o2cb), UserMode(),
+    Part("10"),
+    Guards(
+        "registering a callback during an event delivery waits for its end, and the callback gets only later events")) {
   Node& node = lab.node(1);
   lab.add_nodes(node, 2, 3);
   Probe probe = lab.probe(node);
@@ -203,9 +206,10 @@ LAB_CASE(
   EXPECT_EQ(order_of(probe.news()), "NOBODY:7 A:8");
 }
 
-LAB_CASE(Events, LinksAtOnceAreOneEventEachInTurn, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("when links change in three regions at once, each callback gets every up and down exactly "
-                "once and in alternation")) {
+LAB_CASE(
+    Events, LinksAtOnceAreOneEventEachInTurn, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "when links change in three regions at once, each callback gets every up and down exactly once and in alternation")) {
   constexpr int kRounds = 40;
   Node& node = lab.node(1);
   lab.add_nodes(node, 2, 3);

@@ -58,10 +58,11 @@ LAB_CASE(
   EXPECT_EQ(lab.o2cb().live_nodes(lab.node(1)), NodeSet{1});
 }
 
-LAB_CASE(Events, LeavingOneOfTwoVolumesIsSilentInTheOther, Nightly(), Nodes(2), Volumes(2),
-         Until(Ready::heartbeat), Part("05"),
-         Guards("with disk heartbeat, leaving one of two volumes raises an event only there, and a death "
-                "raises one for each volume")) {
+LAB_CASE(
+    Events, LeavingOneOfTwoVolumesIsSilentInTheOther, Nightly(), Nodes(2), Volumes(2),
+    Until(Ready::heartbeat), Part("05"),
+    Guards(
+        "with disk heartbeat, leaving one of two volumes raises an event only there, and a death raises one for each volume")) {
   const std::string a = lab.o2cb().uuid(0);
   const std::string b = lab.o2cb().uuid(1);
   Probe probe = lab.probe(lab.node(1));
@@ -83,10 +84,11 @@ LAB_CASE(Events, LeavingOneOfTwoVolumesIsSilentInTheOther, Nightly(), Nodes(2), 
   EXPECT_EQ(probe.told(), "");
 }
 
-LAB_CASE(Events, ConnectionLastsAsLongAsOneVolumeHoldsIt, Nightly(), Nodes(2), Volumes(2),
-         Until(Ready::heartbeat), Part("07"),
-         Guards("with disk heartbeat, o2net keeps a node connected until it leaves its last volume, and then "
-                "closes the connection")) {
+LAB_CASE(
+    Events, ConnectionLastsAsLongAsOneVolumeHoldsIt, Nightly(), Nodes(2), Volumes(2), Until(Ready::heartbeat),
+    Part("07"),
+    Guards(
+        "with disk heartbeat, o2net keeps a node connected until it leaves its last volume, and then closes the connection")) {
   Node& first = lab.node(1);
   const size_t before = lab.events().position();
   ASSERT_EQ(resources(first), "1 2, 2 2");
@@ -113,10 +115,10 @@ LAB_CASE(Events, ConnectionLastsAsLongAsOneVolumeHoldsIt, Nightly(), Nodes(2), V
   EXPECT_EQ(resources(first), "");
 }
 
-LAB_CASE(Events, ConnectionLastsAsLongAsOneRegionHoldsIt, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"),
-         Guards("in user mode, o2net closes a connection when a node's last link is removed, before rm "
-                "returns, and not earlier")) {
+LAB_CASE(
+    Events, ConnectionLastsAsLongAsOneRegionHoldsIt, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "in user mode, o2net closes a connection when a node's last link is removed, before rm returns, and not earlier")) {
   on_each(lab.nodes(), [&](Node& node) {
     for (const char* name : {"A", "B"}) {
       UserRegion region = lab.region(node, name);

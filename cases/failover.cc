@@ -9,9 +9,10 @@
 namespace o2lab {
 namespace failover_cases {
 
-LAB_CASE(Failover, DirtyJournalIsReplayedAndLocksAreGranted,
-         Guards("after a node dies with a dirty journal, every acknowledged write is there and its locks are "
-                "granted to others")) {
+LAB_CASE(
+    Failover, DirtyJournalIsReplayedAndLocksAreGranted,
+    Guards(
+        "after a node dies with a dirty journal, every acknowledged write is there and its locks are granted to others")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto other = lab.append(lab.node(1), "/mnt/log1");
   LockOfTheDying lock(lab, 3, 2);
@@ -99,9 +100,10 @@ LAB_CASE(
   }
 }
 
-LAB_CASE(Failover, BothVolumesOfTheDeadAreReplayed, Nightly(), Volumes(2),
-         Guards("when a node dies with two volumes mounted, both journals are replayed and no acknowledged "
-                "write is lost")) {
+LAB_CASE(
+    Failover, BothVolumesOfTheDeadAreReplayed, Nightly(), Volumes(2),
+    Guards(
+        "when a node dies with two volumes mounted, both journals are replayed and no acknowledged write is lost")) {
   std::vector<std::unique_ptr<Appender>> writers;
   for (const int volume : {0, 1}) {
     writers.push_back(lab.append(lab.node(3), o2cb_script::mount_point(volume) + "/log3"));

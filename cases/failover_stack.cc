@@ -28,10 +28,11 @@ void expect_live_node_fenced(Lab& lab, int victim, int stays, const std::functio
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("when a node dies, Pacemaker fences it, then its links are removed, then its journal is "
-                "replayed, and it can rejoin")) {
+LAB_CASE(
+    FailoverStack, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when a node dies, Pacemaker fences it, then its links are removed, then its journal is replayed, and it can rejoin")) {
   Stack stack(lab);
   LockOfTheDying lock(lab, 3, 2);
   const Writers writers(lab, 3, 1);
@@ -46,10 +47,11 @@ LAB_CASE(FailoverStack, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stac
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, RebootedByItsFenceIsRecoveredBeforeItJoins, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("a node that Pacemaker fences by a reboot has its journal replayed before it rejoins, and no "
-                "acknowledged write is lost")) {
+LAB_CASE(
+    FailoverStack, RebootedByItsFenceIsRecoveredBeforeItJoins, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node that Pacemaker fences by a reboot has its journal replayed before it rejoins, and no acknowledged write is lost")) {
   Stack stack(lab);
   stack.pacemaker().set_property("stonith-action", "reboot");
   const Writers writers(lab, 3, 1);
@@ -76,10 +78,11 @@ LAB_CASE(FailoverStack, HungIsFencedByTheHost, OnTopology("stack-three-node"), U
   expect_live_node_fenced(lab, 2, 1, [&] { return lab.pause(lab.node(2)); });
 }
 
-LAB_CASE(FailoverStack, FencingThatFailsRemovesNoLink, OnTopology("stack-three-node"), Until(Ready::managed),
-         UserMode(), Part("10"), Nightly(),
-         Guards("while fencing of a dead node fails, its links and locks stay in place, and it is recovered "
-                "once fencing succeeds")) {
+LAB_CASE(
+    FailoverStack, FencingThatFailsRemovesNoLink, OnTopology("stack-three-node"), Until(Ready::managed),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "while fencing of a dead node fails, its links and locks stay in place, and it is recovered once fencing succeeds")) {
   Stack stack(lab);
   waits_for_fencing(
       lab, HostPower::Supply::refuses, [&](size_t since) { wait_refused(lab, since, Stack::kMoved); },
@@ -89,10 +92,11 @@ LAB_CASE(FailoverStack, FencingThatFailsRemovesNoLink, OnTopology("stack-three-n
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, FencingThatComesLateRemovesNoLink, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("while fencing of a dead node is in progress, its links and locks stay in place, and it is "
-                "recovered afterwards")) {
+LAB_CASE(
+    FailoverStack, FencingThatComesLateRemovesNoLink, OnTopology("stack-three-node"), Until(Ready::managed),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "while fencing of a dead node is in progress, its links and locks stay in place, and it is recovered afterwards")) {
   Stack stack(lab);
   waits_for_fencing(
       lab, HostPower::Supply::holds,
@@ -117,10 +121,11 @@ LAB_CASE(
   });
 }
 
-LAB_CASE(FailoverStack, VolumeInUseAtItsStopIsFencedFor, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("a node that cannot stop the volume because a file is open stays a member until Pacemaker "
-                "has fenced it")) {
+LAB_CASE(
+    FailoverStack, VolumeInUseAtItsStopIsFencedFor, OnTopology("stack-three-node"), Until(Ready::managed),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node that cannot stop the volume because a file is open stays a member until Pacemaker has fenced it")) {
   Stack stack(lab);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
@@ -134,10 +139,11 @@ LAB_CASE(FailoverStack, VolumeInUseAtItsStopIsFencedFor, OnTopology("stack-three
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, TwoClonesAreBothRecovered, OnTopology("stack-three-node"), Volumes(2),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("a node that dies with two volumes mounted is fenced once, and both volumes are recovered "
-                "without losing an acknowledged write")) {
+LAB_CASE(
+    FailoverStack, TwoClonesAreBothRecovered, OnTopology("stack-three-node"), Volumes(2),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node that dies with two volumes mounted is fenced once, and both volumes are recovered without losing an acknowledged write")) {
   constexpr const char* kSecond = "second";
   Stack stack(lab);
   stack.pacemaker().add_resource(stack_config::membership_clone(lab.topology(), kSecond, 1));
@@ -160,36 +166,37 @@ LAB_CASE(FailoverStack, TwoClonesAreBothRecovered, OnTopology("stack-three-node"
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, SplitIsDecidedByFencing, OnTopology("stack-three-node"), Until(Ready::managed),
-         UserMode(), Part("10"), Nightly(),
-         Guards("a node that is cut off from both others is fenced by them before they recover it, and does "
-                "not fence them")) {
+LAB_CASE(
+    FailoverStack, SplitIsDecidedByFencing, OnTopology("stack-three-node"), Until(Ready::managed), UserMode(),
+    Part("10"), Nightly(),
+    Guards(
+        "a node that is cut off from both others is fenced by them before they recover it, and does not fence them")) {
   expect_live_node_fenced(lab, 1, 2, [&] { return lab.cut({1}, {2, 3}); });
 }
 
 /// Runs a monitor action as Pacemaker does for the clone.
 void monitor(Lab& lab, Node& node) {
-  node.sh(fmt::format(
-              "OCF_RESKEY_device={} OCF_RESKEY_directory={} OCF_RESKEY_fstype=ocfs2 OCF_RESKEY_cluster={} "
-              "OCF_RESKEY_CRM_meta_interval=30000 /usr/lib/ocf/resource.d/o2lab/o2member monitor",
-              o2cb_script::device(0), o2cb_script::mount_point(0), lab.topology().cluster),
-          Pacemaker::kNotify);
+  node.sh(
+      fmt::format(
+          "OCF_RESKEY_device={} OCF_RESKEY_directory={} OCF_RESKEY_fstype=ocfs2 OCF_RESKEY_cluster={} OCF_RESKEY_CRM_meta_interval=30000 /usr/lib/ocf/resource.d/o2lab/o2member monitor",
+          o2cb_script::device(0), o2cb_script::mount_point(0), lab.topology().cluster),
+      Pacemaker::kNotify);
 }
 
-LAB_CASE(FailoverStack, OfTwoThatFenceEachOtherTheDelayedOneDies, OnTopology("stack-three-node"), Nodes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("when two nodes try to fence each other, the one whose request is delayed is fenced, and no "
-                "link is removed before that")) {
+LAB_CASE(
+    FailoverStack, OfTwoThatFenceEachOtherTheDelayedOneDies, OnTopology("stack-three-node"), Nodes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when two nodes try to fence each other, the one whose request is delayed is fenced, and no link is removed before that")) {
   Stack stack(lab, stack_config::power_switch(2, fmt::format("node1:{}s;node2:0s", kHeadStart / 1s)));
   two_fence_each_other(
       lab,
       [&](size_t) {
         lab.wait_until("the fence request of node 2 to be delayed", Stack::kMoved, [&] {
-          const bool waits = lab.node(2)
-                                 .run(
-                                     "grep -q \"Delaying 'off' action targeting node1\" "
-                                     "/var/log/pacemaker/pacemaker.log")
-                                 .ok();
+          const bool waits =
+              lab.node(2)
+                  .run("grep -q \"Delaying 'off' action targeting node1\" /var/log/pacemaker/pacemaker.log")
+                  .ok();
           return Seen{waits, "its log does not show a delay"};
         });
         lab.step("monitor before node 2 is fenced");
@@ -220,10 +227,11 @@ void kill_agent_during_mount(Lab& lab, Node& node) {
                   kHelper, region));
 }
 
-LAB_CASE(FailoverStack, AgentKilledAtItsMountLeavesNothingBehind, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("when the agent is killed during a mount, Pacemaker's stop undoes that mount without "
-                "fencing, and the node can rejoin")) {
+LAB_CASE(
+    FailoverStack, AgentKilledAtItsMountLeavesNothingBehind, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when the agent is killed during a mount, Pacemaker's stop undoes that mount without fencing, and the node can rejoin")) {
   Stack stack(lab);
   Node& third = lab.node(3);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
@@ -264,10 +272,11 @@ LAB_CASE(FailoverStack, AgentKilledAtItsMountLeavesNothingBehind, OnTopology("st
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, OneOfFiveIsRecoveredAndOneIsSentAway, OnTopology("stack-five-node"), Nodes(5),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("on five nodes, one that dies is recovered, one put into standby leaves without a recovery, "
-                "and both can rejoin")) {
+LAB_CASE(
+    FailoverStack, OneOfFiveIsRecoveredAndOneIsSentAway, OnTopology("stack-five-node"), Nodes(5),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "on five nodes, one that dies is recovered, one put into standby leaves without a recovery, and both can rejoin")) {
   Stack stack(lab);
   const Writers writers(lab, 5, 1);
   const size_t before = lab.events().position();
@@ -302,10 +311,11 @@ LAB_CASE(FailoverStack, DownWithoutAFenceIsFound, OnTopology("stack-three-node")
   for (Node* node : lab.survivors()) lab.check_appended(*node, *dying);
 }
 
-LAB_CASE(FailoverStack, StandbyAndStopLeaveInOrder, OnTopology("stack-three-node"), Until(Ready::managed),
-         UserMode(), Part("10"), Nightly(),
-         Guards("a node that is put into standby, or whose Pacemaker is stopped, leaves without fencing or "
-                "journal replay and can rejoin")) {
+LAB_CASE(
+    FailoverStack, StandbyAndStopLeaveInOrder, OnTopology("stack-three-node"), Until(Ready::managed),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node that is put into standby, or whose Pacemaker is stopped, leaves without fencing or journal replay and can rejoin")) {
   Stack stack(lab);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
@@ -336,10 +346,11 @@ LAB_CASE(FailoverStack, StandbyAndStopLeaveInOrder, OnTopology("stack-three-node
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, DetachedWithTheVolumeMountedStaysAMember, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("a node in maintenance mode whose Pacemaker is stopped keeps its mount and its links, and is "
-                "neither fenced nor recovered")) {
+LAB_CASE(
+    FailoverStack, DetachedWithTheVolumeMountedStaysAMember, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node in maintenance mode whose Pacemaker is stopped keeps its mount and its links, and is neither fenced nor recovered")) {
   Stack stack(lab);
   Node& third = lab.node(3);
   const auto writer = lab.append(third, "/mnt/log3");

@@ -63,10 +63,11 @@ class LastUser {
   const std::unique_ptr<Appender> writer_;
 };
 
-LAB_CASE(FailoverStack, RefreshInMaintenanceProvesNoEnd, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("neither Pacemaker nor crm_resource --force-start mounts over a node in maintenance whose "
-                "history crm_resource --refresh has deleted, until it is fenced")) {
+LAB_CASE(
+    FailoverStack, RefreshInMaintenanceProvesNoEnd, OnTopology("stack-three-node"), Until(Ready::managed),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "neither Pacemaker nor crm_resource --force-start mounts over a node in maintenance whose history crm_resource --refresh has deleted, until it is fenced")) {
   LastUser user(lab);
   lab.step("put node 3 into maintenance, stop its Pacemaker, and delete its history");
   lab.node(1).sh("crm_attribute --node node3 --name maintenance --update true", Pacemaker::kNotify);
@@ -80,10 +81,11 @@ LAB_CASE(FailoverStack, RefreshInMaintenanceProvesNoEnd, OnTopology("stack-three
   user.expect_start_after("stonith_admin --fence node3");
 }
 
-LAB_CASE(FailoverStack, WithoutFencingNoStartMountsOverALostNode, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("a node that is cut off keeps the volume with the no-quorum-policy that o2member check asks "
-                "for, and while stonith-enabled is false no other node mounts over it")) {
+LAB_CASE(
+    FailoverStack, WithoutFencingNoStartMountsOverALostNode, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node that is cut off keeps the volume with the no-quorum-policy that o2member check asks for, and while stonith-enabled is false no other node mounts over it")) {
   LastUser user(lab);
   const std::string said = lab.node(3).run("o2member check --nodes own", Pacemaker::kNotify).out;
   EXPECT_NE(said.find("no-quorum-policy --update freeze"), std::string::npos) << said;
@@ -103,8 +105,8 @@ LAB_CASE(FailoverStack, WithoutFencingNoStartMountsOverALostNode, OnTopology("st
 LAB_CASE(
     FailoverStack, SwitchThatIsOffForTwoMinutesResetsNobody, OnTopology("stack-three-node"),
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-    Guards("set up as o2member check asks, all nodes outlive two minutes without a network with their files "
-           "open, and then write on")) {
+    Guards(
+        "set up as o2member check asks, all nodes outlive two minutes without a network with their files open, and then write on")) {
   Stack stack(lab);
   if (lab.node(1)
           .run("o2member check --nodes own", Pacemaker::kNotify)
@@ -149,8 +151,8 @@ LAB_CASE(
 LAB_CASE(
     FailoverStack, FencedInMaintenanceAndBackInStandbyIsRecovered, OnTopology("stack-three-node"),
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-    Guards("a node that was fenced while no monitor ran, and is back without the volume, is recovered after "
-           "the next monitor")) {
+    Guards(
+        "a node that was fenced while no monitor ran, and is back without the volume, is recovered after the next monitor")) {
   Stack stack(lab);
   const Writers writers(lab, 3, 1);
   stack.pacemaker().set_property("maintenance-mode", "true");
@@ -185,10 +187,11 @@ void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
   stack.let_go();
 }
 
-LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-node"), Until(Ready::managed),
-         UserMode(), Part("10"), Nightly(),
-         Guards("a node whose kernel has removed the volume's disk is fenced after the next monitor, and "
-                "recovered")) {
+LAB_CASE(
+    FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-node"), Until(Ready::managed),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node whose kernel has removed the volume's disk is fenced after the next monitor, and recovered")) {
   expect_fenced_for(lab, "is gone: this node has to be fenced",
                     within(kMonitor + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
                       writers.dying->stop();
@@ -199,10 +202,11 @@ LAB_CASE(FailoverStack, NodeWhoseDiskIsGoneIsFenced, OnTopology("stack-three-nod
                     });
 }
 
-LAB_CASE(FailoverStack, NodeWhoseConnectionsStayClosedIsFenced, OnTopology("stack-three-node"),
-         Until(Ready::managed), UserMode(), Part("10"), Nightly(),
-         Guards("a node whose OCFS2 connections are closed and refused while corosync's work is fenced after "
-                "the stall timeout, and recovered")) {
+LAB_CASE(
+    FailoverStack, NodeWhoseConnectionsStayClosedIsFenced, OnTopology("stack-three-node"),
+    Until(Ready::managed), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node whose OCFS2 connections are closed and refused while corosync's work is fenced after the stall timeout, and recovered")) {
   expect_fenced_for(lab, "node1, node2 is broken",
                     between(kStall, kStall + 2 * kMonitor + Pacemaker::fenced_latest(3)),
                     [&](const Writers&) {

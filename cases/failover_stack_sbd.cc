@@ -20,10 +20,11 @@ struct SbdStack {
   const Writers writers;
 };
 
-LAB_CASE(FailoverStackSbd, CutOffIsPoisonedBeforeItIsUnlinked, OnTopology("stack-three-node"), Volumes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("a node that is cut off from both others is reset by an sbd poison pill, and recovered only "
-                "after sbd's message timeout")) {
+LAB_CASE(
+    FailoverStackSbd, CutOffIsPoisonedBeforeItIsUnlinked, OnTopology("stack-three-node"), Volumes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node that is cut off from both others is reset by an sbd poison pill, and recovered only after sbd's message timeout")) {
   SbdStack all(lab, 3, 1);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill,
@@ -36,10 +37,11 @@ LAB_CASE(FailoverStackSbd, CutOffIsPoisonedBeforeItIsUnlinked, OnTopology("stack
   all.sbd.end();
 }
 
-LAB_CASE(FailoverStackSbd, KilledIsUnlinkedOnceItsWatchdogMustHaveEndedIt, OnTopology("stack-three-node"),
-         Volumes(2), Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("a dead node, which cannot react to an sbd poison pill, is recovered only after sbd's "
-                "message timeout")) {
+LAB_CASE(
+    FailoverStackSbd, KilledIsUnlinkedOnceItsWatchdogMustHaveEndedIt, OnTopology("stack-three-node"),
+    Volumes(2), Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a dead node, which cannot react to an sbd poison pill, is recovered only after sbd's message timeout")) {
   SbdStack all(lab, 3, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));

@@ -15,9 +15,10 @@ void wait_line(Lab& lab, int node, const std::string& what, size_t position, con
   lab.wait_event(fmt::format("node {} to say {}", node, what), position, 10s, line_of(node, text));
 }
 
-LAB_CASE(FailoverUser, KilledOfTwoIsRecoveredWhenItsLinkGoes, Nodes(2), UserMode(), Part("10"),
-         Guards("in user mode, a dead node is recovered only when its link is removed, and no acknowledged "
-                "write is lost")) {
+LAB_CASE(
+    FailoverUser, KilledOfTwoIsRecoveredWhenItsLinkGoes, Nodes(2), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a dead node is recovered only when its link is removed, and no acknowledged write is lost")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   const auto held = lab.lock(lab.node(2), "/mnt/lock");
   held->wait_granted(30s);
@@ -37,9 +38,10 @@ LAB_CASE(FailoverUser, KilledOfTwoIsRecoveredWhenItsLinkGoes, Nodes(2), UserMode
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(FailoverUser, KilledOfThreeIsRecoveredAndComesBack, UserMode(), Part("10"),
-         Guards("in user mode, two survivors replay the journal of a dead third node, keep working, and it "
-                "can rejoin")) {
+LAB_CASE(
+    FailoverUser, KilledOfThreeIsRecoveredAndComesBack, UserMode(), Part("10"),
+    Guards(
+        "in user mode, two survivors replay the journal of a dead third node, keep working, and it can rejoin")) {
   const auto dying = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
   dying->wait_for(30, 90s);
@@ -70,10 +72,9 @@ LAB_CASE(FailoverUser, KilledOfThreeIsRecoveredAndComesBack, UserMode(), Part("1
 
 /// Takes new cluster locks as fast as possible, by creating files in a directory that all nodes read.
 std::unique_ptr<RemoteProcess> takes_new_locks(Node& node) {
-  return node.start(
-      fmt::format("mkdir -p /mnt/new && i=0; while :; do i=$((i + 1)); : > /mnt/new/{0}-$i && ls /mnt/new > "
-                  "/dev/null; done",
-                  node.name()));
+  return node.start(fmt::format(
+      "mkdir -p /mnt/new && i=0; while :; do i=$((i + 1)); : > /mnt/new/{0}-$i && ls /mnt/new > /dev/null; done",
+      node.name()));
 }
 
 /// Node 3 dies under load; survivor `first` is told 10 s later, survivor `second` another `apart` later.
@@ -104,29 +105,33 @@ void announce_death_apart(Lab& lab, int first, int second, Duration apart) {
   }
 }
 
-LAB_CASE(FailoverUser, DeathIsHeardFirstByTheLowest, UserMode(), Part("10"), Nightly(),
-         Guards("recovery completes and no lock hangs when the lowest node learns of a death 3 s before the "
-                "other survivor")) {
+LAB_CASE(
+    FailoverUser, DeathIsHeardFirstByTheLowest, UserMode(), Part("10"), Nightly(),
+    Guards(
+        "recovery completes and no lock hangs when the lowest node learns of a death 3 s before the other survivor")) {
   announce_death_apart(lab, 1, 2, 3s);
 }
 
-LAB_CASE(FailoverUser, DeathIsHeardLastByTheLowest, UserMode(), Part("10"), Nightly(),
-         Guards("recovery completes and no lock hangs when the lowest node learns of a death 3 s after the "
-                "other survivor")) {
+LAB_CASE(
+    FailoverUser, DeathIsHeardLastByTheLowest, UserMode(), Part("10"), Nightly(),
+    Guards(
+        "recovery completes and no lock hangs when the lowest node learns of a death 3 s after the other survivor")) {
   announce_death_apart(lab, 2, 1, 3s);
 }
 
-LAB_CASE(FailoverUser, TwoOfFiveAreRecoveredAsTheirLinksGo, Nodes(5), UserMode(), Part("10"), Nightly(),
-         Guards("in user mode, two of five nodes that die at once are recovered as their links are removed, "
-                "without losing acknowledged writes")) {
+LAB_CASE(
+    FailoverUser, TwoOfFiveAreRecoveredAsTheirLinksGo, Nodes(5), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "in user mode, two of five nodes that die at once are recovered as their links are removed, without losing acknowledged writes")) {
   two_of_five_die(lab, kRecovery, kRecovery, [&] {
     for (const int dead : {4, 5}) remove_links_of(lab, dead);
   });
 }
 
-LAB_CASE(FailoverUser, LeavesInOrderAndJoinsAgain, Nodes(2), UserMode(), Part("10"),
-         Guards("in user mode, a node that unmounts and then removes its links and region leaves without a "
-                "recovery, and can rejoin")) {
+LAB_CASE(
+    FailoverUser, LeavesInOrderAndJoinsAgain, Nodes(2), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a node that unmounts and then removes its links and region leaves without a recovery, and can rejoin")) {
   const std::string uuid = lab.o2cb().uuid();
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 60s);
@@ -148,9 +153,10 @@ LAB_CASE(FailoverUser, LeavesInOrderAndJoinsAgain, Nodes(2), UserMode(), Part("1
   lab.check_appended(lab.node(2), *writer);
 }
 
-LAB_CASE(FailoverUser, MountNeedsTheOwnNodeInItsRegion, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("in user mode, a mount fails at once and names the region unless that region exists and "
-                "links the local node")) {
+LAB_CASE(
+    FailoverUser, MountNeedsTheOwnNodeInItsRegion, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a mount fails at once and names the region unless that region exists and links the local node")) {
   const std::string uuid = lab.o2cb().uuid();
   Node& first = lab.node(1);
   UserRegion region = lab.region(first, uuid);
@@ -194,10 +200,11 @@ LAB_CASE(
   lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(kRecovery));
 }
 
-LAB_CASE(FailoverUser, MountWithoutAConnectionNamesTheNode, Nightly(), Nodes(2), Until(Ready::o2cb),
-         UserMode(), Part("10"),
-         Guards("in user mode, a mount fails with ENOTCONN and names the member that does not link the "
-                "mounting node")) {
+LAB_CASE(
+    FailoverUser, MountWithoutAConnectionNamesTheNode, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
+    Part("10"),
+    Guards(
+        "in user mode, a mount fails with ENOTCONN and names the member that does not link the mounting node")) {
   const std::string uuid = lab.o2cb().uuid();
   UserRegion first = lab.region(lab.node(1), uuid);
   ASSERT_EQ(first.make(), "ok");
@@ -218,9 +225,10 @@ LAB_CASE(FailoverUser, MountWithoutAConnectionNamesTheNode, Nightly(), Nodes(2),
   EXPECT_EQ(failed_mount(lab, lab.node(2)), "ok");
 }
 
-LAB_CASE(FailoverUser, WhatAMountDependsOnStays, Nodes(1), UserMode(), Part("10"),
-         Guards("in user mode, the region, the node directory and the local flag of a mounted node cannot be "
-                "removed before umount")) {
+LAB_CASE(
+    FailoverUser, WhatAMountDependsOnStays, Nodes(1), UserMode(), Part("10"),
+    Guards(
+        "in user mode, the region, the node directory and the local flag of a mounted node cannot be removed before umount")) {
   const std::string uuid = lab.o2cb().uuid();
   const std::string node = o2cb_script::cluster_dir(lab.topology()) + "/node/node1";
   ConfigCalls calls = lab.calls(lab.node(1));
@@ -237,9 +245,10 @@ LAB_CASE(FailoverUser, WhatAMountDependsOnStays, Nodes(1), UserMode(), Part("10"
   EXPECT_EQ(region.remove(), "ok");
 }
 
-LAB_CASE(FailoverUser, QuorumIsNotTheKernelsBusiness, Nightly(), UserMode(), Part("10"),
-         Guards("in user mode, a node that loses its connections does not fence itself, and resumes work "
-                "once reconnected")) {
+LAB_CASE(
+    FailoverUser, QuorumIsNotTheKernelsBusiness, Nightly(), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a node that loses its connections does not fence itself, and resumes work once reconnected")) {
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 60s);
   {
@@ -254,9 +263,10 @@ LAB_CASE(FailoverUser, QuorumIsNotTheKernelsBusiness, Nightly(), UserMode(), Par
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(3)), (NodeSet{1, 2, 3}));
 }
 
-LAB_CASE(FailoverUser, DownBeforeFencingCorrupts, Nodes(2), UserMode(), Part("10"), WithoutUmount(),
-         Guards("negative control: removing the link of a running node that is cut off replays a journal "
-                "that is in use, which the audit reports")) {
+LAB_CASE(
+    FailoverUser, DownBeforeFencingCorrupts, Nodes(2), UserMode(), Part("10"), WithoutUmount(),
+    Guards(
+        "negative control: removing the link of a running node that is cut off replays a journal that is in use, which the audit reports")) {
   lab.expect_audit("no_write_after_fence", "node2 wrote to shared0 after node1");
   const std::string uuid = lab.o2cb().uuid();
   const auto writer = lab.append(lab.node(2), "/mnt/log2");

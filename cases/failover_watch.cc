@@ -13,10 +13,11 @@ namespace failover_watch_cases {
 /// as hung.
 constexpr MemberWatch::Patience kForRestarts{.lost = 45s};
 
-LAB_CASE(FailoverWatch, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stack-three-node"),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("when a node dies, o2member watch fences it, then its links are removed, then its journal is "
-                "replayed, and it can rejoin")) {
+LAB_CASE(
+    FailoverWatch, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stack-three-node"), Until(Ready::o2cb),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when a node dies, o2member watch fences it, then its links are removed, then its journal is replayed, and it can rejoin")) {
   Watched cluster(lab);
   LockOfTheDying lock(lab, 3, 2);
   const Writers writers(lab, 3, 1);
@@ -48,10 +49,11 @@ Duration asked_latest(const Lab& lab) {
          MemberWatch::kFencing;
 }
 
-LAB_CASE(FailoverWatch, FencingThatFailsRemovesNoLink, OnTopology("stack-three-node"), Until(Ready::o2cb),
-         UserMode(), Part("10"), Nightly(),
-         Guards("while the fencing command fails, o2member watch keeps the dead node's links and retries, "
-                "from the third failure on a second node too")) {
+LAB_CASE(
+    FailoverWatch, FencingThatFailsRemovesNoLink, OnTopology("stack-three-node"), Until(Ready::o2cb),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "while the fencing command fails, o2member watch keeps the dead node's links and retries, from the third failure on a second node too")) {
   watch_waits_for_fencing(lab, HostPower::Supply::refuses, {1, 2}, [&](size_t since) {
     wait_refused(lab, since, asked_latest(lab));
     const auto by_second = [](const Event& event) {
@@ -65,10 +67,11 @@ LAB_CASE(FailoverWatch, FencingThatFailsRemovesNoLink, OnTopology("stack-three-n
   });
 }
 
-LAB_CASE(FailoverWatch, FencingThatComesLate, OnTopology("stack-three-node"), Until(Ready::o2cb), UserMode(),
-         Part("10"), Nightly(),
-         Guards("while the fencing command is running, o2member watch keeps the dead node's links and does "
-                "not run the command again")) {
+LAB_CASE(
+    FailoverWatch, FencingThatComesLate, OnTopology("stack-three-node"), Until(Ready::o2cb), UserMode(),
+    Part("10"), Nightly(),
+    Guards(
+        "while the fencing command is running, o2member watch keeps the dead node's links and does not run the command again")) {
   const size_t before = lab.events().position();
   watch_waits_for_fencing(lab, HostPower::Supply::holds, {1}, [&](size_t after) {
     lab.wait_event("the watch to request the fence of node 3", after, asked_latest(lab), asked_for);
@@ -78,10 +81,11 @@ LAB_CASE(FailoverWatch, FencingThatComesLate, OnTopology("stack-three-node"), Un
   EXPECT_EQ(lab.events().since(before, asked_for).size(), 1u) << "the fence was requested more than once";
 }
 
-LAB_CASE(FailoverWatch, SplitIsDecidedByFencing, OnTopology("stack-three-node"), Until(Ready::o2cb),
-         UserMode(), Part("10"), Nightly(),
-         Guards("a node that is cut off from both others is fenced by them, and requests no fence itself "
-                "without quorum")) {
+LAB_CASE(
+    FailoverWatch, SplitIsDecidedByFencing, OnTopology("stack-three-node"), Until(Ready::o2cb), UserMode(),
+    Part("10"), Nightly(),
+    Guards(
+        "a node that is cut off from both others is fenced by them, and requests no fence itself without quorum")) {
   Watched cluster(lab);
   const Writers writers(lab, 1, 2);
   HostPower& power = lab.cluster().host_power();
@@ -101,10 +105,11 @@ LAB_CASE(FailoverWatch, SplitIsDecidedByFencing, OnTopology("stack-three-node"),
   cluster.expect_one_asker(before, 2, 1);
 }
 
-LAB_CASE(FailoverWatch, OfTwoThatFenceEachOtherTheDelayedOneDies, OnTopology("stack-three-node"), Nodes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("when two nodes try to fence each other, the one whose request is delayed is fenced, and no "
-                "link is removed before that")) {
+LAB_CASE(
+    FailoverWatch, OfTwoThatFenceEachOtherTheDelayedOneDies, OnTopology("stack-three-node"), Nodes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when two nodes try to fence each other, the one whose request is delayed is fenced, and no link is removed before that")) {
   Watched cluster(lab, {}, {{1, 2}},
                   [&](MemberWatch& watch) { watch.delay_fencing(lab.node(2), kHeadStart); });
   two_fence_each_other(
@@ -119,10 +124,11 @@ LAB_CASE(FailoverWatch, OfTwoThatFenceEachOtherTheDelayedOneDies, OnTopology("st
       });
 }
 
-LAB_CASE(FailoverWatch, TwoOfFiveAreFencedAndRecovered, OnTopology("stack-five-node"), Nodes(5),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("when two of five nodes die at once, one o2member watch fences each once, and no "
-                "acknowledged write is lost")) {
+LAB_CASE(
+    FailoverWatch, TwoOfFiveAreFencedAndRecovered, OnTopology("stack-five-node"), Nodes(5),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "when two of five nodes die at once, one o2member watch fences each once, and no acknowledged write is lost")) {
   Watched cluster(lab);
   const size_t before = lab.events().position();
   const Duration latest = cluster.watch().unlinked_latest() + Watched::kRecovery;
@@ -136,10 +142,11 @@ LAB_CASE(FailoverWatch, TwoOfFiveAreFencedAndRecovered, OnTopology("stack-five-n
   EXPECT_EQ(fenced, (NodeSet{4, 5}));
 }
 
-LAB_CASE(FailoverWatch, WhoLeavesIsNotFenced, OnTopology("stack-three-node"), Until(Ready::o2cb), UserMode(),
-         Part("10"), Nightly(),
-         Guards("a node that unmounts and stops o2member watch and corosync is neither fenced nor recovered, "
-                "and can rejoin")) {
+LAB_CASE(
+    FailoverWatch, WhoLeavesIsNotFenced, OnTopology("stack-three-node"), Until(Ready::o2cb), UserMode(),
+    Part("10"), Nightly(),
+    Guards(
+        "a node that unmounts and stops o2member watch and corosync is neither fenced nor recovered, and can rejoin")) {
   Watched cluster(lab);
   Node& third = lab.node(3);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
@@ -165,10 +172,11 @@ LAB_CASE(FailoverWatch, WhoLeavesIsNotFenced, OnTopology("stack-three-node"), Un
   EXPECT_TRUE(lab.events().since(before, line_of(0, "Begin replay journal")).empty());
 }
 
-LAB_CASE(FailoverWatch, CorosyncKilledAndStartedAgain, OnTopology("stack-three-node"), Until(Ready::o2cb),
-         UserMode(), Part("10"), Nightly(),
-         Guards("a node whose corosync is restarted within the --patience of o2member watch is not fenced, "
-                "and can still fence others")) {
+LAB_CASE(
+    FailoverWatch, CorosyncKilledAndStartedAgain, OnTopology("stack-three-node"), Until(Ready::o2cb),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node whose corosync is restarted within the --patience of o2member watch is not fenced, and can still fence others")) {
   Watched cluster(lab, kForRestarts);
   MemberWatch& watch = cluster.watch();
   const Writers writers(lab, 3, 1);
@@ -185,10 +193,11 @@ LAB_CASE(FailoverWatch, CorosyncKilledAndStartedAgain, OnTopology("stack-three-n
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
 
-LAB_CASE(FailoverWatch, WatchKilledAndStartedAgain, OnTopology("stack-three-node"), Until(Ready::o2cb),
-         UserMode(), Part("10"), Nightly(),
-         Guards("o2member watch, restarted within its --patience, reads the members from configfs, is not "
-                "fenced, and still recovers a dead node")) {
+LAB_CASE(
+    FailoverWatch, WatchKilledAndStartedAgain, OnTopology("stack-three-node"), Until(Ready::o2cb), UserMode(),
+    Part("10"), Nightly(),
+    Guards(
+        "o2member watch, restarted within its --patience, reads the members from configfs, is not fenced, and still recovers a dead node")) {
   Watched cluster(lab, kForRestarts);
   MemberWatch& watch = cluster.watch();
   const Writers writers(lab, 3, 1);
@@ -209,10 +218,11 @@ LAB_CASE(FailoverWatch, WatchKilledAndStartedAgain, OnTopology("stack-three-node
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
 
-LAB_CASE(FailoverWatch, DeviceThatHangsKeepsNoOtherVolumeBack, OnTopology("stack-three-node"), Volumes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("o2member watch, restarted while one device hangs, still manages the other volume and fences "
-                "a node that dies meanwhile")) {
+LAB_CASE(
+    FailoverWatch, DeviceThatHangsKeepsNoOtherVolumeBack, OnTopology("stack-three-node"), Volumes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "o2member watch, restarted while one device hangs, still manages the other volume and fences a node that dies meanwhile")) {
   // Only node 1 uses the second volume, so no other node misses it there.
   Watched cluster(lab, kForRestarts, {{1, 2, 3}, {1}});
   MemberWatch& watch = cluster.watch();
@@ -248,10 +258,11 @@ void expect_downs_after(Lab& lab, int dead, size_t since, TimePoint proven, size
     EXPECT_GT(down.at, proven) << "node " << down.node << ", volume " << down.fields.value("region", "");
 }
 
-LAB_CASE(FailoverWatch, TwoVolumesHaveTheirOwnMembers, OnTopology("stack-three-node"), Volumes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("a node is a member only of the volumes it uses, and a dead node is fenced before either of "
-                "its volumes recovers it")) {
+LAB_CASE(
+    FailoverWatch, TwoVolumesHaveTheirOwnMembers, OnTopology("stack-three-node"), Volumes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node is a member only of the volumes it uses, and a dead node is fenced before either of its volumes recovers it")) {
   const size_t begun = lab.events().position();
   Watched cluster(lab, {}, {{1, 2, 3}, {1, 2}});
   const auto not_elsewhere = [&] {

@@ -9,10 +9,11 @@ namespace failover_watch_memory_cases {
 
 constexpr int kLeftMib = 16;
 
-LAB_CASE(FailoverWatch, MemoryThatIsShortKeepsNobodyWaiting, OnTopology("stack-three-node"),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("o2member watch survives the OOM killer, and still fences a dead node and removes its links "
-                "in time")) {
+LAB_CASE(
+    FailoverWatch, MemoryThatIsShortKeepsNobodyWaiting, OnTopology("stack-three-node"), Until(Ready::o2cb),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "o2member watch survives the OOM killer, and still fences a dead node and removes its links in time")) {
   Watched cluster(lab);
   const Writers writers(lab, 3, 2);
   Node& first = lab.node(1);

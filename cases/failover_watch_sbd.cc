@@ -23,10 +23,11 @@ struct SbdWatched {
   const Writers writers;
 };
 
-LAB_CASE(FailoverWatchSbd, CutOffIsPoisonedBeforeItIsUnlinked, OnTopology("stack-three-node"), Volumes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("without a fencing command, o2member watch resets a cut-off node by an sbd poison pill "
-                "before its links are removed")) {
+LAB_CASE(
+    FailoverWatchSbd, CutOffIsPoisonedBeforeItIsUnlinked, OnTopology("stack-three-node"), Volumes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "without a fencing command, o2member watch resets a cut-off node by an sbd poison pill before its links are removed")) {
   SbdWatched all(lab);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill, all.fenced());
@@ -37,10 +38,11 @@ LAB_CASE(FailoverWatchSbd, CutOffIsPoisonedBeforeItIsUnlinked, OnTopology("stack
   all.sbd.end();
 }
 
-LAB_CASE(FailoverWatchSbd, PillThatIsNotWrittenProvesNothing, OnTopology("stack-three-node"), Volumes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("a node stays a member while its sbd poison pill cannot be written, even if sbd reports it "
-                "as delivered")) {
+LAB_CASE(
+    FailoverWatchSbd, PillThatIsNotWrittenProvesNothing, OnTopology("stack-three-node"), Volumes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node stays a member while its sbd poison pill cannot be written, even if sbd reports it as delivered")) {
   SbdWatched all(lab);
   MemberWatch& watch = all.cluster.watch();
   Undo unwritable = lab.fault_disk(lab.nodes({1, 2}), disk_eio().writes().of_volume(1));

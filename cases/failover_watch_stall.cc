@@ -28,10 +28,11 @@ LAB_CASE(FailoverWatch, NodeWhoseDiskHangsResetsItself, OnTopology("stack-three-
   expect_node_gives_up(lab, "does not answer", [&] { return lab.fault_disk(lab.node(3), disk_hang()); });
 }
 
-LAB_CASE(FailoverWatch, NodeThatOnlyCorosyncReachesResetsItself, OnTopology("stack-three-node"),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("a node whose OCFS2 connections break while corosync's work is named by o2member check, "
-                "resets itself, and is recovered")) {
+LAB_CASE(
+    FailoverWatch, NodeThatOnlyCorosyncReachesResetsItself, OnTopology("stack-three-node"),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node whose OCFS2 connections break while corosync's work is named by o2member check, resets itself, and is recovered")) {
   expect_node_gives_up(lab, "is broken", [&] {
     const auto check = [&] { return lab.node(1).run("o2member check --nodes own", 60s); };
     const CommandResult ready = check();
@@ -46,10 +47,11 @@ LAB_CASE(FailoverWatch, NodeThatOnlyCorosyncReachesResetsItself, OnTopology("sta
   });
 }
 
-LAB_CASE(FailoverWatch, NodeWhoseConnectionsStayClosedResetsItself, OnTopology("stack-three-node"),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("a node whose OCFS2 connections are closed and refused while corosync's work resets itself, "
-                "and is recovered")) {
+LAB_CASE(
+    FailoverWatch, NodeWhoseConnectionsStayClosedResetsItself, OnTopology("stack-three-node"),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "a node whose OCFS2 connections are closed and refused while corosync's work resets itself, and is recovered")) {
   expect_node_gives_up(lab, "is broken", [&] { return lab.degrade_both_ways({3}, {1, 2}, {.reset = true}); });
 }
 
@@ -71,8 +73,8 @@ LAB_CASE(
 LAB_CASE(
     FailoverWatch, SwitchThatComesBackPortByPortResetsNobody, OnTopology("stack-three-node"),
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-    Guards("after an outage of the whole network, the first two nodes that meet give the third the patience "
-           "anew")) {
+    Guards(
+        "after an outage of the whole network, the first two nodes that meet give the third the patience anew")) {
   constexpr Duration kLost = 45s;
   Watched cluster(lab, {.lost = kLost});
   const size_t before = lab.events().position();

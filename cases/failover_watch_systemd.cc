@@ -35,10 +35,11 @@ void boot_systemd(Lab& lab, Node& node, const MemberWatch& watch) {
          node.run("systemctl --failed --no-legend").out);
 }
 
-LAB_CASE(FailoverWatch, AsAServiceItIsStartedAgainAndEndsAfterTheVolume, OnTopology("stack-three-node"),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("systemd starts o2member watch before the mount, restarts it without a fence, and unmounts "
-                "the volume before stopping it at shutdown")) {
+LAB_CASE(
+    FailoverWatch, AsAServiceItIsStartedAgainAndEndsAfterTheVolume, OnTopology("stack-three-node"),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "systemd starts o2member watch before the mount, restarts it without a fence, and unmounts the volume before stopping it at shutdown")) {
   Watched cluster(lab, kPatience);
   MemberWatch& watch = cluster.watch();
   Node& third = lab.node(3);

@@ -29,27 +29,30 @@ LAB_CASE(Fencing, HungDiskPathPanicsWithFenceMethodPanic, OnStack("o2cb"), Night
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, OneOfThreeCutOffTheNetworkFences,
-         Guards("a node that loses both its peers is fenced, by its own quorum decision or by them, and the "
-                "others keep working")) {
+LAB_CASE(
+    Fencing, OneOfThreeCutOffTheNetworkFences,
+    Guards(
+        "a node that loses both its peers is fenced, by its own quorum decision or by them, and the others keep working")) {
   auto fence = expect_end_of_cut_off(lab, lab.node(3));
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, SplitOfTwoFencesTheHigherNumber, OnStack("o2cb"), Nodes(2),
-         Guards("when two nodes lose each other, the one with the higher number fences itself and the other "
-                "keeps working")) {
+LAB_CASE(
+    Fencing, SplitOfTwoFencesTheHigherNumber, OnStack("o2cb"), Nodes(2),
+    Guards(
+        "when two nodes lose each other, the one with the higher number fences itself and the other keeps working")) {
   auto fence = lab.expect_fence(lab.node(2), Cause::quorum, quorum_window(lab));
   const Undo cut = lab.cut({1}, {2});
   fence.wait();
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, SplitOfFourFencesTheHalfWithoutTheLowest, OnStack("o2cb"), Nightly(), Nodes(4),
-         Guards("when four nodes split in half, both nodes of the half without the lowest number fence "
-                "themselves, and no other")) {
+LAB_CASE(
+    Fencing, SplitOfFourFencesTheHalfWithoutTheLowest, OnStack("o2cb"), Nightly(), Nodes(4),
+    Guards(
+        "when four nodes split in half, both nodes of the half without the lowest number fence themselves, and no other")) {
   auto third = lab.expect_fence(lab.node(3), Cause::quorum, quorum_window(lab));
   auto fourth = lab.expect_fence(lab.node(4), Cause::quorum, quorum_window(lab));
   const Undo cut = lab.cut({1, 2}, {3, 4});
@@ -58,9 +61,10 @@ LAB_CASE(Fencing, SplitOfFourFencesTheHalfWithoutTheLowest, OnStack("o2cb"), Nig
   keep_working(lab);
 }
 
-LAB_CASE(Fencing, FencedNodeComesBackAndMounts,
-         Guards("a node that was fenced can reboot, rejoin under its number and mount while the others "
-                "keep working")) {
+LAB_CASE(
+    Fencing, FencedNodeComesBackAndMounts,
+    Guards(
+        "a node that was fenced can reboot, rejoin under its number and mount while the others keep working")) {
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   if (lab.has_disk_heartbeat()) {
     auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));

@@ -47,10 +47,11 @@ LAB_CASE(
   sbd.end();
 }
 
-LAB_CASE(FencingStack, RebootThatLeavesTheNodeOffHasFencedIt, OnTopology("stack-three-node"), Nodes(2),
-         Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
-         Guards("the lab's fence agent reports success for a reboot once the node is off, even if it cannot "
-                "be powered on again")) {
+LAB_CASE(
+    FencingStack, RebootThatLeavesTheNodeOffHasFencedIt, OnTopology("stack-three-node"), Nodes(2),
+    Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
+    Guards(
+        "the lab's fence agent reports success for a reboot once the node is off, even if it cannot be powered on again")) {
   HostPower& power = lab.cluster().host_power();
   power.set(HostPower::Supply::only_cuts);
   auto fence = lab.expect_fence(lab.node(2), Cause::host_power, within(kCommand));

@@ -16,9 +16,10 @@ void remove_own_link(Lab& lab, int number) {
   });
 }
 
-LAB_CASE(FencingUser, OwnLinkRemovedUnderAMountResets, Nodes(2), UserMode(), Part("10"),
-         Guards("in user mode, removing the own link of a node with a mounted volume resets that node, and "
-                "the other keeps working")) {
+LAB_CASE(
+    FencingUser, OwnLinkRemovedUnderAMountResets, Nodes(2), UserMode(), Part("10"),
+    Guards(
+        "in user mode, removing the own link of a node with a mounted volume resets that node, and the other keeps working")) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);
   auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));
@@ -28,10 +29,11 @@ LAB_CASE(FencingUser, OwnLinkRemovedUnderAMountResets, Nodes(2), UserMode(), Par
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(FencingUser, OwnLinkRemovedUnderAMountPanics, Nodes(2), UserMode(), Part("10"),
-         FenceBy(FenceMethod::panic),
-         Guards("in user mode with fence_method set to panic, removing the own link of a node with a mounted "
-                "volume panics it")) {
+LAB_CASE(
+    FencingUser, OwnLinkRemovedUnderAMountPanics, Nodes(2), UserMode(), Part("10"),
+    FenceBy(FenceMethod::panic),
+    Guards(
+        "in user mode with fence_method set to panic, removing the own link of a node with a mounted volume panics it")) {
   auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));
   const size_t before = lab.events().position();
   remove_own_link(lab, 2);

@@ -10,8 +10,8 @@ namespace file_recovery_cases {
 
 LAB_CASE(
     FileRecovery, LastChangesToSharedFiles,
-    Guards("what a dead node last changed in files that others had used is what they see: size, content, "
-           "links, rights and owner")) {
+    Guards(
+        "what a dead node last changed in files that others had used is what they see: size, content, links, rights and owner")) {
   // The node that makes a file masters its lock, so one of these locks dies with its master.
   for (Node* node : lab.nodes()) node->sh("echo begin >/mnt/of-$(hostname)");
   const std::string each = "cd /mnt; for f in of-node1 of-node2 of-node3; do ";
@@ -34,8 +34,7 @@ LAB_CASE(FileRecovery, AllNodesOffAndOneBack, OnStack("o2cb"),
   const auto writers = write_on_each(lab, 10);
   for (Node* node : lab.nodes())
     node->sh(
-        "mkdir /mnt/$(hostname) && cd /mnt/$(hostname) && seq 20 | split -l 1 && mv xaa moved && "
-        "ln xab linked && rm xac && sync");
+        "mkdir /mnt/$(hostname) && cd /mnt/$(hostname) && seq 20 | split -l 1 && mv xaa moved && ln xab linked && rm xac && sync");
   const std::string all = "cd /mnt; for n in node1 node2 node3; do cat $n/* | md5sum; ls $n | wc -l; done";
   const std::string before = lab.node(2).sh(all);
   lab.step("cut the power of all nodes");
@@ -92,9 +91,10 @@ class Locker {
   std::unique_ptr<RemoteProcess> shell_;
 };
 
-LAB_CASE(FileRecovery, SharedLockWhoseMasterDies,
-         Guards("a node keeps its shared flock when the lock's master dies, nobody gets the lock for itself "
-                "before it is given back, and the next holder sees unsynced data")) {
+LAB_CASE(
+    FileRecovery, SharedLockWhoseMasterDies,
+    Guards(
+        "a node keeps its shared flock when the lock's master dies, nobody gets the lock for itself before it is given back, and the next holder sees unsynced data")) {
   lab.node(3).sh("echo old >/mnt/lock; flock /mnt/lock true");  // the first to ask masters the lock
   Locker first(lab, 1), second(lab, 2), third(lab, 3);
   for (Locker* one : {&first, &second, &third}) {

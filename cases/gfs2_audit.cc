@@ -44,8 +44,8 @@ LAB_CASE(Gfs2, WithdrawIsAReportOfTheKernel, OnStack("dlm"), OnFileSystem("gfs2"
 
 LAB_CASE(
     Gfs2, OtherNodesContinueAfterAWithdraw, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
-    Guards("a node that cannot write its journal withdraws and leaves the lockspace, and the other nodes "
-           "get its locks")) {
+    Guards(
+        "a node that cannot write its journal withdraws and leaves the lockspace, and the other nodes get its locks")) {
   lab.expect_report(ReportKind::ocfs2_error, "about to withdraw");
   lab.record().only_note_reports(": fatal: ");
   Node& failing = lab.node(1);

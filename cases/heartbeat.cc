@@ -72,9 +72,10 @@ LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
   });
 }
 
-LAB_CASE(Heartbeat, DiskSlowedToJustUnderTheLimitKillsNobody, OnStack("o2cb"), Nightly(),
-         Guards("a node whose heartbeat writes hang for less than the write timeout neither fences itself "
-                "nor is declared dead")) {
+LAB_CASE(
+    Heartbeat, DiskSlowedToJustUnderTheLimitKillsNobody, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a node whose heartbeat writes hang for less than the write timeout neither fences itself nor is declared dead")) {
   const size_t before = lab.events().position();
   // The timer runs from the last good write; a beat is left as margin.
   const Duration hang = lab.topology().write_timeout() - Topology::heartbeat_period + 500ms;

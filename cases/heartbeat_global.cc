@@ -40,8 +40,7 @@ void set_up(Lab& lab) {
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
     lab.node(1).sh(
         fmt::format(
-            "echo y | mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack=o2cb "
-            "--cluster-name={} --global-heartbeat {}",
+            "echo y | mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack=o2cb --cluster-name={} --global-heartbeat {}",
             lab.topology().slots, volume, lab.topology().cluster, o2cb_script::device(volume)),
         90s);
   const std::string conf = shell_quoted(cluster_conf(lab, 3));
@@ -107,9 +106,10 @@ void wait_pins(Lab& lab, const std::string& wanted) {
         200ms, WaitHub::Ask::polled);
 }
 
-LAB_CASE(HeartbeatGlobal, MountPinsUpToThreeRegions, Nightly(), Nodes(2), Volumes(4), Until(Ready::booted),
-         Guards("with global heartbeat, a mount pins all regions if there are at most three, and none if "
-                "there are more")) {
+LAB_CASE(
+    HeartbeatGlobal, MountPinsUpToThreeRegions, Nightly(), Nodes(2), Volumes(4), Until(Ready::booted),
+    Guards(
+        "with global heartbeat, a mount pins all regions if there are at most three, and none if there are more")) {
   set_up(lab);
   const std::string regions = o2cb_script::cluster_dir(lab.topology()) + "/heartbeat/";
   wait_pins(lab, "1 1 1 -");
@@ -133,10 +133,11 @@ LAB_CASE(HeartbeatGlobal, MountPinsUpToThreeRegions, Nightly(), Nodes(2), Volume
   wait_pins(lab, "0 0 0 -");
 }
 
-LAB_CASE(HeartbeatGlobal, MountPinsRegionsBesideAnEarlierDomain, Nightly(), Nodes(2), Volumes(3),
-         Until(Ready::o2cb), Part("10"),
-         Guards("with global heartbeat, a mount pins the regions even if a dlmfs domain created under local "
-                "heartbeat exists")) {
+LAB_CASE(
+    HeartbeatGlobal, MountPinsRegionsBesideAnEarlierDomain, Nightly(), Nodes(2), Volumes(3),
+    Until(Ready::o2cb), Part("10"),
+    Guards(
+        "with global heartbeat, a mount pins the regions even if a dlmfs domain created under local heartbeat exists")) {
   on_each(lab.nodes(), [&](Node& node) {
     lab.o2cb().start_heartbeat(node);
     node.sh("mkdir /dlm/early");
@@ -147,10 +148,11 @@ LAB_CASE(HeartbeatGlobal, MountPinsRegionsBesideAnEarlierDomain, Nightly(), Node
   on_each(lab.nodes(), [](Node& node) { node.sh("umount /mnt && rmdir /dlm/early", 60s); });
 }
 
-LAB_CASE(HeartbeatGlobal, NodeFencesWhenHalfOfItsRegionsHang, Nodes(2), Volumes(3), Until(Ready::booted),
-         Nightly(),
-         Guards("with global heartbeat, a node survives the hang of one of three regions and fences itself "
-                "when a second hangs")) {
+LAB_CASE(
+    HeartbeatGlobal, NodeFencesWhenHalfOfItsRegionsHang, Nodes(2), Volumes(3), Until(Ready::booted),
+    Nightly(),
+    Guards(
+        "with global heartbeat, a node survives the hang of one of three regions and fences itself when a second hangs")) {
   set_up(lab);
   const Topology& topology = lab.topology();
   for (const int volume : {1, 2}) lab.wait_heartbeat_write(lab.node(2), volume);

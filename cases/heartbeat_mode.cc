@@ -32,9 +32,10 @@ LAB_CASE(HeartbeatMode, IsDiskUntilItIsSetAndReadsAsOneWord, Nodes(1), Until(Rea
   }
 }
 
-LAB_CASE(HeartbeatMode, DiskIsThereWhateverElseIs, Nodes(1), Until(Ready::booted), Part("09"),
-         Guards("heartbeat_mode reads disk by default, rejects unknown words, and cannot be written while a "
-                "cluster directory exists")) {
+LAB_CASE(
+    HeartbeatMode, DiskIsThereWhateverElseIs, Nodes(1), Until(Ready::booted), Part("09"),
+    Guards(
+        "heartbeat_mode reads disk by default, rejects unknown words, and cannot be written while a cluster directory exists")) {
   ConfigCalls calls = with_modules(lab);
   const std::string cluster = std::string(kClusters) + "/lab";
   for (const std::string path : {kMode, "/sys/o2cb/heartbeat_mode"}) {
@@ -86,9 +87,10 @@ LAB_CASE(HeartbeatMode, IsFixedWhileAClusterDirectoryExists, Nodes(1), Until(Rea
   }
 }
 
-LAB_CASE(HeartbeatMode, ClusterModeFileIsLocalInUserMode, Nodes(1), Until(Ready::booted), Part("10"),
-         Guards("in user mode, the cluster's heartbeat/mode reads local and rejects global, so that "
-                "unmodified tools work")) {
+LAB_CASE(
+    HeartbeatMode, ClusterModeFileIsLocalInUserMode, Nodes(1), Until(Ready::booted), Part("10"),
+    Guards(
+        "in user mode, the cluster's heartbeat/mode reads local and rejects global, so that unmodified tools work")) {
   ConfigCalls calls = with_modules(lab);
   const std::string cluster = std::string(kClusters) + "/lab";
   const std::string file = cluster + "/heartbeat/mode";

@@ -37,8 +37,8 @@ LAB_CASE(LateLinks, MountedSurvivorRefusesARestartedNode, UserMode(), Part("10")
 
 LAB_CASE(
     LateLinks, IdleSurvivorRefusesARestartedNode, UserMode(), Part("10"), Nightly(),
-    Guards("a node that has restarted cannot mount until a survivor with nothing mounted has renewed its "
-           "link")) {
+    Guards(
+        "a node that has restarted cannot mount until a survivor with nothing mounted has renewed its link")) {
   lab.o2cb().umount(lab.node(2));
   ASSERT_NO_FATAL_FAILURE(come_back_behind_old_link(lab));
   lab.o2cb().mount(lab.node(2));
@@ -58,9 +58,10 @@ void evict_living_node(Lab& lab) {
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(LateLinks, NodeBackWithoutARebootStopsBeforeItsReplay, Nodes(2), UserMode(), Part("10"),
-         Guards("a node that has left and mounted again fences itself when a peer removes its old link, and "
-                "loses no acknowledged write")) {
+LAB_CASE(
+    LateLinks, NodeBackWithoutARebootStopsBeforeItsReplay, Nodes(2), UserMode(), Part("10"),
+    Guards(
+        "a node that has left and mounted again fences itself when a peer removes its old link, and loses no acknowledged write")) {
   Node& node = lab.node(2);
   lab.o2cb().umount(node);
   lab.o2cb().stop_heartbeat(node);
@@ -69,10 +70,11 @@ LAB_CASE(LateLinks, NodeBackWithoutARebootStopsBeforeItsReplay, Nodes(2), UserMo
   evict_living_node(lab);
 }
 
-LAB_CASE(LateLinks, NodeLinkedAfterItsDeathStopsBeforeItsReplay, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"), Nightly(),
-         Guards("a node that has mounted through a link made while it was dead fences itself when that link "
-                "is removed, and loses no acknowledged write")) {
+LAB_CASE(
+    LateLinks, NodeLinkedAfterItsDeathStopsBeforeItsReplay, Nodes(2), Until(Ready::o2cb), UserMode(),
+    Part("10"), Nightly(),
+    Guards(
+        "a node that has mounted through a link made while it was dead fences itself when that link is removed, and loses no acknowledged write")) {
   lab.kill(lab.node(2));
   lab.o2cb().start_heartbeat(lab.node(1));
   lab.restart(lab.node(2));

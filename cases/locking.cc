@@ -11,10 +11,11 @@ namespace locking_cases {
 // Without umount, as removing the region shows another lock cycle in the unpatched source (configfs folder
 // lock, o2nm subsystem mutex, o2net_wq_mutex, o2net workqueue), which is not tested here.
 
-LAB_CASE(Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
-         WithoutUmount(),
-         Guards("the quorum lock is always taken with softirqs disabled, because o2net's idle timer takes it "
-                "in softirq")) {
+LAB_CASE(
+    Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
+    WithoutUmount(),
+    Guards(
+        "the quorum lock is always taken with softirqs disabled, because o2net's idle timer takes it in softirq")) {
   // Any lockdep report fails the case. A killed peer makes the idle timer of each survivor take the lock.
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
@@ -25,10 +26,11 @@ LAB_CASE(Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnStack("o2cb"), OnKernel
   lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(lab.topology().dead_latest() + 40s));
 }
 
-LAB_CASE(Locking, O2netDebugLockShutsSoftirqOut, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
-         WithoutUmount(),
-         Guards("o2net_debug_lock is always taken with softirqs disabled, because a socket may be freed in "
-                "softirq")) {
+LAB_CASE(
+    Locking, O2netDebugLockShutsSoftirqOut, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
+    WithoutUmount(),
+    Guards(
+        "o2net_debug_lock is always taken with softirqs disabled, because a socket may be freed in softirq")) {
   // /proc/lockdep prints a class's usage as hard-irq, hard-irq read, softirq, softirq read: '+' in the third
   // place means it was taken with softirqs enabled (Documentation/locking/lockdep-design.rst).
   for (Node* node : lab.nodes()) {
@@ -37,9 +39,10 @@ LAB_CASE(Locking, O2netDebugLockShutsSoftirqOut, OnStack("o2cb"), OnKernel("debu
   }
 }
 
-LAB_CASE(Locking, MmapMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
-         Guards("the sockets of o2net have their own lock class, so that page faults on mapped files cause "
-                "no lockdep report")) {
+LAB_CASE(
+    Locking, MmapMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
+    Guards(
+        "the sockets of o2net have their own lock class, so that page faults on mapped files cause no lockdep report")) {
   // Some operations map their file. Any lockdep report fails the case.
   const auto history = lab.history({1, 2, 3}, HistoryPlan{});
   for (const int node : {1, 2, 3}) history->wait_for(node, 15, 120s);
@@ -48,9 +51,10 @@ LAB_CASE(Locking, MmapMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), P
     EXPECT_TRUE(node->run("grep -q 'sk_lock-AF_INET-O2NET' /proc/lockdep").ok()) << node->name();
 }
 
-LAB_CASE(Locking, UmountMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
-         Guards("work on o2net's queue takes no configfs lock, because umount and rmdir flush the queue "
-                "while holding such locks")) {
+LAB_CASE(
+    Locking, UmountMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
+    Guards(
+        "work on o2net's queue takes no configfs lock, because umount and rmdir flush the queue while holding such locks")) {
   // Connecting pins the configfs item of the peer; then every node removes its region. Any lockdep report
   // fails the case.
   lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(lab.topology().idle_timeout + 10s));

@@ -38,9 +38,10 @@ void wait_told(Lab& lab, Probe& probe, const std::string& wanted) {
       250ms, WaitHub::Ask::polled);
 }
 
-LAB_CASE(Maps, EveryRegionHasItsOwn, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("the node map of a region contains exactly its members, and the global map contains the "
-                "members of all regions")) {
+LAB_CASE(
+    Maps, EveryRegionHasItsOwn, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "the node map of a region contains exactly its members, and the global map contains the members of all regions")) {
   lab.add_nodes(lab.node(1), 2, 3);
   Probe probe = lab.probe(lab.node(1));
   UserRegion a = lab.region(lab.node(1), "A");
@@ -115,9 +116,10 @@ LAB_CASE(Maps, MountWaitsForTheMembersOfItsOwnRegion, Nodes(1), Until(Ready::o2c
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), NodeSet{1});
 }
 
-LAB_CASE(Maps, DomainTakesMembersOfItsOwnRegionOnly, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("in user mode, a connected node cannot join a volume's DLM domain before it is linked in "
-                "that volume's region")) {
+LAB_CASE(
+    Maps, DomainTakesMembersOfItsOwnRegionOnly, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a connected node cannot join a volume's DLM domain before it is linked in that volume's region")) {
   const std::string uuid = lab.o2cb().uuid();
   UserRegion own = lab.region(lab.node(1), uuid);
   UserRegion other = lab.region(lab.node(1), "B");
@@ -137,9 +139,10 @@ LAB_CASE(Maps, DomainTakesMembersOfItsOwnRegionOnly, Nodes(2), Until(Ready::o2cb
   EXPECT_TRUE(mount->wait(Deadline::in(60s)).ok());
 }
 
-LAB_CASE(Maps, VolumesMountedOnDifferentNodes, Nightly(), Volumes(2), Until(Ready::o2cb), Part("06"),
-         Guards("with disk heartbeat, each volume has its own node map, and an umount changes only the map "
-                "of that volume")) {
+LAB_CASE(
+    Maps, VolumesMountedOnDifferentNodes, Nightly(), Volumes(2), Until(Ready::o2cb), Part("06"),
+    Guards(
+        "with disk heartbeat, each volume has its own node map, and an umount changes only the map of that volume")) {
   O2cb& o2cb = lab.o2cb();
   const std::string a = o2cb.uuid(0);
   const std::string b = o2cb.uuid(1);
@@ -196,9 +199,10 @@ LAB_CASE(
   EXPECT_EQ(o2cb.connected_nodes(lab.node(1)), NodeSet{2}) << "node 3 must be unreachable";
 }
 
-LAB_CASE(Maps, StatusOfOneNodeOnDisk, Nodes(2), Volumes(2), Until(Ready::o2cb), Part("08"),
-         Guards("with disk heartbeat, the status of a node is known per volume and globally, and is cleared "
-                "when it leaves")) {
+LAB_CASE(
+    Maps, StatusOfOneNodeOnDisk, Nodes(2), Volumes(2), Until(Ready::o2cb), Part("08"),
+    Guards(
+        "with disk heartbeat, the status of a node is known per volume and globally, and is cleared when it leaves")) {
   const std::string a = lab.o2cb().uuid(0);
   const std::string b = lab.o2cb().uuid(1);
   on_each(lab.nodes(), [&](Node& node) { lab.o2cb().start_heartbeat(node, 0); });

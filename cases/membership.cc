@@ -8,9 +8,10 @@
 namespace o2lab {
 namespace membership_cases {
 
-LAB_CASE(Membership, MountJoinsAndUmountLeavesOnAllViews, Until(Ready::o2cb),
-         Guards("a mount adds the node to the live nodes, connections and DLM domain on every node, and an "
-                "umount removes it")) {
+LAB_CASE(
+    Membership, MountJoinsAndUmountLeavesOnAllViews, Until(Ready::o2cb),
+    Guards(
+        "a mount adds the node to the live nodes, connections and DLM domain on every node, and an umount removes it")) {
   ClusterStack& stack = lab.stack();
   const Deadline deadline = Deadline::in(150s);
   stack.mount(lab.node(1));
@@ -27,9 +28,10 @@ LAB_CASE(Membership, MountJoinsAndUmountLeavesOnAllViews, Until(Ready::o2cb),
   lab.o2cb().wait_connected(lab.nodes({1, 3}), {1, 3}, deadline);
 }
 
-LAB_CASE(Membership, NodeTakesTheClustersSettings, Nodes(1), Until(Ready::booted),
-         Guards("the kernel reports the cluster stack, node number, local flag and dead threshold exactly as "
-                "they were written")) {
+LAB_CASE(
+    Membership, NodeTakesTheClustersSettings, Nodes(1), Until(Ready::booted),
+    Guards(
+        "the kernel reports the cluster stack, node number, local flag and dead threshold exactly as they were written")) {
   Node& node = lab.node(1);
   lab.o2cb().configure({&node});
   const std::string cluster = "/sys/kernel/config/cluster/" + lab.topology().cluster;
@@ -75,9 +77,10 @@ LAB_CASE(
   EXPECT_EQ(lab.node(1).sh("cat /mnt/back"), "back\n");
 }
 
-LAB_CASE(Membership, UmountIsAMatterOfAMoment, OnStack("o2cb"), Part("00"),
-         Guards("umount purges lock resources at once instead of waiting for the DLM thread's next pass, up "
-                "to four seconds later")) {
+LAB_CASE(
+    Membership, UmountIsAMatterOfAMoment, OnStack("o2cb"), Part("00"),
+    Guards(
+        "umount purges lock resources at once instead of waiting for the DLM thread's next pass, up to four seconds later")) {
   for (Node* node : lab.nodes({2, 3})) {
     const TimePoint begun = Clock::now();
     lab.o2cb().umount(*node);
@@ -85,9 +88,10 @@ LAB_CASE(Membership, UmountIsAMatterOfAMoment, OnStack("o2cb"), Part("00"),
   }
 }
 
-LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, Volumes(2),
-         Guards("unmounting one of two volumes affects neither the other volume nor the connections between "
-                "the nodes")) {
+LAB_CASE(
+    Membership, TwoVolumesHaveTheirOwnMembers, Volumes(2),
+    Guards(
+        "unmounting one of two volumes affects neither the other volume nor the connections between the nodes")) {
   ClusterStack& stack = lab.stack();
   for (const int volume : {0, 1}) stack.wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(20s), volume);
   lab.step("node 2 leaves the second volume");
@@ -99,9 +103,10 @@ LAB_CASE(Membership, TwoVolumesHaveTheirOwnMembers, Volumes(2),
   EXPECT_EQ(lab.node(3).sh("cat /mnt/from2"), "still here\n");
 }
 
-LAB_CASE(Membership, MountedNodeKeepsItsNumber, OnStack("o2cb"), Nodes(2), Part("00"),
-         Guards("the local flag of a node with a mounted volume cannot be cleared, so that it keeps its "
-                "heartbeat and can fence itself")) {
+LAB_CASE(
+    Membership, MountedNodeKeepsItsNumber, OnStack("o2cb"), Nodes(2), Part("00"),
+    Guards(
+        "the local flag of a node with a mounted volume cannot be cleared, so that it keeps its heartbeat and can fence itself")) {
   const std::string local = o2cb_script::cluster_dir(lab.topology()) + "/node/node1/local";
   EXPECT_EQ(lab.calls(lab.node(1)).write(local, "0"), "EBUSY");
   EXPECT_EQ(lab.calls(lab.node(1)).read(local), "1\n");

@@ -17,9 +17,10 @@ std::string node_dir(const Lab& lab, int number) {
   return fmt::format("{}/node/node{}", cluster_of(lab), number);
 }
 
-LAB_CASE(MembershipUser, LinkIsUpAndItsRemovalIsDown, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("in user mode, adding a link raises one up event and removing it one down event, before ln "
-                "or rm returns")) {
+LAB_CASE(
+    MembershipUser, LinkIsUpAndItsRemovalIsDown, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "in user mode, adding a link raises one up event and removing it one down event, before ln or rm returns")) {
   lab.add_nodes(lab.node(1), 2, 3);
   UserRegion a = lab.region(lab.node(1), "A");
   UserRegion b = lab.region(lab.node(1), "B");
@@ -142,9 +143,10 @@ LAB_CASE(
   EXPECT_EQ(region.link(1, std::string(256, 'l')), "ENAMETOOLONG");
 }
 
-LAB_CASE(MembershipUser, WhatIsLinkedStays, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("a region with links and a linked node cannot be removed, nor its local flag cleared, until "
-                "the links are gone")) {
+LAB_CASE(
+    MembershipUser, WhatIsLinkedStays, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "a region with links and a linked node cannot be removed, nor its local flag cleared, until the links are gone")) {
   Node& node = lab.node(1);
   lab.add_nodes(node, 2, 2);
   ConfigCalls calls = lab.calls(node);
@@ -168,9 +170,10 @@ LAB_CASE(MembershipUser, WhatIsLinkedStays, Nodes(1), Until(Ready::o2cb), UserMo
   EXPECT_EQ(calls.rmdir(node_dir(lab, 2)), "ok");
 }
 
-LAB_CASE(MembershipUser, ManyLinksAreOneEventEach, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
-         Guards("each of fifty links in a region raises exactly one event when it is made and one when it is "
-                "removed")) {
+LAB_CASE(
+    MembershipUser, ManyLinksAreOneEventEach, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "each of fifty links in a region raises exactly one event when it is made and one when it is removed")) {
   Node& node = lab.node(1);
   lab.add_nodes(node, 2, 51);
   UserRegion region = lab.region(node, "A");
@@ -201,10 +204,11 @@ LAB_CASE(MembershipUser, LinksBeforeLocalConnectOnceItIsSet, Nodes(2), Until(Rea
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(lab.topology().idle_timeout + 10s));
 }
 
-LAB_CASE(MembershipUser, ConnectionLastsAsLongAsOneRegionHoldsIt, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"),
-         Guards("in user mode, a connection survives the removal of one of a node's two links and closes "
-                "with the last one")) {
+LAB_CASE(
+    MembershipUser, ConnectionLastsAsLongAsOneRegionHoldsIt, Nodes(2), Until(Ready::o2cb), UserMode(),
+    Part("10"),
+    Guards(
+        "in user mode, a connection survives the removal of one of a node's two links and closes with the last one")) {
   on_each(lab.nodes(), [&](Node& node) {
     for (const char* name : {"A", "B"}) {
       UserRegion region = lab.region(node, name);

@@ -39,10 +39,11 @@ void kill_under_load(Lab& lab, const NodeSet& dead, const NodeSet& left) {
   lab.check_history(*history, lab.nodes(left));
 }
 
-LAB_CASE(Mixed, OldAndNewRecoverEachOther, OnKernel("stock", {"lab"}), KernelOf(2, "@none"), FromPart("09"),
-         TakesLong(),
-         Guards("nodes with and without the patch series share a volume and recover each other without "
-                "losing an acknowledged write")) {
+LAB_CASE(
+    Mixed, OldAndNewRecoverEachOther, OnKernel("stock", {"lab"}), KernelOf(2, "@none"), FromPart("09"),
+    TakesLong(),
+    Guards(
+        "nodes with and without the patch series share a volume and recover each other without losing an acknowledged write")) {
   for (Node* node : lab.nodes()) ASSERT_EQ(has_series(*node), node->number() != 2) << node->name();
   kill_under_load(lab, {1, 3}, {2});
   on_each(lab.nodes({1, 3}), [&](Node& node) { come_back(lab, node); });
@@ -50,10 +51,11 @@ LAB_CASE(Mixed, OldAndNewRecoverEachOther, OnKernel("stock", {"lab"}), KernelOf(
   kill_under_load(lab, {2}, {1, 3});
 }
 
-LAB_CASE(Mixed, RollingUpgradeUnderLoad, OnKernel("stock", {"lab"}), KernelOf(1, "@none"),
-         KernelOf(2, "@none"), KernelOf(3, "@none"), FromPart("09"), Nightly(),
-         Guards("nodes can be upgraded to the patch series one by one under load without losing an "
-                "acknowledged write")) {
+LAB_CASE(
+    Mixed, RollingUpgradeUnderLoad, OnKernel("stock", {"lab"}), KernelOf(1, "@none"), KernelOf(2, "@none"),
+    KernelOf(3, "@none"), FromPart("09"), Nightly(),
+    Guards(
+        "nodes can be upgraded to the patch series one by one under load without losing an acknowledged write")) {
   for (Node* node : lab.nodes()) {
     lab.step("upgrade " + node->name());
     ASSERT_FALSE(has_series(*node));
@@ -76,19 +78,20 @@ LAB_CASE(Mixed, RollingUpgradeUnderLoad, OnKernel("stock", {"lab"}), KernelOf(1,
   keep_working(lab);
 }
 
-LAB_CASE(Mixed, DebugKernelAmongOthers, OnStack("o2cb"), KernelOf(1, "stock"), KernelOf(3, "debug"),
-         Nightly(),
-         Guards("nodes on a stock and on a debug kernel work together, and the debug node is recovered by "
-                "the others")) {
+LAB_CASE(
+    Mixed, DebugKernelAmongOthers, OnStack("o2cb"), KernelOf(1, "stock"), KernelOf(3, "debug"), Nightly(),
+    Guards(
+        "nodes on a stock and on a debug kernel work together, and the debug node is recovered by the others")) {
   for (const int node : {1, 3})
     ASSERT_EQ(lab.node(node).run("test -e /proc/lockdep_stats").ok(), node == 3) << "node" << node;
   kill_under_load(lab, {3}, {1, 2});
 }
 
-LAB_CASE(Mixed, UserModeIsKeptOutByDiskMode, Nodes(2), KernelOf(1, "@none"), Until(Ready::o2cb),
-         FromPart("10"), TakesLong(),
-         Guards("a node in user mode cannot mount while another node uses disk heartbeat, and its log names "
-                "that node")) {
+LAB_CASE(
+    Mixed, UserModeIsKeptOutByDiskMode, Nodes(2), KernelOf(1, "@none"), Until(Ready::o2cb), FromPart("10"),
+    TakesLong(),
+    Guards(
+        "a node in user mode cannot mount while another node uses disk heartbeat, and its log names that node")) {
   Node& old = lab.node(1);
   Node& upgraded = lab.node(2);
   lab.o2cb().start_heartbeat(old);
@@ -114,10 +117,11 @@ LAB_CASE(Mixed, UserModeIsKeptOutByDiskMode, Nodes(2), KernelOf(1, "@none"), Unt
   lab.check_appended(upgraded, *writer);
 }
 
-LAB_CASE(Mixed, AnotherProtocolIsRefused, KernelOf(3, "@other-protocol"), Until(Ready::o2cb), FromPart("10"),
-         Nightly(),
-         Guards("a node with another o2net protocol version is refused by the handshake with a log message, "
-                "and cannot mount")) {
+LAB_CASE(
+    Mixed, AnotherProtocolIsRefused, KernelOf(3, "@other-protocol"), Until(Ready::o2cb), FromPart("10"),
+    Nightly(),
+    Guards(
+        "a node with another o2net protocol version is refused by the handshake with a log message, and cannot mount")) {
   const size_t before = lab.events().position();
   on_each(lab.nodes(), [&](Node& node) { lab.o2cb().start_heartbeat(node); });
   // Nodes connect to lower numbers and both sides compare, so either may log the refusal.

@@ -27,9 +27,10 @@ bool mount_waits(Lab& lab, Node& node) {
   return node.run(count).out != before;
 }
 
-LAB_CASE(ModeGuard, DiskModeIsRefused, Nodes(2), UserMode(), Part("10"),
-         Guards("a node in disk mode can neither mount nor repair a volume that is mounted in user mode, is "
-                "told why, and writes nothing")) {
+LAB_CASE(
+    ModeGuard, DiskModeIsRefused, Nodes(2), UserMode(), Part("10"),
+    Guards(
+        "a node in disk mode can neither mount nor repair a volume that is mounted in user mode, is told why, and writes nothing")) {
   Node& forgotten = lab.node(1);
   const std::string reason = "in use by node 2 with heartbeat_mode user";
   lab.o2cb().umount(forgotten);
@@ -48,9 +49,10 @@ LAB_CASE(ModeGuard, DiskModeIsRefused, Nodes(2), UserMode(), Part("10"),
   lab.check_appended(lab.node(2), *writer);
 }
 
-LAB_CASE(ModeGuard, UserModeIsRefused, Nodes(2), Until(Ready::o2cb), Part("10"), Nightly(),
-         Guards("a node in user mode that links only itself cannot mount a volume that is mounted in disk "
-                "mode, is told why, and writes nothing")) {
+LAB_CASE(
+    ModeGuard, UserModeIsRefused, Nodes(2), Until(Ready::o2cb), Part("10"), Nightly(),
+    Guards(
+        "a node in user mode that links only itself cannot mount a volume that is mounted in disk mode, is told why, and writes nothing")) {
   lab.o2cb().mount(lab.node(2));
   const std::string written = sectors_written(lab.node(1));
   set_mode(lab, lab.node(1), HeartbeatMode::user, 1);
@@ -58,10 +60,11 @@ LAB_CASE(ModeGuard, UserModeIsRefused, Nodes(2), Until(Ready::o2cb), Part("10"),
   EXPECT_EQ(sectors_written(lab.node(1)), written);
 }
 
-LAB_CASE(ModeGuard, OneOfTwoModesThatStartTogetherIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"), Nightly(),
-         Guards("a node in disk mode is refused when a node in user mode, which it does not know, mounts "
-                "between its first look at the volume and its first heartbeat")) {
+LAB_CASE(
+    ModeGuard, OneOfTwoModesThatStartTogetherIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Nightly(),
+    Guards(
+        "a node in disk mode is refused when a node in user mode, which it does not know, mounts between its first look at the volume and its first heartbeat")) {
   Node& late = lab.node(1);
   set_mode(lab, late, HeartbeatMode::disk, 1);
   ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, lab.node(2)));
@@ -76,10 +79,11 @@ LAB_CASE(ModeGuard, OneOfTwoModesThatStartTogetherIsRefused, Nodes(2), Until(Rea
                  line_of(1, "in use by node 2 with heartbeat_mode user"));
 }
 
-LAB_CASE(ModeGuard, NodeWithoutLinksToTheMembersIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"), Nightly(),
-         Guards("in user mode, a node that links only itself cannot mount a volume that another node has "
-                "mounted, and can once that one is dead")) {
+LAB_CASE(
+    ModeGuard, NodeWithoutLinksToTheMembersIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Nightly(),
+    Guards(
+        "in user mode, a node that links only itself cannot mount a volume that another node has mounted, and can once that one is dead")) {
   for (Node* node : lab.nodes()) ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, *node));
   lab.o2cb().mount(lab.node(2));
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -91,10 +95,11 @@ LAB_CASE(ModeGuard, NodeWithoutLinksToTheMembersIsRefused, Nodes(2), Until(Ready
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(ModeGuard, ToolsInUserModeRespectLinkedNodes, Nodes(2), Until(Ready::heartbeat), UserMode(),
-         Part("10"), Nightly(),
-         Guards("in user mode, fsck.ocfs2 and tunefs.ocfs2 write nothing while a linked node has the volume "
-                "mounted, in either mode, and work when none has")) {
+LAB_CASE(
+    ModeGuard, ToolsInUserModeRespectLinkedNodes, Nodes(2), Until(Ready::heartbeat), UserMode(), Part("10"),
+    Nightly(),
+    Guards(
+        "in user mode, fsck.ocfs2 and tunefs.ocfs2 write nothing while a linked node has the volume mounted, in either mode, and work when none has")) {
   Node& node = lab.node(1);
   Node& other = lab.node(2);
   // Without this reference tunefs.ocfs2 tries to remove the region at its end, and exits with 9.
@@ -118,10 +123,11 @@ LAB_CASE(ModeGuard, ToolsInUserModeRespectLinkedNodes, Nodes(2), Until(Ready::he
   EXPECT_EQ(node.sh("ocfs2_hb_ctl -I -d /dev/shared0"), lab.o2cb().uuid() + ": 0 refs\n");
 }
 
-LAB_CASE(ModeGuard, UnpatchedNodeIsRefused, Nodes(2), KernelOf(2, "@none"), Until(Ready::o2cb),
-         FromPart("10"), Nightly(),
-         Guards("a node without the patch series cannot mount a volume that is mounted in user mode, linked "
-                "or not, and can after the last umount")) {
+LAB_CASE(
+    ModeGuard, UnpatchedNodeIsRefused, Nodes(2), KernelOf(2, "@none"), Until(Ready::o2cb), FromPart("10"),
+    Nightly(),
+    Guards(
+        "a node without the patch series cannot mount a volume that is mounted in user mode, linked or not, and can after the last umount")) {
   Node& member = lab.node(1);
   Node& old = lab.node(2);
   set_mode(lab, member, HeartbeatMode::user, 2);
@@ -139,8 +145,8 @@ LAB_CASE(ModeGuard, UnpatchedNodeIsRefused, Nodes(2), KernelOf(2, "@none"), Unti
 
 LAB_CASE(
     ModeGuard, VolumeChangesItsMode, Nodes(2), UserMode(), Part("10"), Nightly(),
-    Guards("a volume changes between user and disk mode at once after an umount, and with one wait after "
-           "all nodes have crashed")) {
+    Guards(
+        "a volume changes between user and disk mode at once after an umount, and with one wait after all nodes have crashed")) {
   Node& first = lab.node(1);
   std::string log;
   for (const HeartbeatMode mode : {HeartbeatMode::disk, HeartbeatMode::user}) {

@@ -20,10 +20,10 @@ void isolate_with_number(Lab& lab, Node& node, int number) {
   node.sh(o2cb_script::make_region(lab.topology(), lab.o2cb().uuid(), 0, number));
 }
 
-LAB_CASE(ModeGuard, NodeWithTheNumberOfAMountedNodeIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"),
-         Guards("in user mode, a node with the number of a mounted node cannot mount and writes nothing, and "
-                "can mount once that node is dead")) {
+LAB_CASE(
+    ModeGuard, NodeWithTheNumberOfAMountedNodeIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a node with the number of a mounted node cannot mount and writes nothing, and can mount once that node is dead")) {
   Node& owner = lab.node(1);
   Node& duplicate = lab.node(2);
   ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, owner));
@@ -40,10 +40,11 @@ LAB_CASE(ModeGuard, NodeWithTheNumberOfAMountedNodeIsRefused, Nodes(2), Until(Re
   lab.o2cb().umount(duplicate);
 }
 
-LAB_CASE(ModeGuard, LateClaimOfTheSameNumberIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
-         Nightly(),
-         Guards("in user mode, a node is refused if another node with its number mounts between its check of "
-                "the heartbeat block and its first write")) {
+LAB_CASE(
+    ModeGuard, LateClaimOfTheSameNumberIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Nightly(),
+    Guards(
+        "in user mode, a node is refused if another node with its number mounts between its check of the heartbeat block and its first write")) {
   Node& owner = lab.node(1);
   Node& duplicate = lab.node(2);
   ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, owner));
@@ -59,10 +60,11 @@ LAB_CASE(ModeGuard, LateClaimOfTheSameNumberIsRefused, Nodes(2), Until(Ready::o2
   keep_working(lab, {&owner});
 }
 
-LAB_CASE(ModeGuard, OneOfTwoSimultaneousClaimsOfANumberWins, Nodes(2), Until(Ready::o2cb), UserMode(),
-         Part("10"), Nightly(),
-         Guards("in user mode, exactly one of two nodes with the same number mounts if both have found the "
-                "heartbeat block free")) {
+LAB_CASE(
+    ModeGuard, OneOfTwoSimultaneousClaimsOfANumberWins, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
+    Nightly(),
+    Guards(
+        "in user mode, exactly one of two nodes with the same number mounts if both have found the heartbeat block free")) {
   ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, lab.node(1)));
   isolate_with_number(lab, lab.node(2), 1);
   Undo held = lab.fault_disk(lab.nodes(), disk_hang().writes());
@@ -82,8 +84,8 @@ LAB_CASE(ModeGuard, OneOfTwoSimultaneousClaimsOfANumberWins, Nodes(2), Until(Rea
 LAB_CASE(
     ModeGuard, ClusterThatLinksTheNumberOfAForeignNodeIsRefused, Until(Ready::o2cb), UserMode(), Part("10"),
     Nightly(),
-    Guards("in user mode, a node cannot mount a volume that node 2 of another cluster has mounted, although "
-           "it has linked its own node 2")) {
+    Guards(
+        "in user mode, a node cannot mount a volume that node 2 of another cluster has mounted, although it has linked its own node 2")) {
   Node& foreign = lab.node(3);
   isolate_with_number(lab, foreign, 2);
   for (Node* node : lab.nodes({1, 2}))
@@ -102,8 +104,8 @@ LAB_CASE(
 LAB_CASE(
     ModeGuard, MemberThatIsLeavingDoesNotFailAMount, Nodes(2), Until(Ready::heartbeat), UserMode(),
     Part("10"), Nightly(),
-    Guards("in user mode, the last heartbeat write of a node that has left the DLM domain is not mistaken "
-           "for a node of another cluster")) {
+    Guards(
+        "in user mode, the last heartbeat write of a node that has left the DLM domain is not mistaken for a node of another cluster")) {
   Node& leaving = lab.node(2);
   lab.o2cb().mount(leaving);
   // With writes this slow, one is nearly always in flight when the node leaves the domain.

@@ -19,10 +19,9 @@ class Manager : public PacemakerCase {
  public:
   explicit Manager(Lab& lab) : PacemakerCase(lab), begun_(lab.events().position()) {
     on_each(lab.nodes(), [](Node& node) {
-      node.sh(
-          fmt::format("mkdir -p /mnt /etc/o2member && sed 's/timeout=\"[0-9]*s\"/timeout=\"{}s\"/' "
-                      "/usr/share/o2member/volume.xml > /etc/o2member/volume.xml",
-                      Pacemaker::kNotify / 1s));
+      node.sh(fmt::format(
+          "mkdir -p /mnt /etc/o2member && sed 's/timeout=\"[0-9]*s\"/timeout=\"{}s\"/' /usr/share/o2member/volume.xml > /etc/o2member/volume.xml",
+          Pacemaker::kNotify / 1s));
     });
   }
   /// Names of the clone that mount -t o2member creates, and of the resource in it.
@@ -71,10 +70,11 @@ LAB_CASE(
   EXPECT_NE(result.err.find("does not run here; mount -t ocfs2"), std::string::npos) << result.err;
 }
 
-LAB_CASE(MountStack, ByHandMountsHereAndNowhereElse, OnTopology("stack-three-node"), Until(Ready::pacemaker),
-         UserMode(), Part("10"), Nightly(),
-         Guards("mount -t o2member on two nodes creates one Pacemaker resource that runs on exactly these "
-                "nodes, and umount affects one node only")) {
+LAB_CASE(
+    MountStack, ByHandMountsHereAndNowhereElse, OnTopology("stack-three-node"), Until(Ready::pacemaker),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "mount -t o2member on two nodes creates one Pacemaker resource that runs on exactly these nodes, and umount affects one node only")) {
   Manager manager(lab);
   lab.step("mount on nodes 1 and 2 at once");
   on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelper); });
@@ -113,10 +113,11 @@ LAB_CASE(MountStack, ByHandMountsHereAndNowhereElse, OnTopology("stack-three-nod
   manager.let_go();
 }
 
-LAB_CASE(MountStack, WhatNeedsItGoesOnlyByForce, OnTopology("stack-three-node"), Until(Ready::pacemaker),
-         UserMode(), Part("10"), Nightly(),
-         Guards("umount refuses while a resource or another mount needs the volume, and umount -f stops "
-                "these too, on that node only")) {
+LAB_CASE(
+    MountStack, WhatNeedsItGoesOnlyByForce, OnTopology("stack-three-node"), Until(Ready::pacemaker),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "umount refuses while a resource or another mount needs the volume, and umount -f stops these too, on that node only")) {
   Manager manager(lab);
   const std::string clone = manager.clone();
   Node& first = lab.node(1);
@@ -126,8 +127,7 @@ LAB_CASE(MountStack, WhatNeedsItGoesOnlyByForce, OnTopology("stack-three-node"),
 
   lab.step("a mount that fails on node 2");
   second.sh(
-      "printf '#!/bin/sh\necho it is planted >&2\nexit 1\n' > /run/planted && chmod +x /run/planted && "
-      "mount --bind /run/planted /sbin/mount.ocfs2");
+      "printf '#!/bin/sh\necho it is planted >&2\nexit 1\n' > /run/planted && chmod +x /run/planted && mount --bind /run/planted /sbin/mount.ocfs2");
   manager.expect_refused(second, "mount -t o2member /dev/shared0 /mnt", "it is planted");
   second.sh("umount /sbin/mount.ocfs2");
   manager.wait_members({1});
@@ -156,10 +156,11 @@ LAB_CASE(MountStack, WhatNeedsItGoesOnlyByForce, OnTopology("stack-three-node"),
   manager.let_go();
 }
 
-LAB_CASE(MountStack, UmountPastPacemakerIsMountedAgain, OnTopology("stack-three-node"),
-         Until(Ready::pacemaker), UserMode(), Part("10"), Nightly(),
-         Guards("after umount -i, which bypasses Pacemaker, the next monitor fails and Pacemaker mounts the "
-                "volume again without fencing")) {
+LAB_CASE(
+    MountStack, UmountPastPacemakerIsMountedAgain, OnTopology("stack-three-node"), Until(Ready::pacemaker),
+    UserMode(), Part("10"), Nightly(),
+    Guards(
+        "after umount -i, which bypasses Pacemaker, the next monitor fails and Pacemaker mounts the volume again without fencing")) {
   Manager manager(lab);
   Node& second = lab.node(2);
   on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelper); });

@@ -252,35 +252,39 @@ void follow(Lab& lab, int rounds, bool power_fails = false) {
   writers.check();
 }
 
-LAB_CASE(Nemesis, RandomFaultsCostOnlyTheirVictims, TakesLong(),
-         Guards("random faults take down only the nodes that must fail, each for the right cause, and no "
-                "acknowledged write is lost")) {
+LAB_CASE(
+    Nemesis, RandomFaultsCostOnlyTheirVictims, TakesLong(),
+    Guards(
+        "random faults take down only the nodes that must fail, each for the right cause, and no acknowledged write is lost")) {
   follow(lab, 3);
 }
 
-LAB_CASE(Nemesis, RandomFaultsOnFiveNodes, Nodes(5), Nightly(),
-         Guards("six rounds of random faults on five nodes take down only the nodes that must fail, and lose "
-                "no acknowledged write")) {
+LAB_CASE(
+    Nemesis, RandomFaultsOnFiveNodes, Nodes(5), Nightly(),
+    Guards(
+        "six rounds of random faults on five nodes take down only the nodes that must fail, and lose no acknowledged write")) {
   // Use --repeat for more rounds: each repetition has another seed.
   follow(lab, 6);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsAndThenAPowerFailure, OnStack("o2cb"), Nightly(),
-    Guards("no acknowledged write is lost when, after random faults, the power fails for all nodes and the "
-           "disk")) {
+    Guards(
+        "no acknowledged write is lost when, after random faults, the power fails for all nodes and the disk")) {
   follow(lab, 2, true);
 }
 
-LAB_CASE(Nemesis, RandomFaultsOnTwoVolumes, Volumes(2), Nightly(),
-         Guards("with two volumes under load, random faults take down only the nodes that must fail, and "
-                "lose no acknowledged write")) {
+LAB_CASE(
+    Nemesis, RandomFaultsOnTwoVolumes, Volumes(2), Nightly(),
+    Guards(
+        "with two volumes under load, random faults take down only the nodes that must fail, and lose no acknowledged write")) {
   follow(lab, 3);
 }
 
-LAB_CASE(Nemesis, RandomFaultsInUserMode, UserMode(), Part("10"), Nightly(),
-         Guards("in user mode, nodes hit by random faults are fenced, unlinked and recovered, can rejoin, "
-                "and lose no acknowledged write")) {
+LAB_CASE(
+    Nemesis, RandomFaultsInUserMode, UserMode(), Part("10"), Nightly(),
+    Guards(
+        "in user mode, nodes hit by random faults are fenced, unlinked and recovered, can rejoin, and lose no acknowledged write")) {
   follow(lab, 3);
 }
 

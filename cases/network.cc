@@ -36,9 +36,10 @@ void wait_recovered(Lab& lab, size_t position, const Links& pairs, Duration limi
                    });
 }
 
-LAB_CASE(Network, DelayUnderTheIdleTimeoutDisturbsNobody, Nightly(),
-         Guards("frame delays of 250 to 750 ms with reordering close no connection, trigger no quorum "
-                "decision and stop no work")) {
+LAB_CASE(
+    Network, DelayUnderTheIdleTimeoutDisturbsNobody, Nightly(),
+    Guards(
+        "frame delays of 250 to 750 ms with reordering close no connection, trigger no quorum decision and stop no work")) {
   SharedWork work(lab);
   const Counted counted(lab, kAllOfThree);
   Row row(lab, {});
@@ -51,10 +52,10 @@ LAB_CASE(Network, DelayUnderTheIdleTimeoutDisturbsNobody, Nightly(),
   work.check();
 }
 
-LAB_CASE(Network, DelayOverTheIdleTimeoutIsSilenceThatEnds, Nightly(), Until(Ready::heartbeat),
-         FromPart("01"),
-         Guards("frames delayed longer than the idle timeout close no connection and trigger no quorum "
-                "decision if they arrive before the deadline")) {
+LAB_CASE(
+    Network, DelayOverTheIdleTimeoutIsSilenceThatEnds, Nightly(), Until(Ready::heartbeat), FromPart("01"),
+    Guards(
+        "frames delayed longer than the idle timeout close no connection and trigger no quorum decision if they arrive before the deadline")) {
   Row row(lab, {});
   const Undo slow = lab.degrade_both_ways(kThree, kThree, {.delay = lab.topology().idle_timeout + 1s});
   for (const int node : kThree) {
@@ -107,9 +108,10 @@ LAB_CASE(
   work_on_a_bad_network(lab);
 }
 
-LAB_CASE(Network, LossDuplicatesReorderAndFlippedBitsHarmNoDataInUserMode, UserMode(), Nightly(), Part("10"),
-         Guards("in user mode, lost, duplicated, reordered and corrupted segments close no connection and "
-                "damage no data")) {
+LAB_CASE(
+    Network, LossDuplicatesReorderAndFlippedBitsHarmNoDataInUserMode, UserMode(), Nightly(), Part("10"),
+    Guards(
+        "in user mode, lost, duplicated, reordered and corrupted segments close no connection and damage no data")) {
   work_on_a_bad_network(lab);
 }
 
@@ -121,17 +123,19 @@ LAB_CASE(Network, LowestThatIsNotHeardStays, OnStack("o2cb"), Nodes(2), Until(Re
   row.judge();
 }
 
-LAB_CASE(Network, RingOneWayLosesEverybody, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
-         Guards("three nodes that each receive frames from only one other node have no working link, and all "
-                "fence themselves")) {
+LAB_CASE(
+    Network, RingOneWayLosesEverybody, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
+    Guards(
+        "three nodes that each receive frames from only one other node have no working link, and all fence themselves")) {
   Row row(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}}, lab.topology().keepalive_delay);
   const Undo ring = lab.degrade_links({{2, 1}, {3, 2}, {1, 3}}, {.drop = true});
   row.judge();
 }
 
-LAB_CASE(Network, BridgeFencesNobodyAndWorkGoesOnOnceHealed, Nightly(), FromPart("01"),
-         Guards("when two of three nodes lose only each other, no node fences itself, and blocked work "
-                "resumes once the link heals")) {
+LAB_CASE(
+    Network, BridgeFencesNobodyAndWorkGoesOnOnceHealed, Nightly(), FromPart("01"),
+    Guards(
+        "when two of three nodes lose only each other, no node fences itself, and blocked work resumes once the link heals")) {
   SharedWork work(lab);
   work.wait_for(3, 60s);
   Row row(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
@@ -159,9 +163,10 @@ LAB_CASE(Network, HealedLinkLeavesNoDecisionBehind, Until(Ready::heartbeat), Nig
   row.judge();
 }
 
-LAB_CASE(Network, FlapsUnderTheIdleTimeoutFenceNobody, Nightly(),
-         Guards("links that repeatedly fail for less than the idle timeout close no connection and trigger "
-                "no quorum decision")) {
+LAB_CASE(
+    Network, FlapsUnderTheIdleTimeoutFenceNobody, Nightly(),
+    Guards(
+        "links that repeatedly fail for less than the idle timeout close no connection and trigger no quorum decision")) {
   SharedWork work(lab);
   work.wait_for(3, 60s);
   const Counted counted(lab, {{1, 3}, {2, 3}, {3, 1}, {3, 2}});
@@ -181,9 +186,10 @@ LAB_CASE(Network, FlapsUnderTheIdleTimeoutFenceNobody, Nightly(),
   work.check();
 }
 
-LAB_CASE(Network, FlapsOverTheIdleTimeoutEachCountAnew, Until(Ready::heartbeat), Nightly(), FromPart("01"),
-         Guards("the quorum deadline runs from the last silence of a link, however often it failed and "
-                "recovered before")) {
+LAB_CASE(
+    Network, FlapsOverTheIdleTimeoutEachCountAnew, Until(Ready::heartbeat), Nightly(), FromPart("01"),
+    Guards(
+        "the quorum deadline runs from the last silence of a link, however often it failed and recovered before")) {
   const Links silent = {{1, 3}, {2, 3}, {3, 1}, {3, 2}};
   Row flaps(lab, {});
   for (int flap = 0; flap < 3; ++flap) {
@@ -215,9 +221,10 @@ LAB_CASE(
   row.judge();
 }
 
-LAB_CASE(Network, LineWithAFullQueueKeepsItsConnections, OnStack("o2cb"), Nightly(),
-         Guards("keepalives arrive in time over congested links of 3,000 bytes/s, so no connection closes "
-                "and no data is lost")) {
+LAB_CASE(
+    Network, LineWithAFullQueueKeepsItsConnections, OnStack("o2cb"), Nightly(),
+    Guards(
+        "keepalives arrive in time over congested links of 3,000 bytes/s, so no connection closes and no data is lost")) {
   constexpr double kRate = 3000;
   SharedWork work(lab);
   const Counted counted(lab, kAllOfThree);
@@ -234,9 +241,10 @@ LAB_CASE(Network, LineWithAFullQueueKeepsItsConnections, OnStack("o2cb"), Nightl
   work.check();
 }
 
-LAB_CASE(Network, O2netPortCutAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
-         Guards("a node whose o2net port is blocked fences itself even though ping and other TCP traffic get "
-                "through")) {
+LAB_CASE(
+    Network, O2netPortCutAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
+    Guards(
+        "a node whose o2net port is blocked fences itself even though ping and other TCP traffic get through")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo blocked = lab.degrade_both_ways({3}, {1, 2}, {.drop = true, .match = Match::tcp_port});
   row.wait_idle(3, {1, 2});
@@ -274,10 +282,10 @@ LAB_CASE(
   counted.expect_each("first SYNs", &PairStats::dropped_by_policy);
 }
 
-LAB_CASE(Network, ConnectionAttemptsGoOnAfterTheFirstHasExpired, OnStack("o2cb"), Nightly(),
-         Until(Ready::o2cb),
-         Guards("o2net retries after a connection attempt has timed out, and all nodes connect once the "
-                "network works")) {
+LAB_CASE(
+    Network, ConnectionAttemptsGoOnAfterTheFirstHasExpired, OnStack("o2cb"), Nightly(), Until(Ready::o2cb),
+    Guards(
+        "o2net retries after a connection attempt has timed out, and all nodes connect once the network works")) {
   const size_t before = lab.events().position();
   {
     const Undo blocked = lab.degrade_both_ways(kThree, kThree, {.drop = true, .match = Match::tcp_port});
@@ -294,9 +302,10 @@ LAB_CASE(Network, ConnectionAttemptsGoOnAfterTheFirstHasExpired, OnStack("o2cb")
   EXPECT_EQ(count_lines(lab, before, 0, "fencing this node"), 0u);
 }
 
-LAB_CASE(Network, NobodyDecidesInUserMode, Nightly(), UserMode(), Part("10"),
-         Guards("in user mode, a node that loses both peers causes no quorum decision, and is recovered once "
-                "userspace has fenced it")) {
+LAB_CASE(
+    Network, NobodyDecidesInUserMode, Nightly(), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a node that loses both peers causes no quorum decision, and is recovered once userspace has fenced it")) {
   Row row(lab, {});
   const Undo cut = lab.cut({3}, {1, 2});
   for (const int other : {1, 2}) row.wait_idle(other, {3});

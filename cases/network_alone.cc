@@ -53,9 +53,10 @@ LAB_CASE(Network, FlippedBitsAloneDisturbNobody, Nightly(),
 // A delay gives one silence of known length, while after a cut TCP would stay silent for about as long again.
 // Only o2net frames are delayed, as a node without ARP replies counts as gone.
 
-LAB_CASE(Network, SilenceJustUnderTheIdleTimeoutIsNone, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
-         Guards("replies that arrive half a second before the idle timeout cause no idle report, closed "
-                "connection or quorum decision")) {
+LAB_CASE(
+    Network, SilenceJustUnderTheIdleTimeoutIsNone, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
+    Guards(
+        "replies that arrive half a second before the idle timeout cause no idle report, closed connection or quorum decision")) {
   const Counted counted(lab, kAllOfThree);
   Row row(lab, {});
   // TCP takes the first frames for lost and sends no others for a whole round trip.
@@ -81,9 +82,10 @@ LAB_CASE(
   nobody_misses_anybody(lab, row.since());
 }
 
-LAB_CASE(Network, SilenceJustOverTheDecisionFences, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
-         Guards("a node that would be heard again just after the quorum deadline fences itself, and the "
-                "others stay")) {
+LAB_CASE(
+    Network, SilenceJustOverTheDecisionFences, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
+    Guards(
+        "a node that would be heard again just after the quorum deadline fences itself, and the others stay")) {
   Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo late = lab.degrade_both_ways(
       {3}, {1, 2}, {.delay = lab.topology().quorum_decision_latest() + kHostSlack, .match = Match::tcp_port});

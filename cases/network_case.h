@@ -96,8 +96,7 @@ class Bursts {
         if (other != node) others += fmt::format(" 10.77.0.{}", other->number());
       senders_.push_back(node->start(
           fmt::format(
-              "exec bash -c 'while [ ! -e {} ]; do for to in{}; do for i in 1 2 3; do printf %1350s > "
-              "/dev/udp/$to/9; done; ping -c 1 -W 20 $to; done; done'",
+              "exec bash -c 'while [ ! -e {} ]; do for to in{}; do for i in 1 2 3; do printf %1350s > /dev/udp/$to/9; done; ping -c 1 -W 20 $to; done; done'",
               kStop, others),
           [this, number = node->number()](const StampedLine& line) { take(number, line.text); }));
     }

@@ -31,9 +31,10 @@ void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& 
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodeDeath, SysrqCrashIsAPanic,
-         Guards("a node that panics is reported as a panic, its journal is replayed and its lock granted to "
-                "another node")) {
+LAB_CASE(
+    NodeDeath, SysrqCrashIsAPanic,
+    Guards(
+        "a node that panics is reported as a panic, its journal is replayed and its lock granted to another node")) {
   lab.expect_report(ReportKind::panic, "sysrq triggered crash");
   expect_recovered_after(lab, Cause::panic, [&] { lab.crash(lab.node(3)); });
 }
@@ -82,9 +83,10 @@ LAB_CASE(NodeDeath, PowerDownAfterUmount, OnFileSystem("ocfs2"), Nightly(),
   lab.check_appended(lab.node(2), *writer);
 }
 
-LAB_CASE(NodeDeath, ResetComesBackAtOnce, Nightly(), OnTopology("three-node-idle-first"),
-         Guards("a node that is reset and boots at once is recovered and can rejoin, even if no other node "
-                "noticed its death")) {
+LAB_CASE(
+    NodeDeath, ResetComesBackAtOnce, Nightly(), OnTopology("three-node-idle-first"),
+    Guards(
+        "a node that is reset and boots at once is recovered and can rejoin, even if no other node noticed its death")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(20, 60s);

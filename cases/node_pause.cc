@@ -9,9 +9,10 @@
 namespace o2lab {
 namespace node_pause_cases {
 
-LAB_CASE(NodePause, BrieflyFencesNobody, Nightly(),
-         Guards("a node frozen for less than every timeout keeps its connections, is not declared dead, and "
-                "resumes work")) {
+LAB_CASE(
+    NodePause, BrieflyFencesNobody, Nightly(),
+    Guards(
+        "a node frozen for less than every timeout keeps its connections, is not declared dead, and resumes work")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto other = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 60s);
@@ -55,10 +56,10 @@ LAB_CASE(
   lab.check_appended(lab.node(1), *writer);
 }
 
-LAB_CASE(NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, OnStack("o2cb"), Nightly(),
-         Until(Ready::heartbeat),
-         Guards("a node frozen past its dead time is declared dead in time, and is live and connected again "
-                "once it resumes")) {
+LAB_CASE(
+    NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
+    Guards(
+        "a node frozen past its dead time is declared dead in time, and is live and connected again once it resumes")) {
   const HeartbeatRegion region = lab.heartbeat_region();
   lab.wait_heartbeat_write(lab.node(3));
   const size_t before = lab.events().position();
@@ -82,10 +83,11 @@ LAB_CASE(NodePause, JustOverTheDeadTimeIsMissedAndBackAgain, OnStack("o2cb"), Ni
   nobody_misses(lab, {1, 2}, before);
 }
 
-LAB_CASE(NodePause, PastTheIdleTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
-         OnTopology("three-node-idle-first"),
-         Guards("a node frozen longer than the idle timeout, but less than its dead time, reconnects and is "
-                "not fenced")) {
+LAB_CASE(
+    NodePause, PastTheIdleTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
+    OnTopology("three-node-idle-first"),
+    Guards(
+        "a node frozen longer than the idle timeout, but less than its dead time, reconnects and is not fenced")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(5, 60s);
   const size_t before = lab.events().position();
@@ -104,9 +106,10 @@ LAB_CASE(NodePause, PastTheIdleTimeoutFencesNobody, OnStack("o2cb"), Nightly(),
   lab.check_appended(lab.node(2), *writer);
 }
 
-LAB_CASE(NodePause, PastEveryTimeoutGoesOnWriting, OnStack("o2cb"), WithoutUmount(),
-         Guards("the audit reports a node that was frozen, recovered by the others, and then resumes writing "
-                "to the disk")) {
+LAB_CASE(
+    NodePause, PastEveryTimeoutGoesOnWriting, OnStack("o2cb"), WithoutUmount(),
+    Guards(
+        "the audit reports a node that was frozen, recovered by the others, and then resumes writing to the disk")) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(20, 60s);

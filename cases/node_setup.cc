@@ -9,13 +9,14 @@ namespace node_setup_cases {
 
 LAB_CASE(
     NodeSetup, DevicesAndDirectoriesOfAServerExist, Nodes(1), Until(Ready::booted),
-    Guards("a node that has just booted has eight loop devices, /run/lock, and the devices of the DLM in "
-           "/dev/misc once its module is loaded")) {
+    Guards(
+        "a node that has just booted has eight loop devices, /run/lock, and the devices of the DLM in /dev/misc once its module is loaded")) {
   Node& node = lab.node(1);
   node.sh("set -e; for n in 0 1 2 3 4 5 6 7; do test -b /dev/loop$n; done");
-  EXPECT_EQ(node.sh("truncate -s 1M /tmp/image && losetup /dev/loop7 /tmp/image && blockdev --getsize64 "
-                    "/dev/loop7 && losetup -d /dev/loop7"),
-            "1048576\n");
+  EXPECT_EQ(
+      node.sh(
+          "truncate -s 1M /tmp/image && losetup /dev/loop7 /tmp/image && blockdev --getsize64 /dev/loop7 && losetup -d /dev/loop7"),
+      "1048576\n");
   EXPECT_EQ(node.sh("stat -L -c %a /var/lock /run/shm && realpath /var/lock"), "1777\n1777\n/run/lock\n");
   node.sh("modprobe dlm");
   lab.wait_until("the devices of the DLM in /dev/misc", 30s, [&] {
@@ -27,8 +28,8 @@ LAB_CASE(
 
 LAB_CASE(
     NodeSetup, FsckAndTunefsWorkWithoutPreparation, OnStack("o2cb"), Nodes(1), Until(Ready::o2cb),
-    Guards("fsck.ocfs2 and tunefs.ocfs2 lock and change a volume on a node, and mount finds it by its new "
-           "label and by its UUID")) {
+    Guards(
+        "fsck.ocfs2 and tunefs.ocfs2 lock and change a volume on a node, and mount finds it by its new label and by its UUID")) {
   Node& node = lab.node(1);
   node.sh("fsck.ocfs2 -fy /dev/shared0", 120s);
   node.sh("tunefs.ocfs2 -L renamed /dev/shared0", 120s);
@@ -36,10 +37,10 @@ LAB_CASE(
   node.sh("mount UUID=$(blkid -s UUID -o value /dev/shared0) /mnt", 120s);
 }
 
-LAB_CASE(NodeSetup, DlmfsOfTheLabDoesNotPreventUnloading, OnStack("o2cb"), Nodes(1), Until(Ready::o2cb),
-         Nightly(),
-         Guards("a case can mount dlmfs itself and unload the modules of OCFS2, with modprobe or rmmod, "
-                "although the lab has mounted dlmfs")) {
+LAB_CASE(
+    NodeSetup, DlmfsOfTheLabDoesNotPreventUnloading, OnStack("o2cb"), Nodes(1), Until(Ready::o2cb), Nightly(),
+    Guards(
+        "a case can mount dlmfs itself and unload the modules of OCFS2, with modprobe or rmmod, although the lab has mounted dlmfs")) {
   Node& node = lab.node(1);
   const std::string remove_cluster =
       fmt::format("rmdir {0}/node/node1 {0} && ", o2cb_script::cluster_dir(lab.topology()));

@@ -8,9 +8,10 @@
 namespace o2lab {
 namespace power_cases {
 
-LAB_CASE(Power, AcknowledgedWritesOutliveItsLoss, OnStack("o2cb"),
-         Guards("after a power failure of all nodes and the disk, the first node back replays all journals, "
-                "and every write that was synced is there")) {
+LAB_CASE(
+    Power, AcknowledgedWritesOutliveItsLoss, OnStack("o2cb"),
+    Guards(
+        "after a power failure of all nodes and the disk, the first node back replays all journals, and every write that was synced is there")) {
   flush_on_sync(lab);
   const auto writers = write_on_each(lab, 20);
   const Unsynced unsynced(lab);
@@ -33,9 +34,10 @@ LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, OnStack("o2cb"), Nodes(2),
   expect_same_data(lab, lab.node(2).sh("o2work runs /mnt/f"), "4096*62\n4096*61\n", "the overwritten file");
 }
 
-LAB_CASE(Power, FlushOfAnyNodeCoversTheWritesOfAll, Nodes(2), Until(Ready::booted),
-         Guards("what one node has written outlives a power failure once another one has flushed the disk, "
-                "and what nobody has flushed is lost")) {
+LAB_CASE(
+    Power, FlushOfAnyNodeCoversTheWritesOfAll, Nodes(2), Until(Ready::booted),
+    Guards(
+        "what one node has written outlives a power failure once another one has flushed the disk, and what nobody has flushed is lost")) {
   const auto write = [&](int mib, const std::string& text) {
     lab.node(1).sh(fmt::format("printf '%-4096s' {} | dd of=/dev/shared0 bs=4096 seek={} oflag=direct", text,
                                mib * 256));

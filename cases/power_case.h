@@ -33,9 +33,7 @@ class Unsynced {
   explicit Unsynced(Lab& lab) {
     for (Node* node : lab.survivors()) {
       work_.push_back(node->start(fmt::format(
-          "mkdir /mnt/unsynced-{0} && cd /mnt/unsynced-{0} || exit; echo begun; while :; do for i in 1 2 3 "
-          "4; do "
-          "dd if=/dev/urandom of=new bs=64k count=1 oflag=direct status=none; mv new $i; done; done",
+          "mkdir /mnt/unsynced-{0} && cd /mnt/unsynced-{0} || exit; echo begun; while :; do for i in 1 2 3 4; do dd if=/dev/urandom of=new bs=64k count=1 oflag=direct status=none; mv new $i; done; done",
           node->number())));
       lab.wait_until("unsynced work on " + node->name(), 60s, [&] {
         return Seen{!work_.back()->lines().empty(), "it has not begun"};

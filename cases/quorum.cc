@@ -31,10 +31,10 @@ LAB_CASE(Quorum, LowestDoesNotSaveOneOfFour, OnStack("o2cb"), Nodes(4), Until(Re
   row.judge();
 }
 
-LAB_CASE(Quorum, EachNodeOfAChainDecidesForItself, OnStack("o2cb"), Nightly(), Nodes(4),
-         Until(Ready::heartbeat),
-         Guards("in the chain 3-1-2-4, only node 4 fences itself: it reaches half of the nodes, but not the "
-                "lowest")) {
+LAB_CASE(
+    Quorum, EachNodeOfAChainDecidesForItself, OnStack("o2cb"), Nightly(), Nodes(4), Until(Ready::heartbeat),
+    Guards(
+        "in the chain 3-1-2-4, only node 4 fences itself: it reaches half of the nodes, but not the lowest")) {
   Row row(lab, {{1, stays(3, 4)},
                 {2, stays(3, 4)},
                 {3, stays_with_lowest(2, 4, 1)},
@@ -54,9 +54,10 @@ LAB_CASE(
   row.judge();
 }
 
-LAB_CASE(Quorum, SilenceThatEndsInTimeIsForgotten, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
-         Guards("links that recover before the quorum deadline trigger no decision, and count as connected "
-                "in the next one")) {
+LAB_CASE(
+    Quorum, SilenceThatEndsInTimeIsForgotten, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
+    Guards(
+        "links that recover before the quorum deadline trigger no decision, and count as connected in the next one")) {
   Row row(lab, {});
   {
     const Undo cut = lab.cut({3}, {1, 2});
@@ -116,9 +117,10 @@ LAB_CASE(
   EXPECT_EQ(lab.o2cb().live_nodes(lab.node(1)), NodeSet{1});
 }
 
-LAB_CASE(Quorum, TwoDecideAgainWhenTheNodeBetweenThemDies, Until(Ready::heartbeat), Nightly(), FromPart("01"),
-         Guards("two nodes that cannot reach each other decide again when the third one, which reached both, "
-                "dies")) {
+LAB_CASE(
+    Quorum, TwoDecideAgainWhenTheNodeBetweenThemDies, Until(Ready::heartbeat), Nightly(), FromPart("01"),
+    Guards(
+        "two nodes that cannot reach each other decide again when the third one, which reached both, dies")) {
   const size_t before = lab.events().position();
   const Undo cut = lab.cut({1}, {3});
   for (const int node : {1, 3})
@@ -133,9 +135,10 @@ LAB_CASE(Quorum, TwoDecideAgainWhenTheNodeBetweenThemDies, Until(Ready::heartbea
   row.judge(false);
 }
 
-LAB_CASE(Quorum, WhoComesDuringTheHoldMustConnectFirst, OnStack("o2cb"), Nightly(), Until(Ready::o2cb),
-         Guards("a node that starts heartbeat during a pending quorum decision delays it on each node until "
-                "they are connected")) {
+LAB_CASE(
+    Quorum, WhoComesDuringTheHoldMustConnectFirst, OnStack("o2cb"), Nightly(), Until(Ready::o2cb),
+    Guards(
+        "a node that starts heartbeat during a pending quorum decision delays it on each node until they are connected")) {
   lab.o2cb().start_heartbeat_everywhere(lab.nodes({1, 2}));
   Row row(lab, {{2, stays(2, 3)}});
   const Undo cut = lab.cut({1}, {2});
@@ -184,9 +187,10 @@ LAB_CASE(Quorum, ConnectionMadeAgainInTimeCounts, OnStack("o2cb"), Nodes(2), Unt
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(5s));
 }
 
-LAB_CASE(Quorum, ResetConnectionIsLostAtOnce, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
-         Guards("a connection that is reset and cannot be remade counts as lost at once, without waiting for "
-                "the idle timeout")) {
+LAB_CASE(
+    Quorum, ResetConnectionIsLostAtOnce, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
+    Guards(
+        "a connection that is reset and cannot be remade counts as lost at once, without waiting for the idle timeout")) {
   const Topology& topology = lab.topology();
   Row row(
       lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},

@@ -40,14 +40,12 @@ inline std::string from_console(const Event& event) {
   }
   if (std::sscanf(
           title.c_str(),
-          "fencing this node because it is only connected to %d nodes and %d is needed to make a quorum "
-          "out of %d",
+          "fencing this node because it is only connected to %d nodes and %d is needed to make a quorum out of %d",
           &connected, &needed, &heartbeating) == 3)
     return fences(connected, heartbeating);
   if (std::sscanf(
           title.c_str(),
-          "fencing this node because it is connected to a half-quorum of %d out of %d nodes which doesn't "
-          "include the lowest active node %d",
+          "fencing this node because it is connected to a half-quorum of %d out of %d nodes which doesn't include the lowest active node %d",
           &connected, &heartbeating, &lowest) == 3)
     return fences_without_lowest(connected, heartbeating, lowest);
   return title;

@@ -63,9 +63,10 @@ LAB_CASE(Recovery, FileOpenOnTheDeadNodeAndDeletedOnAnother, OnFileSystem("ocfs2
   kill_with_deleted_file(lab, {3}, 1);
 }
 
-LAB_CASE(Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnFileSystem("ocfs2"),
-         Guards("the space of a deleted file, open on a dead node and on a survivor, is freed once the "
-                "survivor closes it")) {
+LAB_CASE(
+    Recovery, DeletedFileOpenOnTheDeadNodeAndOnAnother, OnFileSystem("ocfs2"),
+    Guards(
+        "the space of a deleted file, open on a dead node and on a survivor, is freed once the survivor closes it")) {
   kill_with_deleted_file(lab, {1, 3}, 3);
 }
 
@@ -84,9 +85,10 @@ LAB_CASE(
 }
 
 // Without the fixes it passes whenever the poll comes soon.
-LAB_CASE(Recovery, BeginsAndEndsAtOnce, OnStack("o2cb"), FromPart("00"),
-         Guards("recovery starts as soon as a node is declared dead, without waiting for the DLM's next "
-                "five-second poll")) {
+LAB_CASE(
+    Recovery, BeginsAndEndsAtOnce, OnStack("o2cb"), FromPart("00"),
+    Guards(
+        "recovery starts as soon as a node is declared dead, without waiting for the DLM's next five-second poll")) {
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   const Event known = lab.wait_event("a survivor to evict node 3", before, lab.topology().dead_latest() + 10s,
@@ -121,9 +123,10 @@ LAB_CASE(
   for (const auto& one : both) one->wait(Deadline::in(recovery_latest(lab) + 30s)).check();
 }
 
-LAB_CASE(Recovery, KilledInTheMiddleOfAReplay, OnStack("o2cb"), Nightly(),
-         Guards("when a node dies while it replays a journal, the last node replays both journals, and no "
-                "acknowledged write is lost")) {
+LAB_CASE(
+    Recovery, KilledInTheMiddleOfAReplay, OnStack("o2cb"), Nightly(),
+    Guards(
+        "when a node dies while it replays a journal, the last node replays both journals, and no acknowledged write is lost")) {
   HeldReplay replay(lab);
   lab.step("kill the replaying node");
   lab.kill(replay.by());
@@ -131,9 +134,10 @@ LAB_CASE(Recovery, KilledInTheMiddleOfAReplay, OnStack("o2cb"), Nightly(),
   replay.expect_other_recovers_both();
 }
 
-LAB_CASE(Recovery, StoppedInTheMiddleOfAReplay, OnFileSystem("ocfs2"), Nightly(),
-         Guards("a node frozen for less than its dead time during a journal replay is not declared dead, and "
-                "completes the replay")) {
+LAB_CASE(
+    Recovery, StoppedInTheMiddleOfAReplay, OnFileSystem("ocfs2"), Nightly(),
+    Guards(
+        "a node frozen for less than its dead time during a journal replay is not declared dead, and completes the replay")) {
   HeldReplay replay(lab);
   const bool beats = lab.has_disk_heartbeat();
   if (beats) lab.wait_heartbeat_write(replay.by());
@@ -153,9 +157,10 @@ LAB_CASE(Recovery, StoppedInTheMiddleOfAReplay, OnFileSystem("ocfs2"), Nightly()
   nobody_misses(lab, {1, 2}, before);
 }
 
-LAB_CASE(Recovery, MasterDiesWhileItHandsOverItsLocks, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
-         Guards("when a lock's master dies while migrating it, the holder keeps the lock and the waiting "
-                "node gets it next")) {
+LAB_CASE(
+    Recovery, MasterDiesWhileItHandsOverItsLocks, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
+    Guards(
+        "when a lock's master dies while migrating it, the holder keeps the lock and the waiting node gets it next")) {
   // Node 1 mounts last, so that it masters few locks, and asks first for this one, so that it masters it.
   for (const int node : {2, 3, 1}) lab.o2cb().mount(lab.node(node));
   auto first = lab.lock(lab.node(1), "/mnt/lock");

@@ -35,9 +35,10 @@ void expect_fault_seen(Lab& lab, const std::string& fault, ReportKind kind, cons
   see(lab, before, kind, title);
 }
 
-LAB_CASE(Reports, FaultsThatAKernelSurvives, Nightly(), Nodes(1), Until(Ready::booted), WithoutUmount(),
-         Guards("the lab detects warnings, BUGs, oopses and sanitizer reports in the wording of the running "
-                "kernel")) {
+LAB_CASE(
+    Reports, FaultsThatAKernelSurvives, Nightly(), Nodes(1), Until(Ready::booted), WithoutUmount(),
+    Guards(
+        "the lab detects warnings, BUGs, oopses and sanitizer reports in the wording of the running kernel")) {
   Node& node = lab.node(1);
   const Probe probe = lab.probe(node);
   node.sh("echo 0 > /proc/sys/kernel/panic_on_oops");
@@ -83,8 +84,7 @@ LAB_CASE(Reports, CpuThatIsKept, Nightly(), Nodes(1), Until(Ready::booted), With
          Guards("the lab detects soft lockups and RCU stalls")) {
   const Probe probe = lab.probe(lab.node(1));
   lab.node(1).sh(
-      "echo 4 > /proc/sys/kernel/watchdog_thresh && echo 15 > "
-      "/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout");
+      "echo 4 > /proc/sys/kernel/watchdog_thresh && echo 15 > /sys/module/rcupdate/parameters/rcu_cpu_stall_timeout");
   const size_t before = lab.events().position();
   lab.expect_report(ReportKind::rcu_stall, "rcu stall in o2probe_spin");
   expect_fault_seen(lab, "spin", ReportKind::soft_lockup, "soft lockup in o2probe_spin");

@@ -34,10 +34,10 @@ class Sbd {
   }
   static void start(Node& node, const std::string& options = "") {
     // sbd stays in the background, so its output goes through a file.
-    node.sh("modprobe i6300esb && { " + kSbd + " " + options +
-                " -W -w /dev/watchdog -p /run/sbd.pid watch </dev/null >/run/sbd.log 2>&1 || "
-                "{ cat /run/sbd.log >&2; false; }; }",
-            60s);
+    node.sh(
+        "modprobe i6300esb && { " + kSbd + " " + options +
+            " -W -w /dev/watchdog -p /run/sbd.pid watch </dev/null >/run/sbd.log 2>&1 || { cat /run/sbd.log >&2; false; }; }",
+        60s);
   }
   void stop(Node& node) {
     node.sh("[ ! -e /run/sbd.pid ] || kill $(cat /run/sbd.pid)");

@@ -64,9 +64,10 @@ LAB_CASE(SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
         "5368709124 end"}});
 }
 
-LAB_CASE(SharedChanges, NamesAndAttributes, OnFileSystem("ocfs2"), Nodes(2),
-         Guards("names and extended attributes that one node makes, replaces or removes are so on the other "
-                "at once")) {
+LAB_CASE(
+    SharedChanges, NamesAndAttributes, OnFileSystem("ocfs2"), Nodes(2),
+    Guards(
+        "names and extended attributes that one node makes, replaces or removes are so on the other at once")) {
   try_changes(
       lab,
       {{"new name", ":", "echo new >f", "cat f", "new"},
@@ -137,9 +138,10 @@ void try_content(Lab& lab, const UsedDisk& disk) {
   lab.node(1).sh("sync; echo 3 >/proc/sys/vm/drop_caches");
 }
 
-LAB_CASE(SharedChanges, Content, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
-         Guards("each way to change a file or its clone changes those bytes and no others, and shows no old "
-                "data of the disk")) {
+LAB_CASE(
+    SharedChanges, Content, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
+    Guards(
+        "each way to change a file or its clone changes those bytes and no others, and shows no old data of the disk")) {
   try_content(lab, {.cluster = 65536});
 }
 

@@ -106,9 +106,10 @@ void take_turns(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed) {
   Turns(lab, disk.cluster, seed).run(steps);
 }
 
-LAB_CASE(SharedFiles, NodesTakeTheSameTurnsEachTime, OnFileSystem("ocfs2"), Until(Ready::o2cb),
-         Guards("whatever one node does to a file, its clones, names and attributes, the others see exactly "
-                "that at once")) {
+LAB_CASE(
+    SharedFiles, NodesTakeTheSameTurnsEachTime, OnFileSystem("ocfs2"), Until(Ready::o2cb),
+    Guards(
+        "whatever one node does to a file, its clones, names and attributes, the others see exactly that at once")) {
   // A fixed seed, so that what the quick selection notices does not depend on luck.
   take_turns(lab, {.cluster = 16384}, 300, 1);
 }
@@ -118,9 +119,10 @@ LAB_CASE(SharedFiles, NodesTakeTurns, OnFileSystem("ocfs2"), Nightly(), Until(Re
   take_turns(lab, {}, 400, lab.seed());
 }
 
-LAB_CASE(SharedFiles, NodesTakeTurnsOnLargeClusters, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
-         Guards("with clusters of 1 MiB, writes and clones of a part leave the rest of the cluster alone and "
-                "never show old data")) {
+LAB_CASE(
+    SharedFiles, NodesTakeTurnsOnLargeClusters, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
+    Guards(
+        "with clusters of 1 MiB, writes and clones of a part leave the rest of the cluster alone and never show old data")) {
   take_turns(lab, {.cluster = 1 << 20, .mount_options = "localalloc=2"}, 100, lab.seed());
 }
 

@@ -46,8 +46,8 @@ std::string winners(Lab& lab, const std::vector<std::string>& got) {
 
 LAB_CASE(
     SharedNames, OneNodeGetsEachName, Nodes(2),
-    Guards("of nodes that make or remove the same file, directory, hard link or symlink at once, exactly one "
-           "succeeds, and all see which")) {
+    Guards(
+        "of nodes that make or remove the same file, directory, hard link or symlink at once, exactly one succeeds, and all see which")) {
   lab.node(1).sh("mkdir /mnt/race");
   const std::string made = winners(lab, race(lab));
   for (Node* node : lab.nodes()) {
@@ -66,8 +66,7 @@ LAB_CASE(
 LAB_CASE(
     SharedNames, ListingHasEachNameOnce, Nodes(2), Nightly(),
     Guards(
-        "a name that is there all the time is listed exactly once while another node fills and empties the "
-        "directory")) {
+        "a name that is there all the time is listed exactly once while another node fills and empties the directory")) {
   lab.node(1).sh("mkdir /mnt/list");
   // Short enough for one read of the directory by glibc.
   const auto changer =

@@ -12,16 +12,16 @@ namespace shared_volume_cases {
 std::string write_as_user(Node& node, const std::string& file, int kib) {
   return node
       .run(fmt::format(
-          "cd /mnt/users && setpriv --reuid 1001 --regid 1001 --clear-groups dd if=/dev/zero of={} "
-          "bs=64k count={} conv=fsync status=none",
+          "cd /mnt/users && setpriv --reuid 1001 --regid 1001 --clear-groups dd if=/dev/zero of={} bs=64k count={} conv=fsync status=none",
           file, kib / 64))
       .err;
 }
 
-LAB_CASE(SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::heartbeat),
-         FormattedBy("--fs-features=usrquota,grpquota"),
-         Guards("nodes agree on how much space a user has on all of them, and no node lets the user exceed "
-                "the limit")) {
+LAB_CASE(
+    SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::heartbeat),
+    FormattedBy("--fs-features=usrquota,grpquota"),
+    Guards(
+        "nodes agree on how much space a user has on all of them, and no node lets the user exceed the limit")) {
   for (Node* node : lab.nodes()) {
     node->sh(o2cb_script::mount(0) + " -o usrquota,grpquota", 120s);
     node->sh("quotaon /mnt");
@@ -48,8 +48,8 @@ LAB_CASE(SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::heartbeat)
 
 LAB_CASE(
     SharedVolume, GrowsWhileNodesWrite, OnStack("o2cb"), Nodes(2), Until(Ready::o2cb),
-    Guards("a volume that is grown online has its new space on all nodes, and loses nothing that they write "
-           "meanwhile")) {
+    Guards(
+        "a volume that is grown online has its new space on all nodes, and loses nothing that they write meanwhile")) {
   mount_used_disk(lab, {.mount_options = "localalloc=4"});
   const auto writers = write_on_each(lab, 5);
   // Reaches into the last group, which is the one that grows.

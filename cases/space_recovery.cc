@@ -31,8 +31,8 @@ class DeletesAndDies {
   void write_out_and_die() {
     // An inode that leaves the memory takes the journal's blocks with it to the disk.
     const size_t before = delete_and_die("&& echo 2 >/proc/sys/vm/drop_caches");
-    EXPECT_EQ(lab_.node(1).sh("debugfs.ocfs2 -n -R 'stat //truncate_log:0001' /dev/shared0 | "
-                              "grep -c 'Used: [1-9]' || :"),
+    EXPECT_EQ(lab_.node(1).sh(
+                  "debugfs.ocfs2 -n -R 'stat //truncate_log:0001' /dev/shared0 | grep -c 'Used: [1-9]' || :"),
               "1\n")
         << "too late: node 2 had flushed its log";
     wait_replayed(lab_, 2, before, recovery_latest(lab_) + 30s);
@@ -70,15 +70,14 @@ class DeletesAndDies {
 
 LAB_CASE(
     SpaceRecovery, DeletedRightBeforeTheDeath, OnStack("o2cb"), Nodes(2),
-    Guards("space that a dead node was about to free is freed once: the survivor can fill the volume, and "
-           "the node frees nothing of that when it comes back")) {
+    Guards(
+        "space that a dead node was about to free is freed once: the survivor can fill the volume, and the node frees nothing of that when it comes back")) {
   DeletesAndDies two(lab);
   two.die();
   two.expect_all_free();
   lab.step("fill the volume");
   lab.node(1).sh(
-      "cd /mnt && fallocate -l $(($(stat -f -c %f .) * 4096 - (8 << 20))) all && "
-      "dd if=/dev/zero of=rest bs=4k 2>/dev/null; sync",
+      "cd /mnt && fallocate -l $(($(stat -f -c %f .) * 4096 - (8 << 20))) all && dd if=/dev/zero of=rest bs=4k 2>/dev/null; sync",
       60s);
   EXPECT_EQ(two.free(), 0);
   come_back(lab, 2);
@@ -86,9 +85,10 @@ LAB_CASE(
   EXPECT_EQ(two.free(), 0);
 }
 
-LAB_CASE(SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly(), Nodes(2),
-         Guards("space that a dead node was about to free is freed, also when its survivor recovers it for "
-                "the second time")) {
+LAB_CASE(
+    SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly(), Nodes(2),
+    Guards(
+        "space that a dead node was about to free is freed, also when its survivor recovers it for the second time")) {
   DeletesAndDies two(lab);
   two.write_out_and_die();
   two.expect_all_free();
@@ -97,9 +97,10 @@ LAB_CASE(SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly()
   two.expect_all_free();
 }
 
-LAB_CASE(SpaceRecovery, SlotOfTheDead, OnStack("o2cb"), Until(Ready::heartbeat), FormattedBy("-N 2"),
-         Guards("a node gets the slot of a dead one once that is recovered, not earlier, and with all that "
-                "the dead node had written")) {
+LAB_CASE(
+    SpaceRecovery, SlotOfTheDead, OnStack("o2cb"), Until(Ready::heartbeat), FormattedBy("-N 2"),
+    Guards(
+        "a node gets the slot of a dead one once that is recovered, not earlier, and with all that the dead node had written")) {
   for (const int node : {1, 2}) lab.o2cb().mount(lab.node(node));
   EXPECT_EQ(failed_mount(lab, lab.node(3)), "EINVAL") << "with both slots taken";
   const auto writer = lab.append(lab.node(2), "/mnt/log2");

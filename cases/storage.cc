@@ -19,9 +19,10 @@ void write_side_by_side(Lab& lab, int rounds) {
   on_each(lab.nodes(), [&](Node& node) { node.sh(command(node, "--check"), 60s); });
 }
 
-LAB_CASE(Storage, AdjacentSectorsOfAllNodesAreAllKept, Until(Ready::booted),
-         Guards("concurrent 512-byte writes of several nodes to adjacent sectors are all kept, as disk "
-                "heartbeat requires")) {
+LAB_CASE(
+    Storage, AdjacentSectorsOfAllNodesAreAllKept, Until(Ready::booted),
+    Guards(
+        "concurrent 512-byte writes of several nodes to adjacent sectors are all kept, as disk heartbeat requires")) {
   write_side_by_side(lab, 40);
 }
 
@@ -31,9 +32,10 @@ LAB_CASE(
   write_side_by_side(lab, 150);
 }
 
-LAB_CASE(Storage, DisksHaveTheSameNamesOnAllNodes, Volumes(2), Until(Ready::booted), FreshNodes(), Nightly(),
-         Guards("the disk of the first volume is sda on every node and that of the second sdb, as audits and "
-                "scripts expect")) {
+LAB_CASE(
+    Storage, DisksHaveTheSameNamesOnAllNodes, Volumes(2), Until(Ready::booted), FreshNodes(), Nightly(),
+    Guards(
+        "the disk of the first volume is sda on every node and that of the second sdb, as audits and scripts expect")) {
   for (Node* node : lab.nodes())
     EXPECT_EQ(node->sh("readlink /dev/shared0 /dev/shared1"), "sda\nsdb\n") << node->name();
 }

@@ -52,9 +52,10 @@ void mount_and_work(Lab& lab) {
   EXPECT_EQ(lab.node(2).sh("cat /mnt/file"), "from node1\n");
 }
 
-LAB_CASE(Tools, WorkAsTheyAreInUserMode, Nodes(2), Until(Ready::booted), Part("10"),
-         Guards("the unmodified ocfs2-tools of Debian can register a cluster, format, mount, monitor and "
-                "unmount in user mode")) {
+LAB_CASE(
+    Tools, WorkAsTheyAreInUserMode, Nodes(2), Until(Ready::booted), Part("10"),
+    Guards(
+        "the unmodified ocfs2-tools of Debian can register a cluster, format, mount, monitor and unmount in user mode")) {
   set_up(lab, HeartbeatMode::user);
   const std::string uuid = lab.o2cb().uuid();
   EXPECT_EQ(lab.node(1).sh(fmt::format("cat {}/heartbeat/mode", kClusterDir)), "local\n");
@@ -73,9 +74,10 @@ LAB_CASE(Tools, WorkAsTheyAreInUserMode, Nodes(2), Until(Ready::booted), Part("1
   });
 }
 
-LAB_CASE(Tools, WorkAsTheyAreInDiskMode, Nodes(2), Until(Ready::booted),
-         Guards("the unmodified ocfs2-tools of Debian work with disk heartbeat, which starts at mount and "
-                "stops at umount")) {
+LAB_CASE(
+    Tools, WorkAsTheyAreInDiskMode, Nodes(2), Until(Ready::booted),
+    Guards(
+        "the unmodified ocfs2-tools of Debian work with disk heartbeat, which starts at mount and stops at umount")) {
   set_up(lab, HeartbeatMode::disk);
   mount_and_work(lab);
   check_tools(lab, lab.o2cb().uuid());

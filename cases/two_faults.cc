@@ -29,9 +29,10 @@ class Written {
   const std::map<int, std::unique_ptr<Appender>> writers_;  ///< by node
 };
 
-LAB_CASE(TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, OnStack("o2cb"), Nightly(),
-         Guards("when node 1 is cut off and node 2 fences on its hung disk, node 3 fences by quorum and node "
-                "1 stays")) {
+LAB_CASE(
+    TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, OnStack("o2cb"), Nightly(),
+    Guards(
+        "when node 1 is cut off and node 2 fences on its hung disk, node 3 fences by quorum and node 1 stays")) {
   Written work(lab);
   const Counted counted(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
   lab.wait_heartbeat_write(lab.node(2));
@@ -47,9 +48,10 @@ LAB_CASE(TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, OnStack("o2c
   work.expect_survived({2, 3}, row.since());
 }
 
-LAB_CASE(TwoFaults, DiskHangOnTheCutOffNodeLeavesNothingToDecide, OnStack("o2cb"), Nightly(),
-         Guards("a cut-off node whose disk hangs fences on the disk timeout, which comes first, and no "
-                "quorum decision follows")) {
+LAB_CASE(
+    TwoFaults, DiskHangOnTheCutOffNodeLeavesNothingToDecide, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a cut-off node whose disk hangs fences on the disk timeout, which comes first, and no quorum decision follows")) {
   Written work(lab);
   const Counted counted(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
   lab.wait_heartbeat_write(lab.node(1));
@@ -79,9 +81,10 @@ Undo hang_until_it_negotiates(Lab& lab) {
   return hung;
 }
 
-LAB_CASE(TwoFaults, LinkLostDuringAnothersFencingIsDecidedWithoutIt, OnStack("o2cb"), Nightly(),
-         Guards("a node that is about to fence on its disk timeout is not counted when the other two nodes "
-                "lose each other")) {
+LAB_CASE(
+    TwoFaults, LinkLostDuringAnothersFencingIsDecidedWithoutIt, OnStack("o2cb"), Nightly(),
+    Guards(
+        "a node that is about to fence on its disk timeout is not counted when the other two nodes lose each other")) {
   Written work(lab);
   const Counted counted(lab, {{1, 2}, {2, 1}});
   lab.wait_heartbeat_write(lab.node(3));

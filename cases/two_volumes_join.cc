@@ -7,10 +7,11 @@
 namespace o2lab {
 namespace two_volumes_join_cases {
 
-LAB_CASE(Join, MemberWithALateHeartbeatIsAskedFirst, OnTopology("kernel-defaults"), Nodes(2), Volumes(2),
-         Until(Ready::heartbeat), Nightly(), Part("06"),
-         Guards("a mount waits for a member that is late with its heartbeat on this volume but live on "
-                "another, and does not replay its journal")) {
+LAB_CASE(
+    Join, MemberWithALateHeartbeatIsAskedFirst, OnTopology("kernel-defaults"), Nodes(2), Volumes(2),
+    Until(Ready::heartbeat), Nightly(), Part("06"),
+    Guards(
+        "a mount waits for a member that is late with its heartbeat on this volume but live on another, and does not replay its journal")) {
   Node& member = lab.node(1);
   Node& joining = lab.node(2);
   lab.o2cb().stop_heartbeat(joining, 0);
@@ -30,10 +31,11 @@ LAB_CASE(Join, MemberWithALateHeartbeatIsAskedFirst, OnTopology("kernel-defaults
   keep_working(lab);
 }
 
-LAB_CASE(Join, NodeThatIsUnlinkedMeanwhileIsRefused, Nodes(2), Volumes(2), Until(Ready::heartbeat),
-         UserMode(), Nightly(), Part("10"),
-         Guards("a node that is unlinked while it joins a volume is refused until it is linked again, and "
-                "the members keep working")) {
+LAB_CASE(
+    Join, NodeThatIsUnlinkedMeanwhileIsRefused, Nodes(2), Volumes(2), Until(Ready::heartbeat), UserMode(),
+    Nightly(), Part("10"),
+    Guards(
+        "a node that is unlinked while it joins a volume is refused until it is linked again, and the members keep working")) {
   Node& member = lab.node(1);
   lab.o2cb().mount(member);
   LinkPolicy late;

@@ -49,9 +49,7 @@ std::string walk(const Lab& lab, const Node& node, int steps, const std::string&
 
 void with_modules(Node& node) {
   node.sh(
-      "set -e; modprobe -a ocfs2_nodemanager ocfs2_stack_o2cb ocfs2; echo o2cb > "
-      "/sys/fs/ocfs2/cluster_stack; "
-      "mkdir -p /mnt; echo 1 > /sys/kernel/tracing/events/o2cb/o2hb_node_event/enable");
+      "set -e; modprobe -a ocfs2_nodemanager ocfs2_stack_o2cb ocfs2; echo o2cb > /sys/fs/ocfs2/cluster_stack; mkdir -p /mnt; echo 1 > /sys/kernel/tracing/events/o2cb/o2hb_node_event/enable");
 }
 
 /// Runs the walk; a failure prints all steps that lead to it.
@@ -88,27 +86,31 @@ void walk_at_once(Lab& lab, int steps, int walkers) {
   for (Node* node : lab.nodes()) check_turns(lab, *node, since);
 }
 
-LAB_CASE(Walk, OneWalkerKnowsEveryAnswer, Nodes(1), Until(Ready::booted), Part("10"),
-         Guards("each of 2,000 random configfs, sysfs and mount operations returns exactly what the "
-                "interface specifies")) {
+LAB_CASE(
+    Walk, OneWalkerKnowsEveryAnswer, Nodes(1), Until(Ready::booted), Part("10"),
+    Guards(
+        "each of 2,000 random configfs, sysfs and mount operations returns exactly what the interface specifies")) {
   walk_with_mounts(lab, kSteps);
 }
 
-LAB_CASE(Walk, EightWalkersAtOnce, Nodes(1), Until(Ready::booted), Part("10"),
-         Guards("eight threads that make and remove links, nodes and regions get no wrong result and no lost "
-                "or duplicate event")) {
+LAB_CASE(
+    Walk, EightWalkersAtOnce, Nodes(1), Until(Ready::booted), Part("10"),
+    Guards(
+        "eight threads that make and remove links, nodes and regions get no wrong result and no lost or duplicate event")) {
   walk_at_once(lab, kSteps, 8);
 }
 
-LAB_CASE(Walk, ThreeNodesWithMountsForLong, Nodes(3), Volumes(3), Until(Ready::booted), Part("10"), Nightly(),
-         Guards("random configfs, sysfs and mount operations on three nodes, 100,000 in all, return exactly "
-                "what the interface specifies")) {
+LAB_CASE(
+    Walk, ThreeNodesWithMountsForLong, Nodes(3), Volumes(3), Until(Ready::booted), Part("10"), Nightly(),
+    Guards(
+        "random configfs, sysfs and mount operations on three nodes, 100,000 in all, return exactly what the interface specifies")) {
   walk_with_mounts(lab, kNightlySteps / 3 + 1);
 }
 
-LAB_CASE(Walk, SixteenWalkersForLong, Nodes(1), Until(Ready::booted), Part("10"), Nightly(),
-         Guards("sixteen threads that make 100,000 random operations get no wrong result and no lost or "
-                "duplicate event")) {
+LAB_CASE(
+    Walk, SixteenWalkersForLong, Nodes(1), Until(Ready::booted), Part("10"), Nightly(),
+    Guards(
+        "sixteen threads that make 100,000 random operations get no wrong result and no lost or duplicate event")) {
   walk_at_once(lab, kNightlySteps, 16);
 }
 

@@ -41,9 +41,10 @@ LAB_CASE(
   go_on_and_check(lab, *history);
 }
 
-LAB_CASE(Workload, KillOfOneOfThree,
-         Guards("a node that dies under load loses no acknowledged write, and its locks go to one survivor "
-                "at a time")) {
+LAB_CASE(
+    Workload, KillOfOneOfThree,
+    Guards(
+        "a node that dies under load loses no acknowledged write, and its locks go to one survivor at a time")) {
   kill_at_work(lab, {});
 }
 
@@ -52,18 +53,20 @@ LAB_CASE(Workload, KillOfOneOfThreeUnderFcntlLocks, OnStack("dlm"), Nightly(),
   kill_at_work(lab, {.fcntl = true});
 }
 
-LAB_CASE(Workload, KillOfOneOfThreeInUserMode, Nightly(), UserMode(), Part("10"),
-         Guards("in user mode, a node that dies under load is recovered once it is unlinked, and no "
-                "acknowledged write is lost")) {
+LAB_CASE(
+    Workload, KillOfOneOfThreeInUserMode, Nightly(), UserMode(), Part("10"),
+    Guards(
+        "in user mode, a node that dies under load is recovered once it is unlinked, and no acknowledged write is lost")) {
   const auto history = begin(lab);
   lab.kill(lab.node(3));
   remove_links_of(lab, 3);
   go_on_and_check(lab, *history);
 }
 
-LAB_CASE(Workload, PowerFailureOfAll, OnStack("o2cb"),
-         Guards("when the power fails for all nodes and the disk, which loses a random part of its cache, no "
-                "acknowledged write of any kind is lost, whichever node comes back first")) {
+LAB_CASE(
+    Workload, PowerFailureOfAll, OnStack("o2cb"),
+    Guards(
+        "when the power fails for all nodes and the disk, which loses a random part of its cache, no acknowledged write of any kind is lost, whichever node comes back first")) {
   flush_on_sync(lab);
   const auto history = begin(lab);
   const Unsynced unsynced(lab);
@@ -76,9 +79,10 @@ LAB_CASE(Workload, PowerFailureOfAll, OnStack("o2cb"),
   lab.check_history(*history, lab.survivors());
 }
 
-LAB_CASE(Workload, NetworkSplit, Nightly(),
-         Guards("a node under load that loses its peers is fenced, and no acknowledged write of either "
-                "side is lost")) {
+LAB_CASE(
+    Workload, NetworkSplit, Nightly(),
+    Guards(
+        "a node under load that loses its peers is fenced, and no acknowledged write of either side is lost")) {
   const auto history = begin(lab);
   auto fence = expect_end_of_cut_off(lab, lab.node(3));
   const Undo cut = lab.cut({3}, {1, 2});

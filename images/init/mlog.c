@@ -10,9 +10,7 @@
 /* void __mlog_printk(const u64 *mask, const char *func, int line, const char *fmt, ...): all values that
  * matter are ints. The format ends in a newline, and therefore the record with it. */
 const char mlog_probe[] =
-    "p:o2cb/o2cb_mlog ocfs2_nodemanager:__mlog_printk mask=+0($arg1):x64 func=+0($arg2):string task=$comm "
-    "v0=$arg5:s32 v1=$arg6:s32 v2=$arg7:s32 v3=$arg8:s32 v4=$arg9:s32 v5=$arg10:s32 v6=$arg11:s32 "
-    "text=+0($arg4):string";
+    "p:o2cb/o2cb_mlog ocfs2_nodemanager:__mlog_printk mask=+0($arg1):x64 func=+0($arg2):string task=$comm v0=$arg5:s32 v1=$arg6:s32 v2=$arg7:s32 v3=$arg8:s32 v4=$arg9:s32 v5=$arg10:s32 v6=$arg11:s32 text=+0($arg4):string";
 const char mlog_filter[] = "mask & 0x6008";
 
 struct record {
@@ -130,11 +128,11 @@ struct decision {
 
 static int print_decision(const struct mlog_state* state, const struct decision* d, char* out, size_t size) {
   const int lowest = state->lowest;
-  return snprintf(out, size,
-                  "o2quo_decision: verdict=%s reason=%s heartbeating=%d connected=%d needed=%d lowest=%d "
-                  "lowest_reachable=%d\n",
-                  d->verdict, d->reason, d->heartbeating, d->connected, d->needed, lowest,
-                  lowest >= 0 && lowest < MLOG_NODES && state->reachable[lowest]);
+  return snprintf(
+      out, size,
+      "o2quo_decision: verdict=%s reason=%s heartbeating=%d connected=%d needed=%d lowest=%d lowest_reachable=%d\n",
+      d->verdict, d->reason, d->heartbeating, d->connected, d->needed, lowest,
+      lowest >= 0 && lowest < MLOG_NODES && state->reachable[lowest]);
 }
 
 static int stays(const struct mlog_state* state, int heartbeating, int connected, char* out, size_t size) {

@@ -32,11 +32,10 @@ static bool becomes(const char* task, const char* function, const char* text, st
   char out[512];
   char expected[512];
   const int* v = values.v;
-  snprintf(line, sizeof(line),
-           "%so2cb_mlog: (__mlog_printk+0x4/0x160 [ocfs2_nodemanager]) mask=0x8 func=\"%s\" task=\"%s\" "
-           "v0=%d v1=%d v2=%d v3=%d v4=%d v5=%d "
-           "v6=%d text=\"%s",
-           prefix, function, task, v[0], v[1], v[2], v[3], v[4], v[5], v[6], text);
+  snprintf(
+      line, sizeof(line),
+      "%so2cb_mlog: (__mlog_printk+0x4/0x160 [ocfs2_nodemanager]) mask=0x8 func=\"%s\" task=\"%s\" v0=%d v1=%d v2=%d v3=%d v4=%d v5=%d v6=%d text=\"%s",
+      prefix, function, task, v[0], v[1], v[2], v[3], v[4], v[5], v[6], text);
   CHECK(is_mlog(line));
   const size_t length = mlog_event(&state, line, find, out, sizeof(out));
   out[length] = '\0';
@@ -110,50 +109,47 @@ static void tells_why_quorum_decides(void) {
   state = (struct mlog_state){.self = 3};
   CHECK(
       becomes(WORKER, DECIDES("heartbeating: %d, connected: %d, lowest: %d (%sreachable)", 0, 1, 255), NULL));
-  CHECK(becomes(WORKER, DECIDES(STAYS, 0, 1, 255),
-                "o2quo_decision: verdict=stay reason=not_heartbeating heartbeating=0 connected=1 needed=0 "
-                "lowest=255 lowest_reachable=0"));
+  CHECK(becomes(
+      WORKER, DECIDES(STAYS, 0, 1, 255),
+      "o2quo_decision: verdict=stay reason=not_heartbeating heartbeating=0 connected=1 needed=0 lowest=255 lowest_reachable=0"));
   heartbeats(3, true);
   CHECK(becomes(WORKER, DECIDES("heartbeating: %d, connected: %d, lowest: %d (%sreachable)", 1, 1, 3), NULL));
-  CHECK(becomes(WORKER, DECIDES(STAYS, 1, 1, 3),
-                "o2quo_decision: verdict=stay reason=alone heartbeating=1 connected=1 needed=0 lowest=3 "
-                "lowest_reachable=1"));
+  CHECK(becomes(
+      WORKER, DECIDES(STAYS, 1, 1, 3),
+      "o2quo_decision: verdict=stay reason=alone heartbeating=1 connected=1 needed=0 lowest=3 lowest_reachable=1"));
   heartbeats(2, true);
   heartbeats(1, false);
   CHECK(becomes(WORKER, DECIDES("heartbeating: %d, connected: %d, lowest: %d (%sreachable)", 3, 2, 1), NULL));
-  CHECK(becomes(WORKER, DECIDES(STAYS, 3, 2, 1),
-                "o2quo_decision: verdict=stay reason=majority heartbeating=3 connected=2 needed=2 lowest=1 "
-                "lowest_reachable=0"));
-  CHECK(becomes(WORKER, DECIDES(STAYS, 4, 3, 1),
-                "o2quo_decision: verdict=stay reason=majority heartbeating=4 connected=3 needed=2 lowest=1 "
-                "lowest_reachable=0"));
+  CHECK(becomes(
+      WORKER, DECIDES(STAYS, 3, 2, 1),
+      "o2quo_decision: verdict=stay reason=majority heartbeating=3 connected=2 needed=2 lowest=1 lowest_reachable=0"));
+  CHECK(becomes(
+      WORKER, DECIDES(STAYS, 4, 3, 1),
+      "o2quo_decision: verdict=stay reason=majority heartbeating=4 connected=3 needed=2 lowest=1 lowest_reachable=0"));
   heartbeats(1, true);
-  CHECK(becomes(WORKER, DECIDES(STAYS, 4, 2, 1),
-                "o2quo_decision: verdict=stay reason=half_with_lowest heartbeating=4 connected=2 needed=2 "
-                "lowest=1 lowest_reachable=1"));
+  CHECK(becomes(
+      WORKER, DECIDES(STAYS, 4, 2, 1),
+      "o2quo_decision: verdict=stay reason=half_with_lowest heartbeating=4 connected=2 needed=2 lowest=1 lowest_reachable=1"));
   heartbeats(1, false);
-  CHECK(becomes(WORKER,
-                DECIDES("fencing this node because it is only connected to %u nodes and %u is needed to make "
-                        "a quorum out of %u heartbeating "
-                        "nodes",
-                        1, 2, 3),
-                "o2quo_decision: verdict=fence reason=minority heartbeating=3 connected=1 needed=2 lowest=1 "
-                "lowest_reachable=0"));
-  CHECK(becomes(WORKER,
-                DECIDES("fencing this node because it is connected to a half-quorum of %u out of %u nodes "
-                        "which doesn't include the lowest active "
-                        "node %u",
-                        1, 2, 1),
-                "o2quo_decision: verdict=fence reason=half_without_lowest heartbeating=2 connected=1 "
-                "needed=1 lowest=1 lowest_reachable=0"));
+  CHECK(becomes(
+      WORKER,
+      DECIDES(
+          "fencing this node because it is only connected to %u nodes and %u is needed to make a quorum out of %u heartbeating nodes",
+          1, 2, 3),
+      "o2quo_decision: verdict=fence reason=minority heartbeating=3 connected=1 needed=2 lowest=1 lowest_reachable=0"));
+  CHECK(becomes(
+      WORKER,
+      DECIDES(
+          "fencing this node because it is connected to a half-quorum of %u out of %u nodes which doesn't include the lowest active node %u",
+          1, 2, 1),
+      "o2quo_decision: verdict=fence reason=half_without_lowest heartbeating=2 connected=1 needed=1 lowest=1 lowest_reachable=0"));
 }
 
 static void leaves_the_rest_alone(void) {
   char out[512];
   static const char* const others[] = {
       "CPU:0 [LOST 12 EVENTS]", "     sh-1     [000] .....    38.318201: tracing_mark_write: o2cb_mlog",
-      "  o2hb-A-412     [000] .....    38.318201: o2cb_mlog: (__mlog_printk+0x4/0x160 [ocfs2_nodemanager]) "
-      "mask=0x8 func=(fault)"};
+      "  o2hb-A-412     [000] .....    38.318201: o2cb_mlog: (__mlog_printk+0x4/0x160 [ocfs2_nodemanager]) mask=0x8 func=(fault)"};
   for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
     CHECK(mlog_event(&state, others[i], find, out, sizeof(out)) == 0);
   }

@@ -290,9 +290,7 @@ nbdkit_filter make_filter() {
   out.name = "o2lab";
   out.longname = "o2lab disk path";
   out.config_help =
-      "o2lab-log=<FILE>        Every request, if given.\no2lab-cache=<DISK>      Its write cache, if "
-      "given.\no2lab-clock=<FILE>      The clock of the lab, if "
-      "given.\no2lab-control=<SOCKET>  Faults.";
+      "o2lab-log=<FILE>        Every request, if given.\no2lab-cache=<DISK>      Its write cache, if given.\no2lab-clock=<FILE>      The clock of the lab, if given.\no2lab-control=<SOCKET>  Faults.";
   out.config = on_config;
   out.config_complete = on_config_complete;
   out.get_ready = on_get_ready;

@@ -52,8 +52,7 @@ __asm__(
     "  call lab_ticks\n"
     "  mov %rax, %rdx\n"
     "  mov %rbx, %rsp\n"
-    "  pop %rbx\n  pop %r11\n  pop %r10\n  pop %r9\n  pop %r8\n  pop %rdi\n  pop %rsi\n  pop %rcx\n  pop "
-    "%rbp\n"
+    "  pop %rbx\n  pop %r11\n  pop %r10\n  pop %r9\n  pop %r8\n  pop %rdi\n  pop %rsi\n  pop %rcx\n  pop %rbp\n"
     "  ret\n");
 
 /// Maps a page within reach of a relative jump (2 GiB) from `code`.

@@ -10,9 +10,10 @@ namespace {
 /// Timeout of a connection attempt; slow-connect.patch uses up five seconds of it.
 constexpr Duration kIdle = 10s;
 
-LAB_CASE(Bug, ConnectOutlivesLocalOff, Nightly(), Nodes(2), Until(Ready::o2cb),
-         Guards("a node whose local flag is cleared and set again during a connection attempt starts a new "
-                "attempt and connects")) {
+LAB_CASE(
+    Bug, ConnectOutlivesLocalOff, Nightly(), Nodes(2), Until(Ready::o2cb),
+    Guards(
+        "a node whose local flag is cleared and set again during a connection attempt starts a new attempt and connects")) {
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
   for (Node* node : lab.nodes()) node->sh(fmt::format("echo {} > {}/idle_timeout_ms", kIdle / 1ms, cluster));
   lab.o2cb().start_heartbeat(lab.node(2));

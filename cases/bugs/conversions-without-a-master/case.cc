@@ -4,16 +4,16 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, ConversionsWithoutAMaster, OnStack("dlm"), OnFileSystem("gfs2"), WithoutUmount(), Nightly(),
-         Guards("a file can be written after two nodes have begun direct reads of it while its lock's master "
-                "was dead")) {
+LAB_CASE(
+    Bug, ConversionsWithoutAMaster, OnStack("dlm"), OnFileSystem("gfs2"), WithoutUmount(), Nightly(),
+    Guards(
+        "a file can be written after two nodes have begun direct reads of it while its lock's master was dead")) {
   lab.node(3).sh("head -c 64k /dev/zero >/mnt/file && sync");  // the first to ask masters the lock
   // A buffered read takes the lock as PR, a direct one converts it to CW.
   std::vector<std::unique_ptr<RemoteProcess>> readers;
   for (Node* node : lab.nodes({1, 2})) {
-    const RemoteProcess& reader = *readers.emplace_back(
-        node->start("cat /mnt/file >/dev/null && exec 9</mnt/file && echo open && read go && "
-                    "dd iflag=direct bs=4k of=/dev/null status=none <&9"));
+    const RemoteProcess& reader = *readers.emplace_back(node->start(
+        "cat /mnt/file >/dev/null && exec 9</mnt/file && echo open && read go && dd iflag=direct bs=4k of=/dev/null status=none <&9"));
     lab.wait_until(node->name() + " to open the file", 30s, [&] {
       return Seen{!reader.lines().empty(), "it has not"};
     });

@@ -6,10 +6,11 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, JoinRefusedForEver, Nightly(), ReproOnly(), Nodes(3), Volumes(2), Until(Ready::heartbeat),
-         UserMode(),
-         Guards("a mount fails at once, and does not block other mounts, when a member has unlinked the "
-                "joining node")) {
+LAB_CASE(
+    Bug, JoinRefusedForEver, Nightly(), ReproOnly(), Nodes(3), Volumes(2), Until(Ready::heartbeat),
+    UserMode(),
+    Guards(
+        "a mount fails at once, and does not block other mounts, when a member has unlinked the joining node")) {
   Node& member = lab.node(1);
   lab.o2cb().mount(member);
   const std::string uuid = lab.o2cb().uuid();

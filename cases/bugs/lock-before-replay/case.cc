@@ -16,8 +16,7 @@ LAB_CASE(
   });
   // With the file already open, stat needs only the lock of the file, which waits for the dead node.
   const auto reader = lab.node(1).start(
-      "exec bash -c 'exec 3</mnt/log; echo open; while [ ! -e /run/go ]; do sleep 0.1; done; "
-      "stat -L -c %s /proc/self/fd/3'");
+      "exec bash -c 'exec 3</mnt/log; echo open; while [ ! -e /run/go ]; do sleep 0.1; done; stat -L -c %s /proc/self/fd/3'");
   lab.wait_until("node 1 to open the file", 60s, [&] {
     return Seen{!reader->lines().empty(), "it has not"};
   });

@@ -7,9 +7,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, MessageLostAtIdleTimeout, Nightly(), Nodes(3),
-         Guards("no DLM message is lost when the network is silent for longer than the idle timeout, and "
-                "work resumes afterwards")) {
+LAB_CASE(
+    Bug, MessageLostAtIdleTimeout, Nightly(), Nodes(3),
+    Guards(
+        "no DLM message is lost when the network is silent for longer than the idle timeout, and work resumes afterwards")) {
   const auto history = lab.history({1, 2, 3}, HistoryPlan{.threads = 6, .pause = 5ms});
   for (const int node : {1, 2, 3}) history->wait_for(node, 30, 120s);
   const size_t before = lab.events().position();

@@ -6,10 +6,11 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, NegotiationAfterRegion, Nightly(), Nodes(2), Volumes(2), OnTopology("patient-three-node"),
-         Until(Ready::heartbeat),
-         Guards("a heartbeat region can be removed while a write timeout negotiation message of another node "
-                "is being handled")) {
+LAB_CASE(
+    Bug, NegotiationAfterRegion, Nightly(), Nodes(2), Volumes(2), OnTopology("patient-three-node"),
+    Until(Ready::heartbeat),
+    Guards(
+        "a heartbeat region can be removed while a write timeout negotiation message of another node is being handled")) {
   const size_t before = lab.events().position();
   {
     const Undo hung = lab.hang_disk(lab.node(2));

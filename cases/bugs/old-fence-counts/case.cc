@@ -8,8 +8,7 @@ namespace {
 LAB_CASE(
     Bug, OldFenceCounts, OnStack("controld"), OnFileSystem("ocfs2"), WithoutUmount(), Nightly(), ReproOnly(),
     Guards(
-        "a node that was fenced once is fenced again before its locks go, also when the wall clocks were set "
-        "back in between")) {
+        "a node that was fenced once is fenced again before its locks go, also when the wall clocks were set back in between")) {
   PacemakerCase managed(lab);
   lab.step("node 3 is fenced and comes back");
   lab.kill(lab.node(3));

@@ -7,9 +7,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, O2netQueueAfterLocalOff, Nightly(), Nodes(2), Until(Ready::o2cb),
-         Guards("a node whose local flag is cleared and set again while another node comes up still connects "
-                "to it")) {
+LAB_CASE(
+    Bug, O2netQueueAfterLocalOff, Nightly(), Nodes(2), Until(Ready::o2cb),
+    Guards(
+        "a node whose local flag is cleared and set again while another node comes up still connects to it")) {
   lab.o2cb().start_heartbeat(lab.node(1));
   // A completed connection would cancel the pending attempt.
   Undo cut = lab.cut({1}, {2});

@@ -6,9 +6,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, RecoveryOfAMountedSlot, Nightly(), Nodes(2),
-         Guards("recovery skips the slot of a dead node that has already mounted again, and the other node "
-                "keeps working")) {
+LAB_CASE(
+    Bug, RecoveryOfAMountedSlot, Nightly(), Nodes(2),
+    Guards(
+        "recovery skips the slot of a dead node that has already mounted again, and the other node keeps working")) {
   const auto dying = lab.append(lab.node(2), "/mnt/log2");
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   dying->wait_for(10, 60s);

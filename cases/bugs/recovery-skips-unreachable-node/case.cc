@@ -16,9 +16,10 @@ std::unique_ptr<RemoteProcess> keep_null_lock(Lab& lab, Node& node, const std::s
   return process;
 }
 
-LAB_CASE(Bug, RecoverySkipsUnreachableNode, Nightly(), ReproOnly(), OnStack("o2cb"),
-         Guards("a node keeps its locks if its connection to the recovery master is reset, and the recovery "
-                "finishes after the reconnect")) {
+LAB_CASE(
+    Bug, RecoverySkipsUnreachableNode, Nightly(), ReproOnly(), OnStack("o2cb"),
+    Guards(
+        "a node keeps its locks if its connection to the recovery master is reset, and the recovery finishes after the reconnect")) {
   // An open file that was locked once keeps an NL lock, so node 3 stays the master and node 1 needs no
   // lookup.
   const auto master = keep_null_lock(lab, lab.node(3), "sleep infinity");

@@ -7,9 +7,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, SecondDeathInRecovery, Nightly(), ReproOnly(), Nodes(4),
-         Guards("recovery of a dead node's locks completes even if another node dies before it has sent its "
-                "lock state")) {
+LAB_CASE(
+    Bug, SecondDeathInRecovery, Nightly(), ReproOnly(), Nodes(4),
+    Guards(
+        "recovery of a dead node's locks completes even if another node dies before it has sent its lock state")) {
   const std::string state = "/sys/kernel/debug/o2dlm/" + lab.o2cb().uuid() + "/dlm_state";
   lab.node(4).sh("flock /mnt/lock true");  // makes node 4 the master of this lock
   lab.node(1).sh("flock /mnt/lock true");

@@ -17,8 +17,7 @@ std::string remedy_of(const std::string& output) {
   if (has("not connected") || has("error 107."))
     return "; dmesg names the nodes that do not connect: check their firewall with `o2member check`";
   if (has("busy") || has("error 16."))
-    return "; if dmesg names a node that has it by a second resource, by hand, or by disk heartbeat (FROM "
-           "O2CB in o2member(8)), unmount there";
+    return "; if dmesg names a node that has it by a second resource, by hand, or by disk heartbeat (FROM O2CB in o2member(8)), unmount there";
   return {};
 }
 
@@ -36,9 +35,10 @@ Ocf Agent::validate_all() {
   parameters_.check(environment_);
   check_requirement();
   if (const std::string mode = heartbeat_mode(host_); mode != "user")
-    throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + mode +
-                                      ", not user: the kernel keeps membership itself; `o2member sync` sets "
-                                      "it before it makes the cluster");
+    throw Failure(
+        Ocf::installed,
+        std::string(kHeartbeatMode) + " is " + mode +
+            ", not user: the kernel keeps membership itself; `o2member sync` sets it before it makes the cluster");
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
   require_volume().check(parameters_.device, tree.name());
   const std::string called = meta_of(environment_, "on_node", tree.own());
@@ -53,8 +53,7 @@ Ocf Agent::start() {
   parameters_.check(environment_);
   if (notification_.by_hand)
     fail(
-        "called by hand, so nobody says who else has the volume: use `mount -t o2member`, or "
-        "`o2member check` to see what is missing");
+        "called by hand, so nobody says who else has the volume: use `mount -t o2member`, or `o2member check` to see what is missing");
   sync();
   validate_all();
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);

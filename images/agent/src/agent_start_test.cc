@@ -67,11 +67,11 @@ TEST_F(Start, TakesMembershipBackWhenTheMountFails) {
   host.answers["mount"] = {1, "mount.ocfs2: Transport endpoint is not connected"};
   lists("node2", "node1", " ");
   EXPECT_TRUE(ends("start", Ocf::generic, "Transport endpoint is not connected"));
-  EXPECT_EQ(host.calls_text(),
-            std::string("mkdir ") + kUuid +
-                ", link node2, link node1, mount -t ocfs2 /dev/shared0 /mnt, unlink node1, unlink "
-                "node2, rmdir " +
-                kUuid);
+  EXPECT_EQ(
+      host.calls_text(),
+      std::string("mkdir ") + kUuid +
+          ", link node2, link node1, mount -t ocfs2 /dev/shared0 /mnt, unlink node1, unlink node2, rmdir " +
+          kUuid);
 }
 
 TEST_F(Start, BelievesTheMountTableAndNotTheExitStatus) {

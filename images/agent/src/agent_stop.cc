@@ -40,8 +40,7 @@ Ocf Agent::stop() {
          ", and nothing tells whether it is that of " + parameters_.device);
   if (uuid.empty() && was_mounted)
     fail(parameters_.device +
-         " is unmounted but cannot be read, and nothing remembers its "
-         "UUID: remove its region below " +
+         " is unmounted but cannot be read, and nothing remembers its UUID: remove its region below " +
          parameters_.configfs + " by hand");
   // Whatever the parameters say by now, and whatever has kept a start from making one: where no region is,
   // there is nothing to leave.

@@ -52,10 +52,10 @@ TEST_F(Stop, UnmountsWhatLiesOnTopFirst) {
   host.mounts.push_back({"0:51", "/mnt/a", "tmpfs", "tmpfs", "rw"});
   host.mounts.push_back({"0:52", "/mnt2", "tmpfs", "tmpfs", "rw"});  // only begins alike
   host.mount_now("/srv/bound");                                      // a bind mount of the volume
-  EXPECT_EQ(calls_of(run("stop")),
-            std::string("umount /mnt/a/b, umount /srv/bound, umount /mnt/a, umount /mnt, "
-                        "unlink node1, rmdir ") +
-                kUuid);
+  EXPECT_EQ(
+      calls_of(run("stop")),
+      std::string("umount /mnt/a/b, umount /srv/bound, umount /mnt/a, umount /mnt, unlink node1, rmdir ") +
+          kUuid);
   EXPECT_TRUE(host.mounted("/mnt2"));
 }
 
@@ -85,8 +85,7 @@ TEST_F(Stop, WhatIsExportedIsTakenBackFirst) {
       "/mnt/a\\040b\t10.0.0.0/8(rw,sync)\n/mntx\t*(ro)\n/mnt\tclient.example(rw)\n";
   host.answers["exportfs"] = {0, ""};
   EXPECT_THAT(calls_of(run("stop")),
-              StartsWith("exportfs -u 10.0.0.0/8:/mnt/a b, exportfs -u client.example:/mnt, "
-                         "umount /mnt, "));
+              StartsWith("exportfs -u 10.0.0.0/8:/mnt/a b, exportfs -u client.example:/mnt, umount /mnt, "));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("mntx")));
 }
 

@@ -162,8 +162,7 @@ std::string Check::fencing() {
   if (unfenced.empty()) {
     if (status.get("summary/cluster_options/@no-quorum-policy") != "stop") return joined(notes, ", ");
     lacks(
-        "without quorum Pacemaker stops the volume, which cannot work: a network outage would reset all "
-        "nodes",
+        "without quorum Pacemaker stops the volume, which cannot work: a network outage would reset all nodes",
         "crm_attribute --name no-quorum-policy --update freeze");
   }
   const std::string none = "no device that fences " + joined(unfenced, ", ");

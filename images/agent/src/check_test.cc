@@ -55,9 +55,9 @@ class CheckTest : public HandTest {
 };
 
 TEST_F(CheckTest, AReadyNodeIsOneLine) {
-  EXPECT_EQ(check(),
-            "node1: ready: modules, heartbeat, corosync, manager, sbd, fencing (node2 not tried), volume, "
-            "network, mount (on /mnt)\n");
+  EXPECT_EQ(
+      check(),
+      "node1: ready: modules, heartbeat, corosync, manager, sbd, fencing (node2 not tried), volume, network, mount (on /mnt)\n");
   EXPECT_TRUE(ready);
 }
 
@@ -66,8 +66,7 @@ TEST_F(CheckTest, TellsWhenFencingLastWorked) {
     if (argv != kShowNodes) return std::nullopt;
     return CommandResult{
         0,
-        "<pacemaker-result><fence_history><fence_event action=\"reboot\" target=\"node2\" status=\"success\" "
-        "completed=\"2026-12-18 15:31:04Z\"/></fence_history></pacemaker-result>"};
+        "<pacemaker-result><fence_history><fence_event action=\"reboot\" target=\"node2\" status=\"success\" completed=\"2026-12-18 15:31:04Z\"/></fence_history></pacemaker-result>"};
   });
   EXPECT_THAT(check(), HasSubstr("fencing (node2 2026-12-18 15:31 UTC)"));
 }

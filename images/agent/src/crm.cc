@@ -56,9 +56,9 @@ std::vector<ManagedVolume> managed_volumes(const Xml& cib) {
   for (const Xml& one : cib.all("configuration/constraints/* | configuration/resources//meta_attributes"))
     ids.insert(one.get("@id"));
   std::vector<ManagedVolume> volumes;
-  for (const Xml& primitive :
-       cib.all("configuration/resources//primitive[@provider='o2lab'][@type='o2member']"
-               "[not(ancestor::bundle)]")) {
+  for (
+      const Xml& primitive : cib.all(
+          "configuration/resources//primitive[@provider='o2lab'][@type='o2member'][not(ancestor::bundle)]")) {
     ManagedVolume& volume = volumes.emplace_back(ManagedVolume{
         .id = primitive.get("ancestor-or-self::*[parent::resources]/@id"),
         .primitive = primitive.get("@id"),

@@ -195,9 +195,9 @@ TEST_F(HandMount, WhatHindersPacemakerIsSaidAtOnce) {
 
 TEST_F(HandMount, WithoutPacemakerItSaysHowToDoWithout) {
   crm.running = false;
-  EXPECT_EQ(mount(),
-            "Pacemaker, which would have to do it, does not run here; mount -t ocfs2 /dev/sda /mnt mounts "
-            "without it");
+  EXPECT_EQ(
+      mount(),
+      "Pacemaker, which would have to do it, does not run here; mount -t ocfs2 /dev/sda /mnt mounts without it");
 }
 
 TEST_F(HandMount, WhatIsNoSharedVolumeIsRefusedBeforePacemakerIsAsked) {

@@ -149,9 +149,9 @@ TEST_F(HandUmount, WhatNoResourceHasAnyMoreIsJustUnmounted) {
 
 TEST_F(HandUmount, WithoutPacemakerItSaysHowToDoWithout) {
   crm.running = false;
-  EXPECT_EQ(umount(),
-            "Pacemaker, which would have to do it, does not run here; umount -i /mnt unmounts, and leaves "
-            "this node a member of the volume");
+  EXPECT_EQ(
+      umount(),
+      "Pacemaker, which would have to do it, does not run here; umount -i /mnt unmounts, and leaves this node a member of the volume");
   expect_untouched();
 }
 

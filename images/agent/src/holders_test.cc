@@ -35,8 +35,10 @@ TEST_F(Held, ForceUnmountAsksFirstAndThenKills) {
   host.on_pause = [&] {
     if (host.calls_text().find("kill -9 10") != std::string::npos) host.busy.clear();
   };
-  EXPECT_THAT(calls_of(run("stop")), StartsWith("umount /mnt, kill -15 10, kill -15 20, kill -15 30, "
-                                                "losetup --detach /dev/loop0, umount /mnt, umount"));
+  EXPECT_THAT(
+      calls_of(run("stop")),
+      StartsWith(
+          "umount /mnt, kill -15 10, kill -15 20, kill -15 30, losetup --detach /dev/loop0, umount /mnt, umount"));
 }
 
 TEST_F(Held, AMountInAnotherNamespaceIsNamedAndIsNoStop) {

@@ -122,12 +122,10 @@ constexpr const char* kBySbd = "PATH=$PATH:/usr/sbin:/sbin exec o2member sbd";
 void check_fence(const std::string& command) {
   if (command.empty())
     throw Usage(
-        "watch needs --fence, or sbd with SBD_DEVICE in /etc/default/sbd: without fencing nothing could "
-        "ever be recovered");
+        "watch needs --fence, or sbd with SBD_DEVICE in /etc/default/sbd: without fencing nothing could ever be recovered");
   if (trusts_sbd_message(command))
     throw Usage(
-        "`sbd message` also ends with 0 when its message was not written, so that a node that lives would be "
-        "taken for dead: leave --fence out, or use `o2member sbd`");
+        "`sbd message` also ends with 0 when its message was not written, so that a node that lives would be taken for dead: leave --fence out, or use `o2member sbd`");
 }
 
 int sbd(const std::string& node) {

@@ -13,8 +13,7 @@ std::string crm_mon(const std::string& fencing, const std::string& nodes, const 
          "\" symmetric-cluster=\"true\"/>\n  </summary>\n"
          "  <nodes>\n" +
          nodes +
-         "  </nodes>\n  <resources>\n    <resource id=\"vol\"><node name=\"node2\" id=\"2\" "
-         "cached=\"true\"/></resource>\n  </resources>\n  <fence_history>" +
+         "  </nodes>\n  <resources>\n    <resource id=\"vol\"><node name=\"node2\" id=\"2\" cached=\"true\"/></resource>\n  </resources>\n  <fence_history>" +
          events + "</fence_history>\n</pacemaker-result>\n";
 }
 
@@ -91,8 +90,7 @@ TEST_F(PacemakerState, ANodeThatWasDetachedIsNotDown) {
                                             event("forgotten", "on", "success"))};
   host.answers["cibadmin"] = {
       0,
-      "<status>\n<node_state id=\"7\" uname=\"fenced\" crmd=\"offline\" expected=\"down\"/>"
-      "<node_state id=\"7\" uname=\"forgotten\" crmd=\"offline\" expected=\"down\"/>" +
+      "<status>\n<node_state id=\"7\" uname=\"fenced\" crmd=\"offline\" expected=\"down\"/><node_state id=\"7\" uname=\"forgotten\" crmd=\"offline\" expected=\"down\"/>" +
           history("stopped", operation("stop", 20, 0) + operation("monitor", 13, 0)) +
           history("probed", operation("monitor", 10, 7), "0") +
           history("left", operation("start", 11, 0) + operation("monitor", 13, 0)) +

@@ -49,13 +49,12 @@ The nodes that OCFS2 uses come from corosync by "o2member sync"; their names the
              "Link of corosync's network whose addresses OCFS2 connects to, the same for every volume.") +
          parameter("port", "integer", "7777", "TCP port",
                    "TCP port that OCFS2 connects to, the same on every node and for every volume.") +
-         parameter("force_unmount", "boolean", "false", "end what uses the volume",
-                   "Whether stop kills the processes and detaches the loop devices that use the volume. "
-                   "Without it such a stop fails, and the node is fenced.") +
+         parameter(
+             "force_unmount", "boolean", "false", "end what uses the volume",
+             "Whether stop kills the processes and detaches the loop devices that use the volume. Without it such a stop fails, and the node is fenced.") +
          parameter(
              "stall_timeout", "integer", "120", "limit for a disk or connection that hangs",
-             "Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. "
-             "Must be longer than storage and network take to fail over. 0: they are not checked.") +
+             "Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. Must be longer than storage and network take to fail over. 0: they are not checked.") +
          R"(</parameters>
 <actions>
 <action name="start" timeout="120s"/>

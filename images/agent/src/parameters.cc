@@ -79,9 +79,9 @@ void Parameters::check_paths() const {
 void Parameters::check(const Environment& environment) const {
   check_paths();
   if (fstype != "ocfs2")
-    misconfigured(fstype +
-                  " is not a file system that several nodes may mount by this agent, only ocfs2 is; "
-                  "use ocf:heartbeat:Filesystem, without a clone, for others");
+    misconfigured(
+        fstype +
+        " is not a file system that several nodes may mount by this agent, only ocfs2 is; use ocf:heartbeat:Filesystem, without a clone, for others");
   if (cluster.find('/') != std::string::npos) misconfigured("parameter cluster is a name, not " + cluster);
 
   if (link < 0) misconfigured("parameter link is a number from 0 to " + std::to_string(kLastLink));
@@ -94,8 +94,7 @@ void Parameters::check(const Environment& environment) const {
   const long instances = number_of(meta_of(environment, "clone_max", "1"), 1 << 20);
   if (instances > 1 && !is_true(meta_of(environment, "notify")))
     misconfigured(
-        "a clone of this resource needs the meta attribute notify=true: its instances hear of each "
-        "other by no other way");
+        "a clone of this resource needs the meta attribute notify=true: its instances hear of each other by no other way");
   if (is_true(meta_of(environment, "globally_unique")))
     misconfigured("a clone of this resource needs globally-unique=false");
   if (number_of(meta_of(environment, "clone_node_max", "1"), 1 << 20) != 1)

@@ -14,9 +14,10 @@ std::string only_cluster(const Names& clusters, const std::string& root) {
     throw Failure(Ocf::args, "there are several clusters below " + root + " (" + joined(clusters, ", ") +
                                  "): name one with the parameter cluster");
   if (clusters.empty())
-    throw Failure(Ocf::installed, "no cluster below " + root +
-                                      ": `o2member sync` makes it from corosync's nodes; keep the volume off "
-                                      "remote nodes by a location constraint");
+    throw Failure(
+        Ocf::installed,
+        "no cluster below " + root +
+            ": `o2member sync` makes it from corosync's nodes; keep the volume off remote nodes by a location constraint");
   return *clusters.begin();
 }
 
@@ -30,10 +31,10 @@ Names directories_in(Host& host, const std::string& path) {
 
 std::string heartbeat_mode(Host& host) {
   if (const auto mode = host.read(kHeartbeatMode)) return trimmed(*mode);
-  throw Failure(Ocf::installed,
-                std::string(kHeartbeatMode) +
-                    " is missing: the module ocfs2_nodemanager is not loaded, or this kernel "
-                    "takes no membership from userspace; `o2member check` says what to install");
+  throw Failure(
+      Ocf::installed,
+      std::string(kHeartbeatMode) +
+          " is missing: the module ocfs2_nodemanager is not loaded, or this kernel takes no membership from userspace; `o2member check` says what to install");
 }
 
 Names clusters_below(Host& host, const std::string& root) {
@@ -175,8 +176,7 @@ bool in_recovery(Host& host, const std::string& uuid, long node) {
     });
   if (host.text_of("/proc/2/comm") != "kthreadd")
     fail(
-        "whether a journal is being recovered cannot be seen, and until then nobody may come in: mount "
-        "debugfs on /sys/kernel/debug, or run o2member where it sees the kernel's threads");
+        "whether a journal is being recovered cannot be seen, and until then nobody may come in: mount debugfs on /sys/kernel/debug, or run o2member where it sees the kernel's threads");
   // When memory is short the kernel keeps only the first 15 characters of a thread's name.
   return std::ranges::any_of(processes(host), [&](const Process& process) {
     return process.name.size() >= 15 && ("ocfs2rec-" + uuid).starts_with(process.name);

@@ -150,8 +150,7 @@ void check_own_slot(Host& host, const std::string& own) {
         throw Failure(
             Ocf::installed,
             "no sbd runs here, so that a fence by " + disk +
-                " would succeed and not reset this node: `systemctl enable sbd` and restart corosync, or "
-                "remove SBD_DEVICE from /etc/default/sbd");
+                " would succeed and not reset this node: `systemctl enable sbd` and restart corosync, or remove SBD_DEVICE from /etc/default/sbd");
     }
 }
 

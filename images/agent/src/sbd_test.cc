@@ -56,9 +56,10 @@ class Sbd : public testing::Test {
     if (argv[0] != "sbd") return std::nullopt;
     if (unreadable.contains(argv[2])) return CommandResult{1, "== disk " + argv[2] + " unreadable!\n"};
     if (argv[3] == "dump")
-      return CommandResult{0, "==Dumping header on disk " + argv[2] +
-                                  "\nHeader version     : 2.1\nTimeout (watchdog) : 15\nTimeout (allocate) : "
-                                  "2\nTimeout (loop)     : 1\nTimeout (msgwait)  : 30\n"};
+      return CommandResult{
+          0,
+          "==Dumping header on disk " + argv[2] +
+              "\nHeader version     : 2.1\nTimeout (watchdog) : 15\nTimeout (allocate) : 2\nTimeout (loop)     : 1\nTimeout (msgwait)  : 30\n"};
     const std::string message = slots.contains(argv[2]) ? slots[argv[2]] : "clear";
     return CommandResult{0, "0\tnode1\tclear\t\n1\tnode2\t" + message + "\n2\tnode20\treset\tnode1\n"};
   }

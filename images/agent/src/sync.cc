@@ -84,11 +84,12 @@ void Sync::prepare_kernel() {
 
 bool Sync::bring(const ClusterNode& node, const std::string& address, bool own) {
   if (address.empty()) {
-    host_.say(node.name + ": " +
-              (node.address.empty()
-                   ? "no address on link " + std::to_string(options_.link)
-                   : node.address + " has no IPv4 address, and o2net no other: set the parameter link (or "
-                                    "--link) to a link of corosync that has one"));
+    host_.say(
+        node.name + ": " +
+        (node.address.empty()
+             ? "no address on link " + std::to_string(options_.link)
+             : node.address +
+                   " has no IPv4 address, and o2net no other: set the parameter link (or --link) to a link of corosync that has one"));
     return false;
   }
   const std::string path = node_path(node.name);

@@ -57,8 +57,7 @@ TEST_F(SyncTest, ANewClusterIsFilled) {
   Sync(bare, options, [](const std::string&) { return "10.77.0.9"; }).run(wanted);
   EXPECT_EQ(
       bare.calls_text(),
-      "set o2cb/heartbeat_mode user, mkdir lab, mkdir a, set a/ipv4_port 7777, set a/ipv4_address 10.77.0.9, "
-      "set a/num 1, set a/local 1, mkdir b, set b/ipv4_port 7777, set b/ipv4_address 10.77.0.9, set b/num 2");
+      "set o2cb/heartbeat_mode user, mkdir lab, mkdir a, set a/ipv4_port 7777, set a/ipv4_address 10.77.0.9, set a/num 1, set a/local 1, mkdir b, set b/ipv4_port 7777, set b/ipv4_address 10.77.0.9, set b/num 2");
 }
 
 TEST_F(SyncTest, ANodeThatIsAddedGetsItsOwnNumber) {
@@ -140,9 +139,9 @@ TEST_F(SyncTest, TheModulesAreLoadedWhereTheyAreMissing) {
   bare.forget_directory(kRoot);
   bare.answers["mount"] = {32, ""};
   EXPECT_THROW(Sync(bare, options).run(wanted), Failure);
-  EXPECT_EQ(bare.calls_text(),
-            "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2, "
-            "mount -t configfs none /sys/kernel/config");
+  EXPECT_EQ(
+      bare.calls_text(),
+      "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2, mount -t configfs none /sys/kernel/config");
 }
 
 using SyncAtStart = AgentTest;

@@ -81,8 +81,7 @@ void Volume::check(const std::string& device, const std::string& cluster_name) c
     refuse(" was made for one node only; make it anew, or `tunefs.ocfs2 -M cluster` it, to share it");
   if (other_stack)
     refuse(
-        " belongs to another cluster stack than o2cb; `tunefs.ocfs2 --update-cluster-stack` "
-        "binds it to this one");
+        " belongs to another cluster stack than o2cb; `tunefs.ocfs2 --update-cluster-stack` binds it to this one");
   if (global_heartbeat)
     refuse(" wants global disk heartbeat; `tunefs.ocfs2 --update-cluster-stack` changes that");
   if (!cluster.empty() && !cluster_name.empty() && cluster != cluster_name)
@@ -127,9 +126,9 @@ void refuse_copies(Host& host, const std::string& uuid) {
     if (!disk.empty() && disks.insert(disk).second) devices.insert(device);
   }
   if (devices.size() > 1)
-    fail(joined(devices, " and ") +
-         " are different disks with one UUID: run `tunefs.ocfs2 --cloned-volume` "
-         "on the copy, and name the volume by /dev/disk/by-id");
+    fail(
+        joined(devices, " and ") +
+        " are different disks with one UUID: run `tunefs.ocfs2 --cloned-volume` on the copy, and name the volume by /dev/disk/by-id");
 }
 
 }  // namespace o2member

@@ -48,9 +48,9 @@ class Quorum : Pinned {
       fail("corosync's quorum service does not answer");
     connected_ = true;
     if (type == QUORUM_FREE)
-      throw Failure(Ocf::configured,
-                    "corosync has no quorum provider: corosync.conf needs quorum { provider: "
-                    "corosync_votequorum }");
+      throw Failure(
+          Ocf::configured,
+          "corosync has no quorum provider: corosync.conf needs quorum { provider: corosync_votequorum }");
     quorum_context_set(handle_, this);
     if (quorum_trackstart(handle_, CS_TRACK_CURRENT | CS_TRACK_CHANGES) != CS_OK)
       fail("corosync's quorum cannot be tracked");
@@ -332,9 +332,9 @@ class Watch {
     int left = 0;
     for (const auto& volume : volumes_) left += volume->leave() ? 0 : 1;
     if (left > 0)
-      host_.say(std::to_string(left) +
-                " volumes could not be left; start the watch again, or the others will have this node "
-                "fenced");
+      host_.say(
+          std::to_string(left) +
+          " volumes could not be left; start the watch again, or the others will have this node fenced");
     // One that was never read may be mounted all the same.
     return left == 0 && !((unread_.any() || !found_.empty()) && any_regions()) ? 0 : 1;
   }

@@ -22,8 +22,7 @@ std::string FakeCrm::cib() const {
     pairs += "<nvpair id=\"status-" + name + "\" name=\"" + name + "\" value=\"" + value + "\"/>";
   return "<cib epoch=\"1\"><configuration><crm_config/><nodes/>\n<resources>" + resources + "</resources>" +
          (constraints.empty() ? "<constraints/>" : "<constraints>" + constraints + "</constraints>") +
-         "</configuration><status><node_state id=\"1\" uname=\"node1\"><transient_attributes id=\"1\">"
-         "<instance_attributes id=\"status-1\">" +
+         "</configuration><status><node_state id=\"1\" uname=\"node1\"><transient_attributes id=\"1\"><instance_attributes id=\"status-1\">" +
          pairs + "</instance_attributes></transient_attributes></node_state></status></cib>\n";
 }
 

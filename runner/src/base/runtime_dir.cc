@@ -61,10 +61,10 @@ fs::path make_runtime_dir() {
   }
   std::vector<std::string> names;
   for (const fs::path& parent : parents) names.push_back(parent.native());
-  fail(ErrorKind::environment,
-       "no folder for the sockets of a lab can be made in {}: set XDG_RUNTIME_DIR to one that you may write "
-       "to, its path at most {} bytes long",
-       fmt::join(names, " or "), kLongestParent);
+  fail(
+      ErrorKind::environment,
+      "no folder for the sockets of a lab can be made in {}: set XDG_RUNTIME_DIR to one that you may write to, its path at most {} bytes long",
+      fmt::join(names, " or "), kLongestParent);
 }
 
 }  // namespace o2lab

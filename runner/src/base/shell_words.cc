@@ -17,9 +17,10 @@ std::string shell_quoted(const std::string& word) {
 std::string shell_line(const std::vector<std::string>& words) {
   std::string out;
   for (const std::string& word : words) {
-    const bool plain = !word.empty() && word.find_first_not_of(
-                                            "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
-                                            "_-./=:,+@%") == std::string::npos;
+    const bool plain =
+        !word.empty() &&
+        word.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./=:,+@%") ==
+            std::string::npos;
     out += (out.empty() ? "" : " ") + (plain ? word : shell_quoted(word));
   }
   return out;

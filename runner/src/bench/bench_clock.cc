@@ -59,8 +59,7 @@ std::string BenchClock::round() {
   idle_.values.push_back(skipped.wall / skipped.cpu);
   defaults_.values.push_back(defaults.wall / real.wall);
   return fmt::format(
-      "a case without idle time {:.2f} s, CPU {:.2f} s ({:.2f}); with the kernel's default timeouts "
-      "{:.2f} s, with short ones in real time {:.2f} s ({:.2f})",
+      "a case without idle time {:.2f} s, CPU {:.2f} s ({:.2f}); with the kernel's default timeouts {:.2f} s, with short ones in real time {:.2f} s ({:.2f})",
       skipped.wall, skipped.cpu, idle_.values.back(), defaults.wall, real.wall, defaults_.values.back());
 }
 

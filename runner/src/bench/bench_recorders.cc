@@ -100,8 +100,7 @@ std::string BenchRecorders::round() {
   time_.values.push_back(ratio);
   cpu_.values.push_back((with.runner + with.paths - without.runner - without.paths) / with.qemu);
   return fmt::format(
-      "heartbeat {:.2f} s with switch and recorders, {:.2f} s without; mount {:.2f} s and {:.2f} s; recovery "
-      "{:.2f} s and {:.2f} s ({:.3f}); CPU of runner {:.2f} s and {:.2f} s, of nbdkit {:.2f} s and {:.2f} s",
+      "heartbeat {:.2f} s with switch and recorders, {:.2f} s without; mount {:.2f} s and {:.2f} s; recovery {:.2f} s and {:.2f} s ({:.3f}); CPU of runner {:.2f} s and {:.2f} s, of nbdkit {:.2f} s and {:.2f} s",
       with.heartbeat, without.heartbeat, with.mount, without.mount, with.recovery, without.recovery, ratio,
       with.runner, without.runner, with.paths, without.paths);
 }

@@ -60,8 +60,7 @@ std::string BenchReset::round() {
   mounted_.values.push_back(mounted / boot);
   steady_.values.push_back(steady / boot);
   return fmt::format(
-      "first write of three nodes {:.2f} s from boot, {:.2f} s from a checkpoint with the volume mounted "
-      "({:.3f}), {:.2f} s from one with steady heartbeat only ({:.3f})",
+      "first write of three nodes {:.2f} s from boot, {:.2f} s from a checkpoint with the volume mounted ({:.3f}), {:.2f} s from one with steady heartbeat only ({:.3f})",
       boot, mounted, mounted_.values.back(), steady, steady_.values.back());
 }
 

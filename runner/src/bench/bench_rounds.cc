@@ -131,8 +131,7 @@ std::string BenchRounds::round() {
   exit_.values.push_back(exit);
   panic_.values.push_back(panic);
   return fmt::format(
-      "bare {:.2f} s, one node {:.2f} s ({:.2f}), three {:.2f} s ({:.2f}), panic noticed after {:.3f} s, "
-      "killed QEMU after {:.3f} s",
+      "bare {:.2f} s, one node {:.2f} s ({:.2f}), three {:.2f} s ({:.2f}), panic noticed after {:.3f} s, killed QEMU after {:.3f} s",
       bare, one, one / bare, three, three / one, panic, exit);
 }
 

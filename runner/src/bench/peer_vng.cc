@@ -34,8 +34,7 @@ fs::path find_vng() {
 }
 
 std::string vng_hint() {
-  return "no vng in PATH: set VNG=… to the program, for instance in a checkout of virtme-ng (GitHub, "
-         "arighi)";
+  return "no vng in PATH: set VNG=… to the program, for instance in a checkout of virtme-ng (GitHub, arighi)";
 }
 
 bool vng_can_boot(const std::string& config) {
@@ -55,16 +54,14 @@ VngKernel kernel_for_vng(const fs::path& repository, const std::string& flavour)
   out.flavour = kStock;
   if (!kernel_is_built(repository, kStock)) {
     out.missing = fmt::format(
-        "kernel {} has neither 9p nor virtiofs, and kernel stock is not built: run `make "
-        "bench-peers`",
+        "kernel {} has neither 9p nor virtiofs, and kernel stock is not built: run `make bench-peers`",
         flavour);
     return out;
   }
   out.image = debian_image(load_kernel(repository, kStock).release);
   if (::access(out.image.c_str(), R_OK) != 0)
     out.missing = fmt::format(
-        "{}: cannot be read: remove build/kernel/stock and what it links to, and run "
-        "`make bench-peers`",
+        "{}: cannot be read: remove build/kernel/stock and what it links to, and run `make bench-peers`",
         out.image.native());
   return out;
 }

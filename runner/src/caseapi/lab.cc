@@ -267,8 +267,7 @@ Undo Lab::degrade_both_ways(const NodeSet& one, const NodeSet& other, const Link
 void Lab::add_nodes(Node& on, int first, int last) {
   for (int number = first; number <= last; ++number)
     on.sh(fmt::format(
-        "set -e; cd {0}/node; mkdir node{1}; cd node{1}; echo {2} > ipv4_port; echo {3} > ipv4_address; "
-        "echo {1} > num",
+        "set -e; cd {0}/node; mkdir node{1}; cd node{1}; echo {2} > ipv4_port; echo {3} > ipv4_address; echo {1} > num",
         o2cb_script::cluster_dir(topology()), number, o2cb_script::kPort, o2cb_script::address(number)));
 }
 

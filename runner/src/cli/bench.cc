@@ -205,9 +205,9 @@ static int run_bench(const BenchOptions& options, const StopFd& stop) {
 
 int bench_command(Args& args) {
   BenchOptions options;
-  args.add("FIGURES", options.parts,
-           "Only these: boot, reset, scale, clock, recorders, peers (other programs), run (the "
-           "newest stored run)")
+  args.add(
+          "FIGURES", options.parts,
+          "Only these: boot, reset, scale, clock, recorders, peers (other programs), run (the newest stored run)")
       .one_of(bench_parts());
   args.add("--kernel", options.run.flavour, "Kernel flavour").shows_default();
   add_accel_option(args, options.run);

@@ -315,8 +315,7 @@ std::string Bisection::answer_text(const NoisyBisect::Answer& answer) const {
     case Found::fails_everywhere:
       if (good_end_is_hidden(answer))
         return fmt::format(
-            "inconclusive: {} shows it, and the steps towards the good end fail in another way or have no "
-            "verdict",
+            "inconclusive: {} shows it, and the steps towards the good end fail in another way or have no verdict",
             line_->name(patches_at(answer.fails)));
       return fmt::format("fails all along, from {} on", line_->name(patches_at(answer.fails)));
     case Found::place:

@@ -30,10 +30,9 @@ static int run_build(const BuildOptions& options, const StopFd& stop) {
 
 int build_command(Args& args) {
   BuildOptions options;
-  args.add("NAME", options.names,
-           "Kernel (stock, lab, debug, kasan, gcov, FLAVOUR@PART, debian or debian-VERSION) or image "
-           "(default, stack); default: "
-           "what `o2lab run` needs. KERNEL_SRC, SERIES and RELEASE are as for make");
+  args.add(
+      "NAME", options.names,
+      "Kernel (stock, lab, debug, kasan, gcov, FLAVOUR@PART, debian or debian-VERSION) or image (default, stack); default: what `o2lab run` needs. KERNEL_SRC, SERIES and RELEASE are as for make");
   if (!args.parse()) return 0;
   return supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }

@@ -94,24 +94,20 @@ void add_host_options(Args& args, RunOptions& run) {
 void add_run_options(Args& args, RunOptions& run) {
   args.add(
       "--topology", run.topology,
-      "Topology file of lab/ (three-node, …) or a path. kernel-defaults: the kernel's own timeouts; short: "
-      "timeouts of some seconds. Default: kernel-defaults for `run` and `bisect` where idle time is skipped, "
-      "else short");
+      "Topology file of lab/ (three-node, …) or a path. kernel-defaults: the kernel's own timeouts; short: timeouts of some seconds. Default: kernel-defaults for `run` and `bisect` where idle time is skipped, else short");
   args.add("--kernel", run.flavour, kKernelHelp).shows_default();
   add_accel_option(args, run, "auto (KVM where it works, found out by a probe), kvm or tcg");
   add_clock_option(args, run);
-  args.add("--connect", run.connect,
-           "libvirt URI: qemu:///session, qemu:///system; default: embedded driver. `o2lab run` also goes "
-           "to another host: qemu+ssh://[USER@]HOST[:PORT], keys by ssh-agent or ?keyfile=FILE");
+  args.add(
+      "--connect", run.connect,
+      "libvirt URI: qemu:///session, qemu:///system; default: embedded driver. `o2lab run` also goes to another host: qemu+ssh://[USER@]HOST[:PORT], keys by ssh-agent or ?keyfile=FILE");
   add_results_option(args, run.results);
 }
 
 void add_clock_option(Args& args, RunOptions& run) {
   args.add_with<std::string>(
       "--clock", [&run](const std::string& text) { run.clock = pace_from(text); },
-      "The time that nodes, disks, network and judge go by: auto: idle time is skipped, busy time passes as "
-      "on the host; N: N times as fast as the host's; real. Default: auto where nodes run without KVM; "
-      "`o2lab up` has real");
+      "The time that nodes, disks, network and judge go by: auto: idle time is skipped, busy time passes as on the host; N: N times as fast as the host's; real. Default: auto where nodes run without KVM; `o2lab up` has real");
 }
 
 void add_history_option(Args& args, fs::path& results) {
@@ -132,9 +128,9 @@ void add_exec_options(Args& args, ExecOptions& options) {
 }
 
 void add_lab_option(Args& args, std::string& lab) {
-  args.add("--lab", lab,
-           "Which lab, as `o2lab status` names it; default: the only one of this checkout that "
-           "`o2lab up` or --keep has left running");
+  args.add(
+      "--lab", lab,
+      "Which lab, as `o2lab status` names it; default: the only one of this checkout that `o2lab up` or --keep has left running");
 }
 
 }  // namespace o2lab

@@ -43,9 +43,7 @@ void settle(RunOptions& run, CommandLine& line, bool goes_there = false);
 void load_cases();
 
 inline constexpr const char* kKernelHelp =
-    "stock (Debian's kernel with the lab's fixes and membership patches), lab, debug, kasan or gcov; debian "
-    "or debian-7.3 for Debian's unpatched kernel; FLAVOUR@PART has the series up to that part, FLAVOUR@none "
-    "no patch";
+    "stock (Debian's kernel with the lab's fixes and membership patches), lab, debug, kasan or gcov; debian or debian-7.3 for Debian's unpatched kernel; FLAVOUR@PART has the series up to that part, FLAVOUR@none no patch";
 /// --topology, --kernel, --accel, --clock, --connect and --results.
 void add_run_options(Args& args, RunOptions& run);
 void add_accel_option(Args& args, RunOptions& run, const char* help = "auto, kvm or tcg");

@@ -168,8 +168,7 @@ int compare_command(Args& args) {
   add_history_option(args, options.results);
   args.flag("--json", options.json, "Machine-readable");
   args.footer(
-      "Exit: 0 no case fails in the second that never failed in the first, 1 one does, 4 no case is in "
-      "both,\nor there is no new failure but the second did not finish.\n"
+      "Exit: 0 no case fails in the second that never failed in the first, 1 one does, 4 no case is in both,\nor there is no new failure but the second did not finish.\n"
       "The interval is that of Hodges and Lehmann at 95 %; it needs 4 measurements on each side, which\n"
       "`o2lab run --repeat 4 CASE` makes.\n"
       "\n"

@@ -94,8 +94,7 @@ int fault_command(Args& args) {
   FaultRequest& own = options.fault;
   args.add("WHAT", own.what, "See below").required();
   args.add("NODE", options.nodes,
-           "node1, node2, …; of a link fault the node, then its peers "
-           "(default: all others)");
+           "node1, node2, …; of a link fault the node, then its peers (default: all others)");
   add_duration(args, "--by", own.by, "How long a delay is, or by how much the clock is stepped: 50ms, -1h");
   add_duration(args, "--jitter", own.jitter, "Give or take, at random");
   add_duration(args, "--for", own.lasts, "End the fault after this time: 10s");

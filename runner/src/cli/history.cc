@@ -152,10 +152,10 @@ static int run_history(const HistoryOptions& options) {
     return by_key.empty() ? 4 : 0;
   }
   if (by_key.empty()) {
-    fmt::print(stderr,
-               "o2lab: no stored run has such a case: `{} history --import results/*` reads runs made "
-               "before the history was kept\n",
-               typed_program());
+    fmt::print(
+        stderr,
+        "o2lab: no stored run has such a case: `{} history --import results/*` reads runs made before the history was kept\n",
+        typed_program());
     return 4;
   }
   const bool one_case = by_key.begin()->first.name == by_key.rbegin()->first.name;

@@ -186,12 +186,10 @@ int exec_command(Args& args) {
            "Write the exit code of each node to this file, as lines such as `node2 1`");
   add_lab_option(args, options.lab);
   args.footer(
-      "Stdin goes to CMD, and what it prints comes at once. With all, nodes run it side by side, each gets "
-      "the\n"
+      "Stdin goes to CMD, and what it prints comes at once. With all, nodes run it side by side, each gets the\n"
       "same stdin, and each line begins with its node.\n"
       "\n"
-      "Exit: that of CMD, with all the highest; 255 when a node cannot be reached or is gone, or a signal "
-      "ended\n"
+      "Exit: that of CMD, with all the highest; 255 when a node cannot be reached or is gone, or a signal ended\n"
       "CMD; 124 after --timeout.\n"
       "\n"
       "  o2lab exec node1 -- 'cat >/root/test.sh' <test.sh\n"

@@ -49,8 +49,7 @@ constexpr CommandRow kCommands[] = {
      "Deal the cases of a night to shards by how long they have taken, for `o2lab run --plan`"},
     {"merge", merge_command, "Shards and legs of a night as one run directory, and once in the history"},
     {"repro", repro_command,
-     "A reported bug, on the kernel that has it, until it shows; or the case of a bundle, until it fails as "
-     "it did"},
+     "A reported bug, on the kernel that has it, until it shows; or the case of a bundle, until it fails as it did"},
     {"new-case", new_case_command, "Write cases/NAME.cc, a case that runs, to begin from"},
     {"new-bug", new_bug_command, "Make cases/bugs/ID from a template: bug.toml and case.cc"},
     {"report", report_command,
@@ -58,8 +57,7 @@ constexpr CommandRow kCommands[] = {
     {"history", history_command,
      "How a case went over all runs: verdicts, failure rate with its 95 % interval, times"},
     {"compare", compare_command,
-     "Two runs, or sets of runs: new failures, what was mended, and for each interval by how much its median "
-     "moved, with a confidence interval"},
+     "Two runs, or sets of runs: new failures, what was mended, and for each interval by how much its median moved, with a confidence interval"},
     {"morning", morning_command,
      "What a night brought: new failures, what goes on, flakes, slower times, kernel reports; one page"},
 };
@@ -74,8 +72,7 @@ int run_command_line(int argc, char** argv) {
   for (const CommandRow& row : kCommands) helps.emplace_back(row.name, row.help);
   Args args(
       "o2lab boots several QEMU nodes over one shared disk and judges cluster-filesystem kernel work.\n"
-      "Exit: 0 all passed, 1 a case failed, 2 bad usage or input, 3 the host could not carry the run, 4 "
-      "nothing ran.",
+      "Exit: 0 all passed, 1 a case failed, 2 bad usage or input, 3 the host could not carry the run, 4 nothing ran.",
       helps, *words, line);
   for (const CommandRow& row : kCommands)
     if (!words->empty() && words->front() == row.name) return row.run(args);

@@ -114,12 +114,10 @@ int merge_command(Args& args) {
   args.footer(
       "Runs on one kernel and topology are shards of a leg, which may hold a case once: cases that two of\n"
       "them have are named, and nothing is written. A case or a round of --repeat that should be there and\n"
-      "is not is lost: it is named and has the verdict error. The exit code is 1 if a result is lost, a "
-      "part\n"
+      "is not is lost: it is named and has the verdict error. The exit code is 1 if a result is lost, a part\n"
       "did not finish, or a part failed, also by --no-skips or --rate. Parts that are still running can be\n"
       "merged too, and again with those that come late: the history has each case once. Files of cases are\n"
-      "linked into the new directory, or copied from another file system; the parts may be removed "
-      "afterwards.");
+      "linked into the new directory, or copied from another file system; the parts may be removed afterwards.");
   if (!args.parse()) return 0;
   return run_merge(options);
 }

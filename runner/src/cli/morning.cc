@@ -44,13 +44,11 @@ std::vector<StoredRun> runs_asked_for(RunHistory& history, const std::vector<std
 std::string why_nothing_ran(const std::vector<StoredRun>& all, bool night_is_there) {
   if (all.empty() || night_is_there)
     return fmt::format(
-        "nothing ran: no stored run has a case with a verdict: `{0} run` stores its own, `{0} history "
-        "--import results/*` those of another machine; for runs made with --results give the same here",
+        "nothing ran: no stored run has a case with a verdict: `{0} run` stores its own, `{0} history --import results/*` those of another machine; for runs made with --results give the same here",
         typed_program());
   const StoredRun& newest = *std::ranges::max_element(all, {}, &StoredRun::ended_ns);
   return fmt::format(
-      "nothing ran since {}, when run {} ended: was the nightly started? Older runs: --max-age HOURS "
-      "or --night",
+      "nothing ran since {}, when run {} ended: was the nightly started? Older runs: --max-age HOURS or --night",
       wall_time(from_ns(newest.ended_ns - wall_offset_ns())).substr(0, 16) + "Z", newest.id);
 }
 
@@ -114,10 +112,9 @@ static int run_morning(const MorningOptions& options) {
 int morning_command(Args& args) {
   MorningOptions options;
   const Args::Option night =
-      args.add("--night", options.runs,
-               "Run directories, ids of stored runs or patterns of ids; default: what began in the 24 "
-               "hours before "
-               "the newest run ended")
+      args.add(
+              "--night", options.runs,
+              "Run directories, ids of stored runs or patterns of ids; default: what began in the 24 hours before the newest run ended")
           .takes(1, -1);
   args.add("--max-age", options.max_age,
            "Hours since the newest run ended after which no night ran: more for nights that are not daily")
@@ -135,20 +132,15 @@ int morning_command(Args& args) {
   args.flag("--json", options.json, "Machine-readable").excludes(mail);
   args.footer(
       "Runs made with `o2lab run --results DIR` have a history in DIR: `o2lab morning --results DIR`.\n"
-      "Every run is in the history, so this needs no run directory to be kept; the page links to those that "
-      "are.\n"
+      "Every run is in the history, so this needs no run directory to be kept; the page links to those that are.\n"
       "\n"
-      "  new failure    failed tonight and never in the runs before; or failed before now and then, and "
-      "since some\n"
+      "  new failure    failed tonight and never in the runs before; or failed before now and then, and since some\n"
       "                 run so often that no constant rate explains it\n"
       "  flaky          failed and passed in no order that a change gives: its rate, with an interval\n"
-      "  slower         a time of a case (or the whole of it) that moved by a tenth and 0.1 s at least, by a "
-      "rank test\n"
-      "                 that bears how many are looked at. One measurement a night takes 3 to 6 nights to "
-      "tell; a\n"
+      "  slower         a time of a case (or the whole of it) that moved by a tenth and 0.1 s at least, by a rank test\n"
+      "                 that bears how many are looked at. One measurement a night takes 3 to 6 nights to tell; a\n"
       "                 nightly with `o2lab run --repeat 4` tells in one, and only then: later nights\n"
-      "                 have slow ones before them. What moved no more than the other cases is not named: a "
-      "busy host,\n"
+      "                 have slow ones before them. What moved no more than the other cases is not named: a busy host,\n"
       "                 or a kernel that is slower everywhere, is said at the head of the page alone\n"
       "  kernel report  counted once by title and first functions, whichever case, node or run had it\n"
       "  fixed, still failing, failing as expected, did not run: known, and no reason for exit 1\n"

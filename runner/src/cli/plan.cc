@@ -270,16 +270,14 @@ int plan_command(Args& args) {
   args.add("--shards", options.shards, "Hosts that share the night").from(1, 1000).shows_default();
   args.add("--seed", options.run.seed, "Seed of all runs of the night; default: from the clock");
   args.add("--out", options.out, "File to write; default: standard output");
-  args.add("--check", options.plan,
-           "Make none, but say whether this one still holds: exit 0, or 1 when kernels, image or cases "
-           "are others by now, and its night cannot go on")
+  args.add(
+          "--check", options.plan,
+          "Make none, but say whether this one still holds: exit 0, or 1 when kernels, image or cases are others by now, and its night cannot go on")
       .existing_file();
   args.footer(
       "A plan names every case with its shard, so that all hosts go by one partition, a shard that starts\n"
-      "anew has what it had, and `o2lab merge --plan` knows what is lost. The longest cases are dealt "
-      "first,\n"
-      "each to the shard with the least so far; a duration is the median of the last five on the same "
-      "kernel\n"
+      "anew has what it had, and `o2lab merge --plan` knows what is lost. The longest cases are dealt first,\n"
+      "each to the shard with the least so far; a duration is the median of the last five on the same kernel\n"
       "and topology in the history. A case that an earlier leg runs on the same kernel and topology is left\n"
       "out of a later one.\n"
       "\n"

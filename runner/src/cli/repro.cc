@@ -238,15 +238,15 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
 
 int repro_command(Args& args) {
   ReproOptions options;
-  args.add("ID|BUNDLE", options.patterns,
-           "Folders of cases/bugs/ (none: list them); or one bundle.tar.zst of a failed case, or the "
-           "folder it was extracted to");
+  args.add(
+      "ID|BUNDLE", options.patterns,
+      "Folders of cases/bugs/ (none: list them); or one bundle.tar.zst of a failed case, or the folder it was extracted to");
   args.flag("--all", options.all, "Every bug, each on the kernel that has it and the one that has not");
   args.flag("--both", options.both,
             "Also run the kernel that does not have it, in turns with the one that has");
-  args.add("--kernel", options.bug_kernel,
-           "A kernel that bug.toml names; default: the first. In place of stock also debian or debian-7.3, "
-           "Debian's unpatched kernel. With --all: only bugs that name it");
+  args.add(
+      "--kernel", options.bug_kernel,
+      "A kernel that bug.toml names; default: the first. In place of stock also debian or debian-7.3, Debian's unpatched kernel. With --all: only bugs that name it");
   args.add("--repeat", options.bug_runs,
            "Run N times whatever shows, to measure the rate; default: until the bug shows, at most as "
            "often as gives 99 % at the rate that bug.toml expects (3 times at least); so often the other "
@@ -258,13 +258,11 @@ int repro_command(Args& args) {
   args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
   args.footer(
       "cases/bugs/ID/bug.toml says what was reported, how it shows, on which kernel, and by which case;\n"
-      "patches beside it make that kernel (a fix taken back, or a fix). Both kernels share one vmlinux, "
-      "only\n"
+      "patches beside it make that kernel (a fix taken back, or a fix). Both kernels share one vmlinux, only\n"
       "the modules are built: seconds once `make kernel` was.\n"
       "A bundle is what a failed case leaves: it brings program, kernel, image, topology, seed and faults.\n"
       "The program in it runs on this host, with your rights: use only bundles that you trust.\n"
-      "Exit: 0 reproduced (with --both: and the other kernel clean as often as the bug would have shown by), "
-      "1 not,\n"
+      "Exit: 0 reproduced (with --both: and the other kernel clean as often as the bug would have shown by), 1 not,\n"
       "3 too few runs came to a verdict.\n"
       "\n"
       "  o2lab repro                          the bugs there are\n"

@@ -35,25 +35,24 @@ void add_repeat_options(Args& args, RunArguments& options) {
                 "Repeat until a case fails (at most --repeat times, default for ever)")
           .group(group);
   const Args::Option confident =
-      args.add("--until-confident", options.until_confident,
-               "Repeat until the failure rate of every case is known with this probability (0.95, say): "
-               "within --within, or on which side of --rate; with --against, whether the two rates differ "
-               "(at most --repeat times, default for ever)")
+      args.add(
+              "--until-confident", options.until_confident,
+              "Repeat until the failure rate of every case is known with this probability (0.95, say): within --within, or on which side of --rate; with --against, whether the two rates differ (at most --repeat times, default for ever)")
           .from(0.5, 0.999999)
           .excludes(until_fail)
           .group(group);
   const Args::Option within =
-      args.add("--within", options.within,
-               "Half the width of the interval that is narrow enough, or by how much two rates "
-               "may differ and still count as the same; a share: 0.1 is ten points")
+      args.add(
+              "--within", options.within,
+              "Half the width of the interval that is narrow enough, or by how much two rates may differ and still count as the same; a share: 0.1 is ten points")
           .needs(confident)
           .from(0.001, 0.5)
           .shows_default()
           .group(group);
   const Args::Option rate =
-      args.add("--rate", options.rate,
-               "Ask whether the failure rate is below this share (0.05, say) or above. The exit "
-               "code is the answer: 0 below, 1 above or not known")
+      args.add(
+              "--rate", options.rate,
+              "Ask whether the failure rate is below this share (0.05, say) or above. The exit code is the answer: 0 below, 1 above or not known")
           .needs(confident)
           .excludes(within)
           .from(0.0, 1.0)
@@ -76,19 +75,14 @@ void add_repeat_options(Args& args, RunArguments& options) {
       .existing_file()
       .group(group);
   args.footer(
-      "Failure rates are of trials with a verdict: a skip, or a failure of the lab itself (INFRA), is none. "
-      "Shown\n"
+      "Failure rates are of trials with a verdict: a skip, or a failure of the lab itself (INFRA), is none. Shown\n"
       "beside them in brackets is Wilson's interval at 95 %; where the outcome ends the run (--until-fail,\n"
       "--until-confident) the wider confidence sequence.\n"
       "\n"
-      "--until-confident looks after every trial, which an interval made for a fixed number of trials does "
-      "not\n"
-      "bear. It uses a confidence sequence (a mixture of all rates against each rate), and for two kernels "
-      "a\n"
-      "sequential test over the pairs: the probability that either is ever wrong stays below 1 - P however "
-      "often\n"
-      "it is looked at. The price is about twice the trials of a number fixed beforehand: 116 passes show "
-      "that a\n"
+      "--until-confident looks after every trial, which an interval made for a fixed number of trials does not\n"
+      "bear. It uses a confidence sequence (a mixture of all rates against each rate), and for two kernels a\n"
+      "sequential test over the pairs: the probability that either is ever wrong stays below 1 - P however often\n"
+      "it is looked at. The price is about twice the trials of a number fixed beforehand: 116 passes show that a\n"
       "rate is below 5 % with 95 %. Without it, --against goes by Fisher's exact test at the end.\n"
       "\n"
       "  o2lab run Workload.NetworkSplit --repeat 20                          3 of 20 failed, 15 % [5.2-36]\n"
@@ -127,15 +121,14 @@ int run_command(Args& args) {
   args.add("PATTERN", options.patterns, "Names, * and ? allowed, e.g. 'Fencing.*'; default: the selection");
   add_run_options(args, options.run);
   add_stack_options(args, options.stacks, options.file_systems);
-  args.add("--selection", options.selection,
-           "lab-test; all: every case; nightly: every case, with the kernel's default timeouts unless "
-           "--topology says otherwise")
+  args.add(
+          "--selection", options.selection,
+          "lab-test; all: every case; nightly: every case, with the kernel's default timeouts unless --topology says otherwise")
       .one_of({"lab-test", "all", "nightly"})
       .shows_default();
-  args.add("--jobs", options.jobs,
-           "Run N cases side by side, each with nodes of its own, the longest first; auto: as many as this "
-           "host carries. With --keep the first failure stays, cases that run then still end, and no other "
-           "begins")
+  args.add(
+          "--jobs", options.jobs,
+          "Run N cases side by side, each with nodes of its own, the longest first; auto: as many as this host carries. With --keep the first failure stays, cases that run then still end, and no other begins")
       .checked_by(number_or_auto)
       .shows_type("N|auto")
       .shows_default(is_installed() ? "auto" : "1");
@@ -146,15 +139,15 @@ int run_command(Args& args) {
   plan.needs(args.add("--leg", options.leg, "Which leg of that plan").needs(plan));
   for (const char* other : {"PATTERN", "--kernel", "--topology", "--selection", "--stack", "--fs"})
     plan.excludes(args.option(other));
-  args.add("--resume", options.resume,
-           "Go on with an interrupted run (its directory, and nothing beside it): with its arguments, seed "
-           "and shard; cases that have a verdict keep it");
+  args.add(
+      "--resume", options.resume,
+      "Go on with an interrupted run (its directory, and nothing beside it): with its arguments, seed and shard; cases that have a verdict keep it");
   add_repeat_options(args, options);
   add_suite_options(args, options);
   args.option("--suite").excludes(plan);
-  args.add("--seed", options.run.seed,
-           "Seed of everything random; default: from the clock, see run.json. As with GoogleTest's own "
-           "--gtest_repeat each repetition takes the next one: a case's verdict.json has its seed");
+  args.add(
+      "--seed", options.run.seed,
+      "Seed of everything random; default: from the clock, see run.json. As with GoogleTest's own --gtest_repeat each repetition takes the next one: a case's verdict.json has its seed");
   args.add_with<std::string>(
           "--schedule", [&options](const std::string& file) { options.run.schedule = read_schedule(file); },
           "Repeat the faults of this schedule.json, for cases that choose theirs at random")
@@ -163,14 +156,14 @@ int run_command(Args& args) {
            "When such a case fails, try it with fewer faults, at most N times")
       .from(0, 1000)
       .shows_default();
-  args.add("--bundles", options.run.bundles,
-           "At most N failures leave bundle.tar.zst in their folder, which `o2lab repro` runs again "
-           "anywhere; expected ones leave none")
+  args.add(
+          "--bundles", options.run.bundles,
+          "At most N failures leave bundle.tar.zst in their folder, which `o2lab repro` runs again anywhere; expected ones leave none")
       .from(0, 1000)
       .shows_default();
-  args.flag("--fresh", options.run.fresh,
-            "Boot the nodes of every case instead of letting them go on from a checkpoint of a cluster like "
-            "theirs");
+  args.flag(
+      "--fresh", options.run.fresh,
+      "Boot the nodes of every case instead of letting them go on from a checkpoint of a cluster like theirs");
   args.flag("--no-skips", options.no_skips,
             "Exit with 1 if a case was skipped: for CI, which has built what every case needs");
   args.flag("--keep", options.run.keep, "Stay at the first failure, nodes running, until Ctrl-C");

@@ -126,10 +126,9 @@ void select_by_stack(CaseChoice& asked, const std::string& of_run, bool every_ca
 }
 
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems) {
-  args.add("--stack", stacks,
-           "Cluster stack: o2cb, o2cb-user, pacemaker, dlm (corosync and the kernel's DLM), or controld (dlm "
-           "under Pacemaker); for cases also several, with commas. Default: what the topology or each case "
-           "says")
+  args.add(
+          "--stack", stacks,
+          "Cluster stack: o2cb, o2cb-user, pacemaker, dlm (corosync and the kernel's DLM), or controld (dlm under Pacemaker); for cases also several, with commas. Default: what the topology or each case says")
       .with_commas();
   args.add("--fs", file_systems,
            "File system: ocfs2, or on the stack dlm gfs2; for cases also both, with a comma")

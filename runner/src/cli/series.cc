@@ -257,9 +257,9 @@ static void add_series_options(Args& args, SeriesOptions& options) {
            "Series file, or folder that holds one; default: SERIES, else kernel-config/patches/series");
   args.add("--at", options.at, "Only after these parts (\"none\": before the first); may be repeated")
       .repeatable();
-  args.flag("--edges", options.edges,
-            "Only where a case should change, and after the last part: quick, and enough while one patch is "
-            "being worked on");
+  args.flag(
+      "--edges", options.edges,
+      "Only where a case should change, and after the last part: quick, and enough while one patch is being worked on");
   args.add("--jobs", options.jobs, "Run N cases side by side, each with nodes of its own")
       .from(1, 16)
       .shows_default();
@@ -268,21 +268,16 @@ static void add_series_options(Args& args, SeriesOptions& options) {
   args.flag("--json", options.json, "The matrix on stdout; everything else goes to stderr");
   args.footer(
       "The series file groups patches into parts by lines \"# part NAME: TITLE\"; without such lines each\n"
-      "patch is a part. A prefix is the series up to the end of a part; the first one, \"none\", is the "
-      "source\n"
-      "without a patch. For every prefix the modules are built (not the kernel: all prefixes share one), "
-      "put\n"
+      "patch is a part. A prefix is the series up to the end of a part; the first one, \"none\", is the source\n"
+      "without a patch. For every prefix the modules are built (not the kernel: all prefixes share one), put\n"
       "into the running nodes after the ones before are out, and their build ids are compared with what was\n"
       "built; then the case runs. Nodes are booted again only where a case left something in them.\n"
       "\n"
-      "A case declares Part(\"NAME\") when it is meant for that part: it must be red at every prefix "
-      "before,\n"
-      "and green from there on. A case without it must be green everywhere; FromPart(\"NAME\") leaves out "
-      "the\n"
+      "A case declares Part(\"NAME\") when it is meant for that part: it must be red at every prefix before,\n"
+      "and green from there on. A case without it must be green everywhere; FromPart(\"NAME\") leaves out the\n"
       "prefixes that lack what the case needs. Anything else is an error: exit 1.\n"
       "\n"
-      "  o2lab series 'Locking.*'                     all prefixes, a table, index.html with a picture of "
-      "it\n"
+      "  o2lab series 'Locking.*'                     all prefixes, a table, index.html with a picture of it\n"
       "  o2lab series --edges --selection all         every case, only around its part\n"
       "  o2lab series --at none --at 05 'Membership.*'\n"
       "  o2lab series --json | jq '.cases'            {\"Suite.Name\": [\"fail\", \"pass\", ...]}\n"

@@ -25,10 +25,9 @@ fs::path checked_folder(const RunArguments& options) {
 }  // namespace
 
 void add_suite_options(Args& args, RunArguments& options) {
-  const Args::Option suite =
-      args.add("--suite", options.suite,
-               "Run a suite of your own: every node has this folder at the same path, writable, and the "
-               "command behind -- runs there: o2lab run --suite DIR -- ./run-tests -v");
+  const Args::Option suite = args.add(
+      "--suite", options.suite,
+      "Run a suite of your own: every node has this folder at the same path, writable, and the command behind -- runs there: o2lab run --suite DIR -- ./run-tests -v");
   suite.excludes(args.option("--selection"));
   args.add("--on", options.node, "Where that command runs: node1 or all")
       .one_of({"node1", "all"})

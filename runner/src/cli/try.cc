@@ -218,8 +218,7 @@ int try_command(Args& args) {
   add_host_options(args, options.run);
   add_suite_options(args, options);
   args.footer(
-      "Exit: 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could "
-      "not, 4 inconclusive.");
+      "Exit: 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4 inconclusive.");
   if (!args.parse()) return 0;
   if (options.inputs.empty() == options.watch.empty())
     fail(ErrorKind::input, "try: name the patches, or a folder by --watch: see {} try --help",

@@ -248,13 +248,12 @@ static int run_up_once(const UpOptions& given, const StopFd& stop) {
 int up_command(Args& args) {
   UpOptions options;
   args.add("TOPOLOGY", options.run.topology, "Topology file of lab/ or a path").shows_default("three-node");
-  args.add("CMD", options.command,
-           "Command for node1; the lab ends with it, and `o2lab up` with its exit status: o2lab up "
-           "one-node --ready booted -- uname -r");
-  args.add("--ready", options.ready,
-           "How far: booted, configured (or o2cb), heartbeat, mounted; on topologies stack-* also pacemaker, "
-           "or "
-           "managed (it has mounted the volume)")
+  args.add(
+      "CMD", options.command,
+      "Command for node1; the lab ends with it, and `o2lab up` with its exit status: o2lab up one-node --ready booted -- uname -r");
+  args.add(
+          "--ready", options.ready,
+          "How far: booted, configured (or o2cb), heartbeat, mounted; on topologies stack-* also pacemaker, or managed (it has mounted the volume)")
       .one_of({"booted", "configured", "o2cb", "heartbeat", "mounted", "pacemaker", "managed"})
       .shows_default();
   args.add("--mode", options.mode, "Where membership comes from: disk (heartbeat) or user (links)")

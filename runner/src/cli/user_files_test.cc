@@ -151,28 +151,21 @@ std::vector<Reader> readers() {
        "4\n[heartbeat]\ndead_threshold = 4\n[o2net]\nidle_timeout = \"4 s\"\nkeepalive_delay = '1 "
        "s'\nreconnect_delay = '1 s'\n"},
       {"Bug", "cases/bugs/one/bug.toml", bug, "größegot 7",
-       "title = \"größe\"\nsource = ['mail']\ncase = 'UserFile.One'\nkernels = "
-       "[\"stock\"]\n[symptom]\nverdict = "
-       "\"got 7\"\n[bad]\nseries_end = 'none'\n[good]\n[expect]\nrate = 0.5\none_run = \"20 s\"\n"},
+       "title = \"größe\"\nsource = ['mail']\ncase = 'UserFile.One'\nkernels = [\"stock\"]\n[symptom]\nverdict = \"got 7\"\n[bad]\nseries_end = 'none'\n[good]\n[expect]\nrate = 0.5\none_run = \"20 s\"\n"},
       {"Expected", "a.toml", expected, "known",
-       "[[expected]]\ncase = \"A.*\"\nreason = 'r'\nlink = 'l'\nverdict = \"lost 1\"\nsince = '6.1'\nexpires "
-       "= 2999-01-01\n"},
+       "[[expected]]\ncase = \"A.*\"\nreason = 'r'\nlink = 'l'\nverdict = \"lost 1\"\nsince = '6.1'\nexpires = 2999-01-01\n"},
       {"Script", "a.sh", script, "5 größe 2 0",
-       "# Nodes: 5\n# Guards: größe\n# Kernels: node1=stock node3=@none\n# Ready: o2cb\n# Timeout: 20\n# "
-       "Format: -b 1024\nnode1 'echo \"a\"' <<END\n! text\nEND\n"},
+       "# Nodes: 5\n# Guards: größe\n# Kernels: node1=stock node3=@none\n# Ready: o2cb\n# Timeout: 20\n# Format: -b 1024\nnode1 'echo \"a\"' <<END\n! text\nEND\n"},
       {"Schedule", "a.json", schedule, "rounds", json_text(to_json(make_schedule(1, 3, 2)), 1) + "\n"},
       {"Plan", "a.json", plan, "night", "{\"id\": \"night\",\n\"seed\": 1,\n\"shards\": 2,\n\"legs\": []}\n"},
       {"Tap", "out", results, "a=pass;b/c=fail;",
        "ok 1 - a\n    # Subtest: b\n    1..1\n    not ok 1 - c\nnot ok 2 - b\nok 3 d # SKIP no\n1..3\n"},
       {"Prove", "out", results, "=fail",
-       "t/a.t .. ok\nt/b.t .. Failed 1/2 subtests\n\nTest Summary Report\n-------------------\nt/b.t (Wstat: "
-       "0 Tests: 2 Failed: 1)\n  Failed test:  2\nFiles=2, Tests=3,  0 wallclock secs\nResult: FAIL\n"},
+       "t/a.t .. ok\nt/b.t .. Failed 1/2 subtests\n\nTest Summary Report\n-------------------\nt/b.t (Wstat: 0 Tests: 2 Failed: 1)\n  Failed test:  2\nFiles=2, Tests=3,  0 wallclock secs\nResult: FAIL\n"},
       {"Xfstests", "out", results, "generic/001=pass;generic/002=fail;generic/003=skip",
-       "FSTYP         -- ocfs2\n\ngeneric/001 3s ...  4s\ngeneric/002       - output mismatch (see "
-       "002.out.bad)\ngeneric/003       [not run] no\n"},
+       "FSTYP         -- ocfs2\n\ngeneric/001 3s ...  4s\ngeneric/002       - output mismatch (see 002.out.bad)\ngeneric/003       [not run] no\n"},
       {"Junit", "a.xml", results, "a=pass;b=fail;0",
-       "<testsuite tests='2'>\n<testcase name='a' time='1.5'/>\n<testcase name='b' time='2'>\n<failure "
-       "message='no'/>\n</testcase>\n</testsuite>\n"}};
+       "<testsuite tests='2'>\n<testcase name='a' time='1.5'/>\n<testcase name='b' time='2'>\n<failure message='no'/>\n</testcase>\n</testsuite>\n"}};
 }
 
 class UserFile : public testing::TestWithParam<Reader> {

@@ -23,10 +23,10 @@ namespace {
 constexpr std::array kFlavours{"stock", "lab", "debug", "kasan", "gcov"};
 
 [[noreturn]] void refuse_closed(const fs::path& path) {
-  fail(ErrorKind::environment,
-       "{}: Permission denied: another user built it, in a cache that is closed to you: build in a "
-       "checkout of your own, or both with one XDG_CACHE_HOME",
-       path.native());
+  fail(
+      ErrorKind::environment,
+      "{}: Permission denied: another user built it, in a cache that is closed to you: build in a checkout of your own, or both with one XDG_CACHE_HOME",
+      path.native());
 }
 
 /// A path that this user may not read counts as existing; loading it reports the problem.

@@ -60,9 +60,7 @@ ConfigCalls ConfigCalls::failing(int nth) const {
 
 void ConfigCalls::allow_failing() {
   node_->sh(
-      "set -e; cd /sys/kernel/debug; for one in failslab fail_page_alloc; do echo N > $one/ignore-gfp-wait; "
-      "echo 0 > $one/verbose; done; echo 0 > fail_page_alloc/min-order; echo N > "
-      "fail_page_alloc/ignore-gfp-highmem");
+      "set -e; cd /sys/kernel/debug; for one in failslab fail_page_alloc; do echo N > $one/ignore-gfp-wait; echo 0 > $one/verbose; done; echo 0 > fail_page_alloc/min-order; echo N > fail_page_alloc/ignore-gfp-highmem");
 }
 
 std::string ConfigCalls::read(const std::string& file) {

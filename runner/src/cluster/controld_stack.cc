@@ -39,9 +39,9 @@ std::string add_volumes(const ClusterPlan& plan) {
   }
   return stack_config::into(
              "/run/volumes.xml",
-             fmt::format("<configuration><resources>{}</resources><constraints>{}</constraints>"
-                         "</configuration>",
-                         resources, constraints)) +
+             fmt::format(
+                 "<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
+                 resources, constraints)) +
          "cibadmin --modify --allow-create --scope configuration --xml-file /run/volumes.xml";
 }
 

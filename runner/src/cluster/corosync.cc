@@ -72,9 +72,9 @@ void Corosync::keep_logs(const std::vector<std::string>& files) {
 
 NodeSet Corosync::members_of(Node& node) {
   return parse_nodes(
-      node.run("corosync-cmapctl -b runtime.members. | "
-               "sed -n 's/^runtime[.]members[.]\\([0-9]*\\)[.]status .*= joined$/\\1/p' | tr '\\n' ' '",
-               kCommand)
+      node.run(
+              "corosync-cmapctl -b runtime.members. | sed -n 's/^runtime[.]members[.]\\([0-9]*\\)[.]status .*= joined$/\\1/p' | tr '\\n' ' '",
+              kCommand)
           .out);
 }
 

@@ -124,8 +124,7 @@ class DlmStack : public ClusterStack {
 /// off as well.
 std::string dlm_conf(const ClusterPlan& plan) {
   std::string text = fmt::format(
-      "enable_startup_fencing=0\npost_join_delay={}\nprotocol={}\n\ndevice power /usr/sbin/fence_o2lab "
-      "action=off\n",
+      "enable_startup_fencing=0\npost_join_delay={}\nprotocol={}\n\ndevice power /usr/sbin/fence_o2lab action=off\n",
       kPostJoinDelay / 1s, plan.topology.dlm_protocol);
   for (int node = 1; node <= plan.nodes; ++node)
     text += fmt::format("connect power node={0} port=node{0}\n", node);
@@ -234,14 +233,12 @@ std::string dlm_lacks(const ClusterPlan& plan) {
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
     if (config.find(fmt::format("\nCONFIG_{}=", option)) == std::string::npos)
       return fmt::format(
-          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: use --kernel stock, or add it to "
-          "kernel-config/fragments/base.config",
+          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: use --kernel stock, or add it to kernel-config/fragments/base.config",
           kernel.flavour, option, topology.file_system);
   }
   if (const std::string option = foreign_option(topology); !option.empty())
     return fmt::format(
-        "format \"{}\": with {} the volume would not belong to the cluster {} on the stack dlm: "
-        "leave it out",
+        "format \"{}\": with {} the volume would not belong to the cluster {} on the stack dlm: leave it out",
         topology.format, option, topology.cluster);
   return "";
 }
@@ -262,28 +259,27 @@ std::unique_ptr<ClusterStack> make_dlm_stack(const StackParts& parts, Duration f
 }
 
 StackRow dlm_stack() {
-  return {.name = "dlm",
-          .image = "stack",
-          .file_systems = {"ocfs2", "gfs2"},
-          .runs_any_case = true,
-          .port = kDlmPort,
-          .steps = dlm_steps,
-          .make = [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFencing); },
-          .lacks = dlm_lacks,
-          .settings =
-              [](const Topology& topology) {
-                return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,
-                                   spell(topology.token), topology.dlm_protocol);
-              },
-          .views_script = kDlmViews,
-          .lockspaces_script =
-              "cd /sys/kernel/dlm 2>/dev/null || exit 0; "
-              "for d in *; do [ ! -e $d ] || echo $d $(grep -c ^Resource /sys/kernel/debug/dlm/$d); done",
-          .state_script =
-              "ask dlm_tool status -v; ask dlm_tool ls -n; ask corosync-quorumtool -s; ask dlm_tool dump\n"
-              "for d in /sys/kernel/dlm/*; do [ ! -e $d ] || ask dlm_tool plocks ${d##*/}; done\n"
-              "files dlm/*_locks dlm/*_waiters dlm/comms/*/state ocfs2/*/locking_state gfs2/*/glocks "
-              "/var/log/corosync/corosync.log"};
+  return {
+      .name = "dlm",
+      .image = "stack",
+      .file_systems = {"ocfs2", "gfs2"},
+      .runs_any_case = true,
+      .port = kDlmPort,
+      .steps = dlm_steps,
+      .make = [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFencing); },
+      .lacks = dlm_lacks,
+      .settings =
+          [](const Topology& topology) {
+            return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,
+                               spell(topology.token), topology.dlm_protocol);
+          },
+      .views_script = kDlmViews,
+      .lockspaces_script =
+          "cd /sys/kernel/dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^Resource /sys/kernel/debug/dlm/$d); done",
+      .state_script =
+          "ask dlm_tool status -v; ask dlm_tool ls -n; ask corosync-quorumtool -s; ask dlm_tool dump\n"
+          "for d in /sys/kernel/dlm/*; do [ ! -e $d ] || ask dlm_tool plocks ${d##*/}; done\n"
+          "files dlm/*_locks dlm/*_waiters dlm/comms/*/state ocfs2/*/locking_state gfs2/*/glocks /var/log/corosync/corosync.log"};
 }
 
 }  // namespace o2lab

@@ -52,8 +52,7 @@ TEST_F(DlmPlan, SaysWhatIsMissingBeforeANodeBoots) {
 
 TEST_F(DlmPlan, StepsHaveAllThatTheTopologySays) {
   plan_.topology = parse_topology(
-      "[cluster]\nnodes = 3\nname = \"c\"\nstack = \"dlm\"\n[disk]\nfile_system = \"gfs2\"\n[dlm]\ntoken = "
-      "\"3 s\"\n"
+      "[cluster]\nnodes = 3\nname = \"c\"\nstack = \"dlm\"\n[disk]\nfile_system = \"gfs2\"\n[dlm]\ntoken = \"3 s\"\n"
       "protocol = \"sctp\"\n",
       "x.toml");
   for (const char* part :

@@ -70,8 +70,7 @@ namespace {
 
 constexpr const char* kUnload =
     "set -e\n"
-    "for m in ocfs2_dlmfs ocfs2_stack_user ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager "
-    "ocfs2_stackglue; do\n"
+    "for m in ocfs2_dlmfs ocfs2_stack_user ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager ocfs2_stackglue; do\n"
     "  [ ! -d /sys/module/$m ] || modprobe -r $m\n"
     "done\n"
     "for m in /sys/module/ocfs2*; do\n"

@@ -74,10 +74,7 @@ NodeSpec spec_of(const NodePlan& plan) {
   // everything but debug does, as only the console log survives a reset. After a panic the kernel waits three
   // seconds, so that QEMU can be stopped with all of the memory.
   spec.cmdline = fmt::format(
-      "console=ttyS0 loglevel=5 o2lab.loglevel=7 panic=3 unknown_nmi_panic random.trust_cpu=on "
-      "root=/dev/vda rootfstype=erofs "
-      "ro init=/sbin/o2lab-init "
-      "o2lab.node={} o2lab.name={} o2lab.ip={}/24 {}",
+      "console=ttyS0 loglevel=5 o2lab.loglevel=7 panic=3 unknown_nmi_panic random.trust_cpu=on root=/dev/vda rootfstype=erofs ro init=/sbin/o2lab-init o2lab.node={} o2lab.name={} o2lab.ip={}/24 {}",
       plan.number, name, o2cb_script::address(plan.number), kQuickBoot);
   if (plan.accel == Accel::tcg)
     spec.cmdline += fmt::format("{} possible_cpus={}{}", kQuickTcg, plan.vcpus, known_clock(1));

@@ -104,8 +104,7 @@ std::string unconfigure(const Topology& topology) {
       "  rmdir {0}\nfi\n",
       cluster);
   script +=
-      "modprobe --ignore-remove -r ocfs2_dlmfs ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager "
-      "ocfs2_stackglue\n";
+      "modprobe --ignore-remove -r ocfs2_dlmfs ocfs2_stack_o2cb ocfs2 ocfs2_dlm ocfs2_nodemanager ocfs2_stackglue\n";
   return script;
 }
 
@@ -143,8 +142,7 @@ std::string mkfs(const Topology& topology, int volume) {
   // A small journal keeps formatting and replay short; features are the defaults of the tools. Of a repeated
   // option the last one counts.
   return fmt::format(
-      "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack={} --cluster-name={} "
-      "{} {} </dev/null",
+      "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack={} --cluster-name={} {} {} </dev/null",
       topology.slots, volume, stack_of(topology).o2cb ? "o2cb" : "pcmk", topology.cluster, topology.format,
       device(volume));
 }

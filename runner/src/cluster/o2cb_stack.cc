@@ -97,20 +97,20 @@ constexpr const char* kO2cbViews =
 }  // namespace
 
 StackRow o2cb_stack() {
-  return {.name = "o2cb",
-          .o2cb = HeartbeatMode::disk,
-          .runs_any_case = true,
-          .port = o2cb_script::kPort,
-          .steps = o2cb_steps,
-          .make = [](const StackParts& parts) -> std::unique_ptr<ClusterStack> {
-            return std::make_unique<O2cbStack>(parts);
-          },
-          .views_script = kO2cbViews,
-          .lockspaces_script =
-              "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; "
-              "for d in *; do [ ! -e $d ] || echo $d $(grep -c ^NAME: $d/locking_state); done",
-          // Not fs_state: while an unmount hangs, kernels without fixes/0046 hit a NULL pointer in it.
-          .state_script = "files o2dlm/*/* ocfs2/*/locking_state o2net/* o2hb/livenodes"};
+  return {
+      .name = "o2cb",
+      .o2cb = HeartbeatMode::disk,
+      .runs_any_case = true,
+      .port = o2cb_script::kPort,
+      .steps = o2cb_steps,
+      .make = [](const StackParts& parts) -> std::unique_ptr<ClusterStack> {
+        return std::make_unique<O2cbStack>(parts);
+      },
+      .views_script = kO2cbViews,
+      .lockspaces_script =
+          "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^NAME: $d/locking_state); done",
+      // Not fs_state: while an unmount hangs, kernels without fixes/0046 hit a NULL pointer in it.
+      .state_script = "files o2dlm/*/* ocfs2/*/locking_state o2net/* o2hb/livenodes"};
 }
 
 StackRow o2cb_user_stack() {

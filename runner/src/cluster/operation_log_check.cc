@@ -156,9 +156,11 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
     if (op.kind != "count" || !op.ok()) continue;
     const auto [other, added] = by_value.try_emplace(op.version, &op);
     if (!added)
-      out.push_back({Kind::lock_twice, fmt::format("{} and {} both counted to {}: both held the lock, or the "
-                                                   "work of the first was undone",
-                                                   other->second->text(), op.text(), op.version)});
+      out.push_back(
+          {Kind::lock_twice,
+           fmt::format(
+               "{} and {} both counted to {}: both held the lock, or the work of the first was undone",
+               other->second->text(), op.text(), op.version)});
     const HistoryOp*& before = last[{op.node, op.thread}];
     if (before != nullptr && op.version < before->version)
       out.push_back({Kind::lost_write, fmt::format("{} counted to {} after {} had counted to {}", op.text(),
@@ -173,10 +175,11 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
     expected = value + 1;
   }
   if (skipped > unheard)
-    out.push_back({Kind::changed_data,
-                   fmt::format("the counter went up {} times without anybody counting, {} at most may have "
-                               "done so unheard",
-                               skipped, unheard)});
+    out.push_back(
+        {Kind::changed_data,
+         fmt::format(
+             "the counter went up {} times without anybody counting, {} at most may have done so unheard",
+             skipped, unheard)});
   if (by_value.empty()) return;
   const HistoryOp& highest = *by_value.rbegin()->second;
   for (const auto& [reader, state] : states) {
@@ -184,13 +187,12 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
     const int64_t value = found == state.end() ? -1 : found->second;
     if (value < highest.version && (value >= 0 || unheard == 0))
       out.push_back(
-          {Kind::lost_write, fmt::format("the counter is at {} as node{} reads it, but {} had counted "
-                                         "to {}",
+          {Kind::lost_write, fmt::format("the counter is at {} as node{} reads it, but {} had counted to {}",
                                          value, reader, highest.text(), highest.version)});
     if (value > highest.version + unheard)
-      out.push_back({Kind::changed_data, fmt::format("the counter is at {} as node{} reads it, which nobody "
-                                                     "counted to",
-                                                     value, reader)});
+      out.push_back(
+          {Kind::changed_data,
+           fmt::format("the counter is at {} as node{} reads it, which nobody counted to", value, reader)});
   }
 }
 

@@ -88,10 +88,10 @@ TEST(HistoryCheck, AnAcknowledgedWriteThatIsGoneIsNamed) {
   told.write(3, 1, "region-3-1-0", 1).write(3, 2, "region-3-1-0", 2);
   EXPECT_THAT(
       told.check({{"region-3-1-0", 1}}),
-      ElementsAre(HasSubstr("lost acknowledged write: region-3-1-0 has version 1 as node1 reads it, but "
-                            "node3 thread 1 operation 2 (write_buffered region-3-1-0) had made version 2 "
-                            "safe"),
-                  HasSubstr("as node2 reads it")));
+      ElementsAre(
+          HasSubstr(
+              "lost acknowledged write: region-3-1-0 has version 1 as node1 reads it, but node3 thread 1 operation 2 (write_buffered region-3-1-0) had made version 2 safe"),
+          HasSubstr("as node2 reads it")));
   EXPECT_THAT(told.check({}), ElementsAre(HasSubstr("is not there as node1"), HasSubstr("as node2")));
 }
 
@@ -141,8 +141,8 @@ TEST(HistoryCheck, AThreadReadsWhatItWrote) {
   told.read(1, 1, "region-1-1-0", 0).write(1, 2, "region-1-1-0", 1).read(1, 3, "region-1-1-0", 0);
   EXPECT_THAT(
       told.check({{"region-1-1-0", 1}}),
-      ElementsAre("stale read: node1 thread 1 operation 3 (read_direct region-1-1-0) read version 0 where "
-                  "it had written 1"));
+      ElementsAre(
+          "stale read: node1 thread 1 operation 3 (read_direct region-1-1-0) read version 0 where it had written 1"));
 }
 
 TEST(HistoryCheck, TwoWhoCountToTheSameAreNamed) {
@@ -177,9 +177,9 @@ TEST(HistoryCheck, ACounterThatGoesBackIsNamed) {
   told.count(1, 1, 4, 4).count(1, 2, 2, 2);
   EXPECT_THAT(
       told.check({{"counter", 5}}),
-      ElementsAre(HasSubstr("lost acknowledged write: node1 thread 1 operation 2 (count counter) counted to "
-                            "3 after"),
-                  HasSubstr("went up 3 times")));
+      ElementsAre(
+          HasSubstr("lost acknowledged write: node1 thread 1 operation 2 (count counter) counted to 3 after"),
+          HasSubstr("went up 3 times")));
 }
 
 TEST(HistoryCheck, NodesThatReadDifferentThingsAreNamed) {
@@ -197,8 +197,8 @@ TEST(HistoryCheck, WhoLooksMustSeeWhatWasThere) {
       .look(2, 2, "mode-1-1", 1, 1);
   EXPECT_THAT(
       told.check({{"mode-1-1", 2}}),
-      ElementsAre("stale read: node2 thread 1 operation 2 (look mode-1-1) saw version 1 when version 2 was "
-                  "there"))
+      ElementsAre(
+          "stale read: node2 thread 1 operation 2 (look mode-1-1) saw version 1 when version 2 was there"))
       << "it had seen the second";
   EXPECT_THAT(Told().set(1, 1, "size-1-1", 1).look(2, 1, "size-1-1", 0, 1).check({{"size-1-1", 1}}),
               ElementsAre(HasSubstr("saw version 0 when version 1")));
@@ -226,10 +226,10 @@ TEST(HistoryCheck, WhatWasReplacedWithoutALockStaysReplaced) {
   told.race(1, 1, "race_direct", 1, 1).race(2, 1, "race_read", 1, 1).race(2, 2, "race_buffered", 2, 1);
   told.race(1, 2, "race_read", 2, 1).race(1, 3, "race_buffered", 1, 2).race(2, 3, "race_read", 1, 2);
   EXPECT_THAT(told.check(end), IsEmpty());
-  EXPECT_THAT(Told(told).race(2, 4, "race_read", 2, 1).check(end),
-              testing::Contains(
-                  "stale read: node2 thread 1 operation 4 (race_read race-0) read write 1 of node2 thread "
-                  "1, which it had seen replaced"));
+  EXPECT_THAT(
+      Told(told).race(2, 4, "race_read", 2, 1).check(end),
+      testing::Contains(
+          "stale read: node2 thread 1 operation 4 (race_read race-0) read write 1 of node2 thread 1, which it had seen replaced"));
   EXPECT_THAT(
       told.check({{"race-0", (1 * 256 + 2) * 16}}),
       testing::Contains(HasSubstr("lost acknowledged write: race-0 has write 1 of node2 thread 1 as node1")));
@@ -246,9 +246,10 @@ TEST(HistoryCheck, UnderASharedLockCounterAndBoardAreTheSame) {
 TEST(HistoryCheck, AFailedOperationIsNamed) {
   Told told;
   told.write(1, 1, "region-1-1-0", 1, "EIO");
-  EXPECT_THAT(told.check({}),
-              ElementsAre(HasSubstr("failed operation: node1 thread 1 operation 1 (write_buffered "
-                                    "region-1-1-0) ended with EIO")));
+  EXPECT_THAT(
+      told.check({}),
+      ElementsAre(HasSubstr(
+          "failed operation: node1 thread 1 operation 1 (write_buffered region-1-1-0) ended with EIO")));
 }
 
 TEST(History, OtherLinesAreNotTaken) {

@@ -88,10 +88,9 @@ void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryS
       for (const auto& [thread, knowledge] : threads)
         // What a dead node had seen may have been in its memory only.
         if (broken_off.count(thread.first) == 0 && !Knowledge(knowledge).take(write))
-          out.push_back(
-              {Kind::lost_write, fmt::format("{} has {} as node{} reads it, which node{} thread {} had seen "
-                                             "replaced",
-                                             object, write.text(), reader, thread.first, thread.second)});
+          out.push_back({Kind::lost_write,
+                         fmt::format("{} has {} as node{} reads it, which node{} thread {} had seen replaced",
+                                     object, write.text(), reader, thread.first, thread.second)});
     }
 }
 

@@ -57,8 +57,7 @@ std::string pacemaker_files(const std::string& fencing);
 /// With sockets: with shared memory, the default, each connection clears up to 1.6 MB, and every command
 /// opens one.
 inline constexpr const char* kStartPacemaker =
-    "PCMK_ipc_type=socket PCMK_logfile=/var/log/pacemaker/pacemaker.log "
-    "setsid pacemakerd </dev/null >/dev/null 2>&1 &";
+    "PCMK_ipc_type=socket PCMK_logfile=/var/log/pacemaker/pacemaker.log setsid pacemakerd </dev/null >/dev/null 2>&1 &";
 /// A script that adds a resource to a running cluster.
 std::string add_resource(const std::string& xml);
 }  // namespace stack_config

@@ -172,8 +172,7 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"\"4 s\"", "\"1e3 s\"", "is not a time"}, Bad{"\"4 s\"", "\"\"", "is not a time"},
         Bad{"\"4 s\"", "\"11 min\"", "\"11 min\" is out of range 500 ms..10 min"},
         Bad{"\"4 s\"", "\"1 s\"",
-            "x.toml:12: o2net.keepalive_delay: \"1 s\" is not below o2net.idle_timeout (\"1 s\"), which the "
-            "kernel"},
+            "x.toml:12: o2net.keepalive_delay: \"1 s\" is not below o2net.idle_timeout (\"1 s\"), which the kernel"},
         Bad{"[node]", "[node", "x.toml:3: not TOML"},
         Bad{"nodes = 3", "nodes = 3\nnodes = 4", "x.toml:3: not TOML"}));
 
@@ -197,10 +196,8 @@ TEST(TopologyErrors, UnknownNameListsTheKnownOnes) {
     EXPECT_EQ(error.kind(), ErrorKind::input);
     EXPECT_THAT(
         error.what(),
-        HasSubstr("there are dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, "
-                  "rolling-three-node, "
-                  "sixteen-node, stack-five-node, stack-kernel-defaults, stack-three-node, three-node, "
-                  "three-node-idle-first, two-node"));
+        HasSubstr(
+            "there are dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, rolling-three-node, sixteen-node, stack-five-node, stack-kernel-defaults, stack-three-node, three-node, three-node-idle-first, two-node"));
   }
   ::unsetenv("O2LAB_ROOT");
 }

@@ -34,10 +34,10 @@ TEST_F(StackLinesOfThisProgram, AKnownPlaceGetsItsLine) {
       "[   12.5]  ? o2lab_function_with_lines+0x2/0x800\n"
       "[   12.6] RIP: 0010:o2lab_function_with_lines+0x0/0x800\n");
   EXPECT_THAT(
-      out, MatchesRegex(
-               "\\[   12.5\\]  \\? o2lab_function_with_lines\\+0x2/0x800 \\(.*stack_lines_test.cc:1[0-9]\\)\n"
-               "\\[   12.6\\] RIP: 0010:o2lab_function_with_lines\\+0x0/0x800 "
-               "\\(.*stack_lines_test.cc:1[0-9]\\)\n"));
+      out,
+      MatchesRegex(
+          "\\[   12.5\\]  \\? o2lab_function_with_lines\\+0x2/0x800 \\(.*stack_lines_test.cc:1[0-9]\\)\n"
+          "\\[   12.6\\] RIP: 0010:o2lab_function_with_lines\\+0x0/0x800 \\(.*stack_lines_test.cc:1[0-9]\\)\n"));
 }
 
 TEST_F(StackLinesOfThisProgram, WhatIsNotKnownStaysAsItIs) {

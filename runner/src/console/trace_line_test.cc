@@ -8,8 +8,7 @@ namespace trace_line_test {
 
 TEST(TraceLine, GivesEventTimeAndFields) {
   const auto line = parse_trace_line(
-      "  o2hb-5F3A-211     [000] .....    42.123456: o2hb_node_event: region=5F3A node=3 event=down "
-      "class=region");
+      "  o2hb-5F3A-211     [000] .....    42.123456: o2hb_node_event: region=5F3A node=3 event=down class=region");
   ASSERT_TRUE(line);
   EXPECT_DOUBLE_EQ(line->guest_seconds, 42.123456);
   EXPECT_EQ(line->event, "o2hb_node_event");

@@ -55,17 +55,17 @@ void reboot(Node& node, EventLog& events) {
 
 void take_memory(Node& node, int left_mib, EventLog& events) {
   // The kernel cannot reclaim a tmpfs, as nodes have no swap.
-  node.sh(fmt::format(
-              "set -e\n"
-              "mkdir -p {0}\n"
-              "mount -t tmpfs -o size=100% none {0}\n"
-              "there=$(awk '/^MemAvailable/ {{ print int($2 / 1024) }}' /proc/meminfo)\n"
-              "head -c $((there - {1}))M /dev/zero >{0}/taken\n"
-              // The OOM killer may take the program that wants memory, but not the shell that restarts it.
-              "setsid sh -c 'echo $$ >{0}/pid; echo -1000 >/proc/self/oom_score_adj; while :; do "
-              "(echo 0 >/proc/self/oom_score_adj; exec tail /dev/zero); done' </dev/null >/dev/null 2>&1 &",
-              kTaken, left_mib),
-          120s);
+  node.sh(
+      fmt::format(
+          "set -e\n"
+          "mkdir -p {0}\n"
+          "mount -t tmpfs -o size=100% none {0}\n"
+          "there=$(awk '/^MemAvailable/ {{ print int($2 / 1024) }}' /proc/meminfo)\n"
+          "head -c $((there - {1}))M /dev/zero >{0}/taken\n"
+          // The OOM killer may take the program that wants memory, but not the shell that restarts it.
+          "setsid sh -c 'echo $$ >{0}/pid; echo -1000 >/proc/self/oom_score_adj; while :; do (echo 0 >/proc/self/oom_score_adj; exec tail /dev/zero); done' </dev/null >/dev/null 2>&1 &",
+          kTaken, left_mib),
+      120s);
   events.add(node.number(), "fault", "memory_taken", {{"left_mib", left_mib}});
 }
 

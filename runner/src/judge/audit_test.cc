@@ -142,8 +142,7 @@ TEST(Audit, IgnoresOnlyLeaksOfRefusedLockResources) {
   EXPECT_EQ(leaks_of_cluster_modules(piece + piece + piece + piece, 1), piece + piece + piece + piece);
   const auto line = [](const char* name, int master) {
     return fmt::format(
-        "[    9.5] (kworker/u2:1,33,0):dlm_mig_lockres_handler:1372 ERROR: Domain A1 not joined! lockres {}, "
-        "master {}\r\n",
+        "[    9.5] (kworker/u2:1,33,0):dlm_mig_lockres_handler:1372 ERROR: Domain A1 not joined! lockres {}, master {}\r\n",
         name, master);
   };
   const auto refused =
@@ -202,9 +201,10 @@ TEST(LateAudit, SkipsIfNoTimeIsLeft) {
 }
 
 TEST(LateAudit, IgnoresOrphansAfterACrash) {
-  EXPECT_EQ(damage_in("Pass 4a: Checking for orphaned inodes\n[INODE_ORPHANED] Inode 66 was found in the "
-                      "orphan directory. Delete its contents and unlink it? n\n"),
-            "");
+  EXPECT_EQ(
+      damage_in(
+          "Pass 4a: Checking for orphaned inodes\n[INODE_ORPHANED] Inode 66 was found in the orphan directory. Delete its contents and unlink it? n\n"),
+      "");
   EXPECT_EQ(damage_in("Pass 0a\n[CHAIN_BITS] Chain 3 has 5 bits\nAll\n"),
             "[CHAIN_BITS] Chain 3 has 5 bits\n");
 }
@@ -216,13 +216,10 @@ TEST(LateAudit, IgnoresOnlyNormalComplaints) {
       "\t141             -rw-r--r--   1     0     0           24576 22-Dec-2026 04:23 aquota.user:0001\n");
   const std::string index = "[DX_TREE_MISSING] Directory 130 is missing index. Rebuild? n\n";
   const std::string size =
-      "[INODE_SPARSE_SIZE] Inode 141 has a size of 24576 but has 64 blocks of actual data. Correct the file "
-      "size? n\n";
+      "[INODE_SPARSE_SIZE] Inode 141 has a size of 24576 but has 64 blocks of actual data. Correct the file size? n\n";
   const auto start = [](int claimed, int first) {
     return fmt::format(
-        "[XATTR_FREE_START_INVALID] Extended attribute in bucket #523 claims to have free space start at {} "
-        ", but "
-        "fsck believes it is {}, Fix the value of free start? n\n",
+        "[XATTR_FREE_START_INVALID] Extended attribute in bucket #523 claims to have free space start at {} , but fsck believes it is {}, Fix the value of free start? n\n",
         claimed, first);
   };
   EXPECT_EQ(damage_in(index + size + start(3000, 4000), files), "");

@@ -104,8 +104,7 @@ void find_unlogged_evictions(const std::vector<Event>& timeline, AuditResult& re
           !omits_removal(timeline, event, line->lockspace, death))
         continue;
       result.findings.push_back(fmt::format(
-          "node{0} recovered the lockspace {1} after the death of node{2} without logging \"remove member "
-          "{2}\", so the order of fence and recovery cannot be checked",
+          "node{0} recovered the lockspace {1} after the death of node{2} without logging \"remove member {2}\", so the order of fence and recovery cannot be checked",
           event.node, line->lockspace, death.node));
       result.wrong_since.push_back(event.at);
       result.finding_nodes.push_back({death.node, event.node});

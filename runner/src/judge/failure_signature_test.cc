@@ -121,11 +121,10 @@ TEST(ReportFingerprint, SameReportOnAnotherNodeAndAtAnotherTime) {
              "[    1.123456][  T12]  worker_thread+0x12/0x34\n[    1.123456][  T12]  kthread+0x1/0x2\n");
   EXPECT_THAT(fingerprint_of(one).frames, ElementsAre("o2net_y", "process_one_work", "worker_thread"));
   EXPECT_EQ(fingerprint_of(one).trace(), "o2net_y < process_one_work < worker_thread");
-  CaseKernelReport other =
-      report("WARNING in o2net_x",
-             "<4>[   99.654321][ T7712]  o2net_y+0x99/0x34 [ocfs2_nodemanager]\n"
-             "<4>[   99.654321][ T7712]  process_one_work+0x99/0x34\n<4>[   99.654321][ T7712]  "
-             "worker_thread+0x99/0x34\n");
+  CaseKernelReport other = report(
+      "WARNING in o2net_x",
+      "<4>[   99.654321][ T7712]  o2net_y+0x99/0x34 [ocfs2_nodemanager]\n"
+      "<4>[   99.654321][ T7712]  process_one_work+0x99/0x34\n<4>[   99.654321][ T7712]  worker_thread+0x99/0x34\n");
   other.node = 3;
   EXPECT_EQ(fingerprint_of(one), fingerprint_of(other));
 }

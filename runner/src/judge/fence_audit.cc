@@ -116,9 +116,7 @@ std::string describe(const Recovery& recovery, const std::vector<const DiskReque
       });
   const DiskRequest& first = first_finished(late);
   return fmt::format(
-      "node{} wrote to shared{} after node{} had begun to recover it: {} writes, {} of them heartbeat "
-      "blocks; "
-      "the first reached the disk {} later, {} bytes at byte {}, requested {} {} that",
+      "node{} wrote to shared{} after node{} had begun to recover it: {} writes, {} of them heartbeat blocks; the first reached the disk {} later, {} bytes at byte {}, requested {} {} that",
       recovery.dead, recovery.volume, recovery.survivor, late.size(), heartbeats,
       human(*first.finished - recovery.at), first.length, first.offset,
       human(first.at < recovery.at ? recovery.at - first.at : first.at - recovery.at),

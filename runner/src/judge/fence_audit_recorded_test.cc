@@ -56,9 +56,8 @@ AuditResult audit(const std::string& end) {
 TEST(FenceAuditRecorded, FindsLateWrite) {
   EXPECT_THAT(
       audit(kItIsLetGo).findings,
-      testing::ElementsAre("node3 wrote to shared0 after node2 had begun to recover it: 1 writes, 0 of "
-                           "them heartbeat blocks; the first reached the disk 8.27 s later, 4096 bytes "
-                           "at byte 10711040, requested 8.18 s before that"));
+      testing::ElementsAre(
+          "node3 wrote to shared0 after node2 had begun to recover it: 1 writes, 0 of them heartbeat blocks; the first reached the disk 8.27 s later, 4096 bytes at byte 10711040, requested 8.18 s before that"));
 }
 
 TEST(FenceAuditRecorded, IgnoresLostAndFailedWrite) {

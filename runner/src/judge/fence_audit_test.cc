@@ -83,10 +83,10 @@ TEST(FenceAudit, FindsWriteReleasedAfterTheRecovery) {
   const auto timeline = booted().gone(3, 10).sees(1, 3, "down", 18).replay(1, 3, 19, 20);
   const AuditResult result = audit(timeline, {write(5, 5.01), write(9.5, 25)});
   EXPECT_EQ(result.outcome, AuditResult::Outcome::fail);
-  EXPECT_THAT(result.findings,
-              ElementsAre("node3 wrote to shared0 after node1 had begun to recover it: 1 writes, 0 of them "
-                          "heartbeat blocks; the first reached the disk 7.00 s later, 4096 bytes at byte "
-                          "1048576, requested 8.50 s before that"));
+  EXPECT_THAT(
+      result.findings,
+      ElementsAre(
+          "node3 wrote to shared0 after node1 had begun to recover it: 1 writes, 0 of them heartbeat blocks; the first reached the disk 7.00 s later, 4096 bytes at byte 1048576, requested 8.50 s before that"));
   EXPECT_THAT(result.wrong_since, ElementsAre(at(25)));
 }
 
@@ -121,9 +121,10 @@ TEST(FenceAudit, FindsWritesOfANodeRecoveredWhileRunning) {
   beat.length = 512;
   const AuditResult result =
       audit_writes_after_fence(timeline.events, {{{3, 0}, {beat, write(30, 30)}}}, {{0, region}});
-  EXPECT_THAT(result.findings, ElementsAre(HasSubstr("2 writes, 1 of them heartbeat blocks; the first "
-                                                     "reached the disk 510 ms later, 512 bytes at byte "
-                                                     "1536, requested 500 ms after that")));
+  EXPECT_THAT(
+      result.findings,
+      ElementsAre(HasSubstr(
+          "2 writes, 1 of them heartbeat blocks; the first reached the disk 510 ms later, 512 bytes at byte 1536, requested 500 ms after that")));
 }
 
 TEST(FenceAudit, AcceptsWritesOfTheNextIncarnation) {

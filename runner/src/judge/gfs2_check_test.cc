@@ -40,8 +40,7 @@ TEST(Gfs2Check, NothingExplainsOtherDamage) {
 
 TEST(Gfs2Check, TellsWrongSumsFromAnythingBesideThem) {
   const std::string sums =
-      "The statfs file is wrong:\nCurrent statfs values:\nblocks:  131032 (0x1ffd8)\nfree:    111799 "
-      "(0x1b4b7)\n"
+      "The statfs file is wrong:\nCurrent statfs values:\nblocks:  131032 (0x1ffd8)\nfree:    111799 (0x1b4b7)\n"
       "dinodes: 278 (0x116)\nThe statfs file was not fixed.\n";
   EXPECT_EQ(gfs2_faults_in(sums, false).damage, "");
   EXPECT_EQ(gfs2_faults_in(sums, false).left_by_death, "the statfs file is wrong");
@@ -52,11 +51,9 @@ TEST(Gfs2Check, TellsWrongSumsFromAnythingBesideThem) {
 TEST(Gfs2Check, AnInodeThatWasNeverWrittenExplainsItsOwnBlockOnly) {
   const std::string unwritten =
       "Found invalid inode at block 18805 (0x4975)\nBlock 18805 (0x4975) was 'inode', should be free.\n"
-      "The bitmap inconsistency was ignored.\nBlock 18805 (0x4975) bitmap says 3 (inode) but FSCK saw 0 "
-      "(free)\n"
+      "The bitmap inconsistency was ignored.\nBlock 18805 (0x4975) bitmap says 3 (inode) but FSCK saw 0 (free)\n"
       "Bitmap at block 18805 (0x4975) left inconsistent\n"
-      "RG #16473 (0x4059) Inode count inconsistent: is 84 should be 83\nResource group counts left "
-      "inconsistent\n";
+      "RG #16473 (0x4059) Inode count inconsistent: is 84 should be 83\nResource group counts left inconsistent\n";
   EXPECT_EQ(gfs2_faults_in(unwritten, false).damage, "");
   EXPECT_EQ(gfs2_faults_in(unwritten, false).left_by_death,
             "block 18805 is marked as an inode and holds none");

@@ -105,8 +105,7 @@ std::string ClusterSettings::text() const {
   if (!other_stack.empty())
     return fmt::format("{}, {} node{}, {}", topology, nodes, nodes == 1 ? "" : "s", other_stack);
   return fmt::format(
-      "{}, {} node{}, {} mode, dead after {} samples of {} s, o2net idle {} s, keepalive {} s, reconnect {} "
-      "s",
+      "{}, {} node{}, {} mode, dead after {} samples of {} s, o2net idle {} s, keepalive {} s, reconnect {} s",
       topology, nodes, nodes == 1 ? "" : "s", mode, dead_threshold, to_seconds(heartbeat_period),
       to_seconds(idle_timeout), to_seconds(keepalive_delay), to_seconds(reconnect_delay));
 }

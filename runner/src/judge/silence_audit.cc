@@ -255,17 +255,15 @@ AuditResult audit_silence(const std::vector<Event>& timeline, const DiskRecord& 
           down.observer, down.node, down.region, when, last, to_seconds(best->least)));
     } else if (best->what == DownVerdict::What::too_late) {
       result.wrong_since.push_back(down.at);
-      result.findings.push_back(
-          fmt::format("node{} declared node{} down in region {} at {}, too late: {}, and since then it had "
-                      "read the block {} times, where {} are enough",
-                      down.observer, down.node, down.region, when, last, best->reads_seen, best->enough));
+      result.findings.push_back(fmt::format(
+          "node{} declared node{} down in region {} at {}, too late: {}, and since then it had read the block {} times, where {} are enough",
+          down.observer, down.node, down.region, when, last, best->reads_seen, best->enough));
     } else if (best->what == DownVerdict::What::silent &&
                !excused(timeline, spans, down.node, best->last, down.at)) {
       result.wrong_since.push_back(best->last);
-      result.findings.push_back(
-          fmt::format("node{} wrote no heartbeat for {:.3f} s although no fault was in force, until node{} "
-                      "declared it down in region {} at {}",
-                      down.node, to_seconds(best->silent), down.observer, down.region, when));
+      result.findings.push_back(fmt::format(
+          "node{} wrote no heartbeat for {:.3f} s although no fault was in force, until node{} declared it down in region {} at {}",
+          down.node, to_seconds(best->silent), down.observer, down.region, when));
     }
   }
   result.looked_at = fmt::format("{} down events in {} regions", judged, disks.size());

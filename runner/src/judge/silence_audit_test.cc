@@ -89,9 +89,10 @@ TEST(SilenceAudit, AcceptsDownOfADeadNode) {
 }
 
 TEST(SilenceAudit, FindsDownOfARunningNode) {
-  EXPECT_THAT(Lab().beats(2, 30).looks(2.5, 31).down(20.502).audit().findings,
-              ElementsAre("node1 declared node2 down in region A at 20.502 s into the case, too early: its "
-                          "last heartbeat had reached the disk 0.501 s before, and 5.998 s are allowed"));
+  EXPECT_THAT(
+      Lab().beats(2, 30).looks(2.5, 31).down(20.502).audit().findings,
+      ElementsAre(
+          "node1 declared node2 down in region A at 20.502 s into the case, too early: its last heartbeat had reached the disk 0.501 s before, and 5.998 s are allowed"));
   EXPECT_THAT(Lab().beats(2, 10).looks(2.5, 15).event(11, 2, "lab", "gone").down(14.502).audit().findings,
               ElementsAre(HasSubstr("its last heartbeat had reached the disk 4.501 s before")))
       << "the node is dead, but this was not yet certain";
@@ -102,10 +103,10 @@ TEST(SilenceAudit, FindsLateDown) {
     return Lab().beats(2, 10).looks(2.5, 40).event(11, 2, "lab", "gone").down(t).audit().findings;
   };
   EXPECT_THAT(down_at(20.502), IsEmpty()) << "the sixth read since its last heartbeat";
-  EXPECT_THAT(down_at(22.502),
-              ElementsAre("node1 declared node2 down in region A at 22.502 s into the case, too late: its "
-                          "last heartbeat had reached the disk 12.501 s before, and since then it had read "
-                          "the block 7 times, where 6 are enough"));
+  EXPECT_THAT(
+      down_at(22.502),
+      ElementsAre(
+          "node1 declared node2 down in region A at 22.502 s into the case, too late: its last heartbeat had reached the disk 12.501 s before, and since then it had read the block 7 times, where 6 are enough"));
 }
 
 TEST(SilenceAudit, AcceptsObserverThatReadsRarely) {

@@ -113,16 +113,14 @@ class AnswerWriter {
         return no_difference();
       case PatchVerdict::not_run:
         return out_.say(fmt::format(
-            "No case ran a line that {} changes{}. So this shows only that it compiles, and that {} "
-            "end{} as without it.",
+            "No case ran a line that {} changes{}. So this shows only that it compiles, and that {} end{} as without it.",
             it(), std::ranges::all_of(answer_.lines, &LineRun::measured) ? "" : ", as far as probes can tell",
             so_many(found_.compared.size(), "case"), found_.compared.size() == 1 ? "s" : ""));
       case PatchVerdict::no_change:
         return out_.say("It changes no code. Nothing was run.");
       case PatchVerdict::same_kernel:
         return out_.say(
-            "No case ran it: the base does not compile this change, or makes the same code of it. Kernel and "
-            "modules are the same with and without.");
+            "No case ran it: the base does not compile this change, or makes the same code of it. Kernel and modules are the same with and without.");
       case PatchVerdict::in_already:
         return out_.say("It is in the base already. Nothing was run.");
       case PatchVerdict::does_not_apply:
@@ -136,16 +134,14 @@ class AnswerWriter {
         out_.say("It does not compile:");
         return quote(answer_.compile_error);
       case PatchVerdict::needs_whole_kernel:
-        out_.say(
-            fmt::format("Inconclusive: it needs a whole kernel. The first takes about {} minutes to compile "
-                        "on this host; --whole does that. It changes:",
-                        (kWholeKernelCpuMinutes + answer_.cpus - 1) / answer_.cpus));
+        out_.say(fmt::format(
+            "Inconclusive: it needs a whole kernel. The first takes about {} minutes to compile on this host; --whole does that. It changes:",
+            (kWholeKernelCpuMinutes + answer_.cpus - 1) / answer_.cpus));
         return list("", fit.outside);
       case PatchVerdict::held_back:
-        return out_.say(
-            fmt::format("Not tried: it changes {}, whose commands would run on this host. Read it, then "
-                        "try it by hand.",
-                        answer_.held_back));
+        return out_.say(fmt::format(
+            "Not tried: it changes {}, whose commands would run on this host. Read it, then try it by hand.",
+            answer_.held_back));
       case PatchVerdict::host_failed:
         out_.say("No verdict: this host could not run all cases:");
         return quote(answer_.stopped.empty() ? unjudged_words() : answer_.stopped);

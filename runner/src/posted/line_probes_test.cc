@@ -81,9 +81,9 @@ TEST(LineProbes, PlacesComeFromTheLineTable) {
 
 TEST(LineProbes, InitCodeGetsNoProbe) {
   const TemporaryDir dir(fs::temp_directory_path());
-  write_file(dir.path() / "a.c",
-             "__attribute__((section(\".init.text\"))) int start(int x) { return x + 1; }\nint work(int x) { "
-             "return x + 2; }\n");
+  write_file(
+      dir.path() / "a.c",
+      "__attribute__((section(\".init.text\"))) int start(int x) { return x + 1; }\nint work(int x) { return x + 2; }\n");
   const RunOutput gcc = run_program({"gcc", "-O2", "-g", "-c", dir.path() / "a.c", "-o", dir.path() / "x.ko"},
                                     Deadline::of_host(60s));
   ASSERT_TRUE(gcc.status.ok()) << gcc.out;

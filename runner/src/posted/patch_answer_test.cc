@@ -37,8 +37,8 @@ Difference differs(Difference::State state, int64_t failed) {
   out.failure.messages = {
       {.text = "node1 said so",
        .kind = FindingKind::kernel_report,
-       .seen = "OCFS2: ERROR (device sda): ocfs2_block_group_clear_bits: Group descriptor # 32 has "
-               "bit count 32256 but claims 33222 are freed."}};
+       .seen =
+           "OCFS2: ERROR (device sda): ocfs2_block_group_clear_bits: Group descriptor # 32 has bit count 32256 but claims 33222 are freed."}};
   out.finding = out.failure.messages.front();
   out.tally.paired = {FailureRate{5, 0}, FailureRate{5, failed}};
   out.tally.all = {FailureRate{6, 0}, FailureRate{6, failed + 1}};

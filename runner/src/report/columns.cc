@@ -24,8 +24,7 @@ constexpr Column kColumns[] = {
     {"Family", "", false, [](const CaseResult& c) { return c.family; }},
     {"Nodes", "", true, [](const CaseResult& c) { return std::to_string(c.nodes); }},
     {"Lab time",
-     "by the clock of the nodes, which may skip idle time; all times on this page are lab time unless they "
-     "say otherwise",
+     "by the clock of the nodes, which may skip idle time; all times on this page are lab time unless they say otherwise",
      true, [](const CaseResult& c) { return time_taken(c, c.duration()); }},
     {"Real time", "how long the host took, with earlier attempts", true,
      [](const CaseResult& c) { return c.host_time == Duration::zero() ? "" : time_taken(c, c.host_time); }},

@@ -65,8 +65,7 @@ std::string spread_html(const Row& row, const std::string& timeouts, const std::
   const double scale = (spread_width - 20) / std::max(most, 1e-6);
   const double q1 = quantile(values, 0.25), middle = median(values), q3 = quantile(values, 0.75);
   std::string out = fmt::format(
-      "<tr><td><b>{}</b>{}<br><span class=\"soft\">{}</span></td><td><svg class=\"spread\" viewBox=\"-6 0 {} "
-      "{}\" width=\"{}\" height=\"{}\" role=\"img\" aria-label=\"{}\">",
+      "<tr><td><b>{}</b>{}<br><span class=\"soft\">{}</span></td><td><svg class=\"spread\" viewBox=\"-6 0 {} {}\" width=\"{}\" height=\"{}\" role=\"img\" aria-label=\"{}\">",
       row.title, timeouts.empty() ? "" : " " + html(timeouts), row.text, spread_width, spread_height,
       spread_width, spread_height, row.title);
   out += fmt::format(R"(<rect class="rail" x="0" y="32" width="{:.0f}" height="1"/>)", spread_width - 20);
@@ -100,13 +99,9 @@ std::string distributions_html(const std::vector<Timing>& now, const std::vector
       out += spread_html(row, timeouts, times, before[timeouts]);
   }
   if (out.empty()) return "";
-  return "<h2>How long it took</h2><div class=\"scroll\"><table "
-         "class=\"spreads\"><tr><th>What</th><th></th><th "
-         "class=\"num\">Times</th><th class=\"num\">Median</th><th class=\"num\">Middle half</th><th "
-         "class=\"num\">Earlier median</th></tr>\n" +
+  return "<h2>How long it took</h2><div class=\"scroll\"><table class=\"spreads\"><tr><th>What</th><th></th><th class=\"num\">Times</th><th class=\"num\">Median</th><th class=\"num\">Middle half</th><th class=\"num\">Earlier median</th></tr>\n" +
          out +
-         "</table></div><p class=\"soft\">One row for each set of timeouts, on its own scale. The allowed "
-         "times are in the section of each case. Faint: the same cases in earlier runs.</p>\n";
+         "</table></div><p class=\"soft\">One row for each set of timeouts, on its own scale. The allowed times are in the section of each case. Faint: the same cases in earlier runs.</p>\n";
 }
 
 }  // namespace o2lab

@@ -56,8 +56,7 @@ RunResult example_run() {
   run.wall_offset = 1'795'362'603'123'000'000 - to_ns(start);
   run.duration = 164s;
   run.command =
-      "o2lab run --topology three-node --kernel lab --accel tcg --seed 18446744073709551615 'Fencing.*' "
-      "'Heartbeat.*'";
+      "o2lab run --topology three-node --kernel lab --accel tcg --seed 18446744073709551615 'Fencing.*' 'Heartbeat.*'";
   run.seed = 18'446'744'073'709'551'615U;
   run.host = {
       {"name", "build7"}, {"cpus", "2"}, {"os", "Debian 12"}, {"qemu", "7.2.17"}, {"libvirt", "9.0.0"}};
@@ -92,10 +91,10 @@ RunResult example_run() {
       "A node that cannot be seen any more stops writing before the others replay its journal.", 33, 58);
   fence.verdict = Verdict::fail;
   fence.failure = FailureClass::kernel;
-  fence.messages = {{"node 1: WARNING: inconsistent lock state (while: waiting for node2 to fence)\n  "
-                     "<b>&amp; raw</b> \x01\x1b[31mred\x1b[0m",
-                     "cases/fencing.cc", 31},
-                    {"node2: no fence seen", "cases/fencing.cc", 33}};
+  fence.messages = {
+      {"node 1: WARNING: inconsistent lock state (while: waiting for node2 to fence)\n  <b>&amp; raw</b> \x01\x1b[31mred\x1b[0m",
+       "cases/fencing.cc", 31},
+      {"node2: no fence seen", "cases/fencing.cc", 33}};
   fence.kernel_reports = {{1, at(43.7), "lockdep", "WARNING: inconsistent lock state", lockdep_text},
                           {3, at(43.9), "lockdep", "WARNING: inconsistent lock state", lockdep_text}};
   fence.intervals = {make_interval("node2: disk path hung to reset", 6'420ms, 4s, 6'650ms),

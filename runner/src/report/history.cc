@@ -119,8 +119,7 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
   if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time)) upgrade(db_, kSchemaWithHostTime);
   Statement add_case = db_.prepare(
-      "INSERT OR IGNORE INTO cases(run, name, folder, flavour, verdict, class, reason, duration_ns, "
-      "attempts, expected) VALUES(?,?,?,?,?,?,?,?,?,?)");
+      "INSERT OR IGNORE INTO cases(run, name, folder, flavour, verdict, class, reason, duration_ns, attempts, expected) VALUES(?,?,?,?,?,?,?,?,?,?)");
   Statement add_report = db_.prepare("INSERT INTO reports VALUES(?,?,?,?,?)");
   Statement add_interval = db_.prepare("INSERT INTO intervals VALUES(?,?,?,?,?,?)");
   Statement add_time = db_.prepare("INSERT INTO times VALUES(?,?,?)");
@@ -175,9 +174,7 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
     Transaction all(db_);
     const std::string below = (fs::weakly_canonical(folder) / "").native();
     db_.prepare(
-           "INSERT INTO main.runs SELECT * FROM other.runs WHERE substr(dir, 1, length(?1)) = ?1 AND NOT "
-           "EXISTS "
-           "(SELECT 1 FROM main.runs)")
+           "INSERT INTO main.runs SELECT * FROM other.runs WHERE substr(dir, 1, length(?1)) = ?1 AND NOT EXISTS (SELECT 1 FROM main.runs)")
         .bind(below)
         .run();
     if (db_.changes() > 0) {
@@ -196,11 +193,9 @@ void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
 std::map<std::string, Duration> RunHistory::durations(const std::string& flavour,
                                                       const std::string& topology) {
   constexpr size_t most = 5;
-  Statement found = db_.prepare(
-      fmt::format("SELECT c.name, coalesce({}, c.duration_ns) FROM cases c JOIN runs r ON c.run = r.id "
-                  "WHERE c.verdict IN ('pass', 'fail') "
-                  "AND c.flavour = ? AND r.topology = ? ORDER BY r.started_ns DESC",
-                  schema_of(db_) >= kSchemaWithHostTime ? "c.host_time_ns" : "NULL"));
+  Statement found = db_.prepare(fmt::format(
+      "SELECT c.name, coalesce({}, c.duration_ns) FROM cases c JOIN runs r ON c.run = r.id WHERE c.verdict IN ('pass', 'fail') AND c.flavour = ? AND r.topology = ? ORDER BY r.started_ns DESC",
+      schema_of(db_) >= kSchemaWithHostTime ? "c.host_time_ns" : "NULL"));
   found.bind(flavour).bind(topology);
   std::map<std::string, std::vector<double>> last;
   while (found.step())

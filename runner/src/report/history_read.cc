@@ -13,8 +13,7 @@ namespace {
 
 /// Columns that read_cases() expects, from `cases c JOIN runs r`.
 constexpr const char* kCaseColumns =
-    "c.id, r.id, r.started, r.started_ns, r.version, c.flavour, r.kernel_hash, r.topology, r.accel, c.name, "
-    "c.folder, c.verdict, c.class, c.reason, c.expected, c.duration_ns";
+    "c.id, r.id, r.started, r.started_ns, r.version, c.flavour, r.kernel_hash, r.topology, r.accel, c.name, c.folder, c.verdict, c.class, c.reason, c.expected, c.duration_ns";
 
 /// The cases of one earlier run that the new run has, too.
 struct EarlierRun {
@@ -52,8 +51,7 @@ Past RunHistory::before(const RunResult& run, int most) {
   for (size_t i = 0; i < keys.size(); ++i) own.emplace(keys[i], timeouts_of(run.cases[i], keys[i].topology));
   Past out;
   Statement runs = db_.prepare(
-      "SELECT id, dir, started_ns, started, topology FROM runs WHERE started_ns < ? AND id != ? ORDER BY "
-      "started_ns DESC, dir, id");
+      "SELECT id, dir, started_ns, started, topology FROM runs WHERE started_ns < ? AND id != ? ORDER BY started_ns DESC, dir, id");
   Statement cases =
       db_.prepare("SELECT id, name, flavour, verdict, expected FROM cases WHERE run = ? ORDER BY id");
   Statement times = db_.prepare("SELECT what, seconds FROM times WHERE case_id = ?");
@@ -96,9 +94,7 @@ std::vector<std::string> RunHistory::runs(const std::string& pattern) {
 std::vector<StoredRun> RunHistory::stored_runs() {
   std::vector<StoredRun> out;
   Statement found = db_.prepare(
-      "SELECT id, dir, started_ns, started_ns + duration_ns, started, flavour, version, kernel_hash, accel, "
-      "topology, host, command, passed, failed, skipped, coalesce(whole, 1) FROM runs "
-      "ORDER BY started_ns, id");
+      "SELECT id, dir, started_ns, started_ns + duration_ns, started, flavour, version, kernel_hash, accel, topology, host, command, passed, failed, skipped, coalesce(whole, 1) FROM runs ORDER BY started_ns, id");
   while (found.step()) {
     StoredRun one;
     one.id = found.text(0);
@@ -163,10 +159,9 @@ std::vector<StoredCase> RunHistory::read_cases(Statement& found) {
 }
 
 std::vector<StoredCase> RunHistory::cases(const std::string& name_pattern, const std::string& run_pattern) {
-  Statement found = db_.prepare(
-      fmt::format("SELECT {} FROM cases c JOIN runs r ON c.run = r.id WHERE c.name GLOB ? AND r.id GLOB ? "
-                  "ORDER BY r.started_ns, c.id",
-                  kCaseColumns));
+  Statement found = db_.prepare(fmt::format(
+      "SELECT {} FROM cases c JOIN runs r ON c.run = r.id WHERE c.name GLOB ? AND r.id GLOB ? ORDER BY r.started_ns, c.id",
+      kCaseColumns));
   found.bind(name_pattern).bind(run_pattern);
   return read_cases(found);
 }
@@ -186,10 +181,7 @@ std::vector<SeenReport> RunHistory::reports_before(int64_t before_ns) {
   std::vector<SeenReport> out;
   // SQLite takes the other columns from the row with the minimum.
   Statement found = db_.prepare(
-      "SELECT p.title, p.frames, r.id, r.started, min(r.started_ns) FROM reports p JOIN cases c ON p.case_id "
-      "= "
-      "c.id JOIN runs r ON c.run = r.id WHERE r.started_ns < ? GROUP BY p.title, p.frames "
-      "ORDER BY min(r.started_ns)");
+      "SELECT p.title, p.frames, r.id, r.started, min(r.started_ns) FROM reports p JOIN cases c ON p.case_id = c.id JOIN runs r ON c.run = r.id WHERE r.started_ns < ? GROUP BY p.title, p.frames ORDER BY min(r.started_ns)");
   found.bind(before_ns);
   while (found.step())
     out.push_back({{found.text(0), lines_of(found.text(1))}, found.text(2), found.text(3)});

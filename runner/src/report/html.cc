@@ -104,9 +104,7 @@ std::string kernel_text(const KernelInfo& k) {
 /// Table of the runs that a merged run was made of, with the command that repeats each.
 std::string parts_html(const std::vector<RunPart>& parts) {
   std::string out =
-      "<div class=\"scroll\"><table "
-      "class=\"parts\"><thead><tr><th>Leg</th><th>Shard</th><th>Host</th><th>Kernel</th>"
-      "<th>Topology</th><th>Seed</th><th class=\"num\">Cases</th><th>Repeat</th></tr></thead><tbody>\n";
+      "<div class=\"scroll\"><table class=\"parts\"><thead><tr><th>Leg</th><th>Shard</th><th>Host</th><th>Kernel</th><th>Topology</th><th>Seed</th><th class=\"num\">Cases</th><th>Repeat</th></tr></thead><tbody>\n";
   for (const RunPart& one : parts)
     out += fmt::format(
         "<tr><td data-title=\"Leg\">{}</td><td data-title=\"Shard\">{} of {}</td><td "
@@ -162,8 +160,7 @@ std::string facts_html(const RunResult& run) {
   if (!parts.empty()) return out + parts_html(parts);
   if (!run.command.empty())
     out += fmt::format(
-        "<div class=\"command\"><pre id=\"command\">{}</pre><button id=\"copy\" type=\"button\" "
-        "hidden>Copy</button></div>\n"
+        "<div class=\"command\"><pre id=\"command\">{}</pre><button id=\"copy\" type=\"button\" hidden>Copy</button></div>\n"
         "<p class=\"soft\">This repeats the run exactly.</p>\n",
         html(run.command));
   return out;
@@ -203,11 +200,10 @@ std::string progress_html(const RunResult& run, const Past& past) {
                     part("fail", r.failed), part("skip", r.skipped), part("pass", r.passed));
   }
   const Past::Run& before = past.runs.back();
-  return out + fmt::format(
-                   "</div><p class=\"soft\">{} runs, this one last. Counts only the cases of this run, on "
-                   "the same kernel flavour and topology, and only runs that had at least half of them. "
-                   "Previous run: {} passed, {} failed, {} skipped.</p>\n",
-                   runs.size(), before.passed, before.failed, before.skipped);
+  return out +
+         fmt::format(
+             "</div><p class=\"soft\">{} runs, this one last. Counts only the cases of this run, on the same kernel flavour and topology, and only runs that had at least half of them. Previous run: {} passed, {} failed, {} skipped.</p>\n",
+             runs.size(), before.passed, before.failed, before.skipped);
 }
 
 std::string table_html(const RunResult& run, const Past& past, const CaseSections& sections) {
@@ -260,10 +256,7 @@ std::string index_html(const RunResult& run, const std::vector<CaseEvents>& part
          progress_html(run, extras.past) + facts_html(run) + table_html(run, extras.past, sections) +
          distributions_html(times, extras.past.times) + sections.first_page();
   out +=
-      "<p class=\"soft\">Files: <a href=\"events.jsonl\">events.jsonl</a>, <a "
-      "href=\"run.json\">run.json</a>, "
-      "<a href=\"results.json\">results.json</a>, <a href=\"junit.xml\">junit.xml</a>, "
-      "<a href=\"results.ktap\">results.ktap</a></p>\n";
+      "<p class=\"soft\">Files: <a href=\"events.jsonl\">events.jsonl</a>, <a href=\"run.json\">run.json</a>, <a href=\"results.json\">results.json</a>, <a href=\"junit.xml\">junit.xml</a>, <a href=\"results.ktap\">results.ktap</a></p>\n";
   return out + html_page_end();
 }
 

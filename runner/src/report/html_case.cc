@@ -31,12 +31,10 @@ std::string interval_problem(const Interval& i) {
 std::string intervals_html(const std::vector<Interval>& intervals) {
   if (intervals.empty()) return "";
   std::string out =
-      "<h3>Measured times and their bounds</h3><div class=\"scroll\"><table class=\"intervals\">"
-      "<tr><th>Interval</th><th class=\"num\">Measured</th><th>Allowed</th><th></th><th></th></tr>\n";
+      "<h3>Measured times and their bounds</h3><div class=\"scroll\"><table class=\"intervals\"><tr><th>Interval</th><th class=\"num\">Measured</th><th>Allowed</th><th></th><th></th></tr>\n";
   for (const Interval& i : intervals)
     out += fmt::format(
-        "<tr><td>{}</td><td class=\"num\" data-title=\"Measured\">{}</td><td "
-        "data-title=\"Allowed\">{}</td><td>{}</td><td class=\"late\">{}</td></tr>\n",
+        "<tr><td>{}</td><td class=\"num\" data-title=\"Measured\">{}</td><td data-title=\"Allowed\">{}</td><td>{}</td><td class=\"late\">{}</td></tr>\n",
         html(i.name), i.measured ? human(*i.measured) : "none", bounds_of(i), interval_svg(i),
         interval_problem(i));
   return out + "</table></div>\n";
@@ -59,10 +57,10 @@ std::string clocks_html(const std::vector<Event>& events) {
                        static_cast<double>(error) / 1e6, samples, static_cast<double>(trip) / 1e6,
                        clock.stretches().size() > 1 ? ", was suspended" : "");
   }
-  return out.empty() ? ""
-                     : "<p class=\"soft small\">Trace events are shown when they happened. Error of each "
-                       "guest's clock: " +
-                           out + "</p>\n";
+  return out.empty()
+             ? ""
+             : "<p class=\"soft small\">Trace events are shown when they happened. Error of each guest's clock: " +
+                   out + "</p>\n";
 }
 
 std::string timeline_html(const CaseResult& c, const std::vector<Event>& events, CaseView& view) {
@@ -200,8 +198,7 @@ std::string files_html(const CaseResult& c) {
   if (std::any_of(c.artefacts.begin(), c.artefacts.end(),
                   [](const Artefact& a) { return a.label == "bundle"; }))
     out +=
-        "<p class=\"soft\">The bundle holds the memory of the nodes, so only its owner can read it. "
-        "<code>o2lab repro</code> runs the program in it with your rights.</p>\n";
+        "<p class=\"soft\">The bundle holds the memory of the nodes, so only its owner can read it. <code>o2lab repro</code> runs the program in it with your rights.</p>\n";
   return out;
 }
 

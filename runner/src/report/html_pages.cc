@@ -74,8 +74,7 @@ std::string legend_html() {
          "height=\"2\"/><rect "
          "class=\"connected\" y=\"6\" width=\"16\" height=\"2\"/></svg>a row for each peer: counted as up, "
          "connected</span></div>\n"
-         "<p class=\"soft zoomhelp\" hidden>Timelines: zoom with Ctrl and the mouse wheel or with the "
-         "buttons, drag to move, double-click to reset. Point at anything for its exact time.</p>\n";
+         "<p class=\"soft zoomhelp\" hidden>Timelines: zoom with Ctrl and the mouse wheel or with the buttons, drag to move, double-click to reset. Point at anything for its exact time.</p>\n";
 }
 
 std::string next_page_html(size_t number) {
@@ -91,8 +90,7 @@ std::string html_page_name(size_t number) {
 std::string html_page_begin(const std::string& title, const RunResult& run) {
   return fmt::format(
       "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
-      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; "
-      "script-src 'unsafe-inline'\">\n"
+      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'\">\n"
       "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
       "<title>{} - o2lab {}</title>\n<style>{}</style></head><body>\n{}",
       title, html(run.id), html_style, timeline_symbols());

@@ -96,8 +96,10 @@ TEST(Html, ShowsAuditsWithFindings) {
       {"no_write_after_fence", Outcome::expected, "812 writes", {"node2 <wrote> late"}, 1ms},
       {"views_agree", Outcome::skip, "the case had failed before", {}, 0ms}};
   const std::string page = index_html(run, split_events(run, {}));
-  EXPECT_THAT(page, HasSubstr("<span class=\"badge pass\">expected</span></td><td>no_write_after_fence</td>"
-                              "<td class=\"soft\">812 writes; node2 &lt;wrote&gt; late</td>"));
+  EXPECT_THAT(
+      page,
+      HasSubstr(
+          "<span class=\"badge pass\">expected</span></td><td>no_write_after_fence</td><td class=\"soft\">812 writes; node2 &lt;wrote&gt; late</td>"));
   EXPECT_THAT(page, HasSubstr("<span class=\"badge skip\">skip</span></td><td>views_agree</td>"));
 }
 
@@ -130,8 +132,8 @@ TEST(Html, ShowsTimeoutsOfACase) {
   run.cases[0].cluster = cluster_settings(Topology(), 3);
   EXPECT_THAT(
       index_html(run, split_events(run, {})),
-      HasSubstr("<dt>Cluster</dt><dd>three-node, 3 nodes, disk mode, dead after 4 samples of 2 s, o2net "
-                "idle 4 s, keepalive 1 s, reconnect 1 s, kernel lab</dd>"));
+      HasSubstr(
+          "<dt>Cluster</dt><dd>three-node, 3 nodes, disk mode, dead after 4 samples of 2 s, o2net idle 4 s, keepalive 1 s, reconnect 1 s, kernel lab</dd>"));
 }
 
 TEST(Html, SeparatesTimesByTimeouts) {

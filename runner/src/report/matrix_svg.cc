@@ -100,8 +100,7 @@ std::string matrix_svg(const Matrix& matrix) {
 std::string matrix_html(const Matrix& matrix) {
   std::string out =
       "<h2>Cases by prefix of the series</h2><div class=\"scroll\">" + matrix_svg(matrix) +
-      "</div>\n<p class=\"soft\">Each column is the patch series up to and including that part. Pale red: "
-      "fails, as expected before the part that fixes it. Red frame: wrong result. Dot: not run.</p>\n";
+      "</div>\n<p class=\"soft\">Each column is the patch series up to and including that part. Pale red: fails, as expected before the part that fixes it. Red frame: wrong result. Dot: not run.</p>\n";
   const std::vector<std::string> wrong = problems(matrix);
   if (!wrong.empty()) {
     out += "<ul>";

@@ -39,8 +39,7 @@ std::string ticks(const std::vector<MorningRun>& runs) {
   for (const MorningRun& run : runs) {
     const double failed = 100 * run.rate.share();
     out += fmt::format(
-        "<i class=\"{}\" title=\"{}\" style=\"background:linear-gradient(0deg,var(--bad) {:.0f}%,var(--good) "
-        "{:.0f}%)\"></i>",
+        "<i class=\"{}\" title=\"{}\" style=\"background:linear-gradient(0deg,var(--bad) {:.0f}%,var(--good) {:.0f}%)\"></i>",
         run.tonight ? "tonight" : "",
         html(fmt::format("{}: {} of {} failed", run.id, run.rate.failed, run.rate.ran)), failed, failed);
   }
@@ -131,13 +130,11 @@ std::string times_html(const std::vector<MorningTime>& all, const MorningLinks& 
                        const MorningTimes& looked, const char* title) {
   if (all.empty()) return "";
   const std::string note = fmt::format(
-      "{} durations were compared. In brackets: the confidence interval of the change, at {:.4g} % each, so "
-      "that all of them together hold at {:.0f} %. Changes of less than a tenth are not listed.",
+      "{} durations were compared. In brackets: the confidence interval of the change, at {:.4g} % each, so that all of them together hold at {:.0f} %. Changes of less than a tenth are not listed.",
       looked.looked_at, 100 * looked.confidence, 100 * kMorningConfidence);
   std::string out =
       heading(title, all.size(), note.c_str()) + kTable +
-      "<tr><th>From run to run</th><th>Time</th><th class=\"num\">Before</th><th class=\"num\">Now</th>"
-      "<th>Shift</th><th>Since</th><th>Look at</th></tr>\n";
+      "<tr><th>From run to run</th><th>Time</th><th class=\"num\">Before</th><th class=\"num\">Now</th><th>Shift</th><th>Since</th><th>Look at</th></tr>\n";
   for (const MorningTime& t : all)
     out += fmt::format(
         "<tr><td>{}</td><td><b>{}</b><br>{}{}</td><td class=\"num\" data-title=\"Before\">{:.2f} s<br><span "
@@ -161,8 +158,7 @@ std::string reports_html(const Morning& morning, const MorningLinks& links) {
       "<tr><th></th><th>Report</th><th class=\"num\">Times</th><th>First seen</th><th>Look at</th></tr>\n";
   for (const MorningReport& r : morning.reports)
     out += fmt::format(
-        "<tr><td>{}</td><td><b>{}</b><div class=\"why\">{}{}</div></td><td class=\"num\" "
-        "data-title=\"Times\">{}</td><td data-title=\"First seen\">{}</td><td>{}</td></tr>\n",
+        "<tr><td>{}</td><td><b>{}</b><div class=\"why\">{}{}</div></td><td class=\"num\" data-title=\"Times\">{}</td><td data-title=\"First seen\">{}</td><td>{}</td></tr>\n",
         r.is_new ? "<span class=\"badge fail\">new</span>" : "<span class=\"badge skip\">known</span>",
         html(r.fingerprint.title), r.fingerprint.frames.empty() ? "" : html(r.fingerprint.trace()) + "<br>",
         html(where_of(r)), r.count, since_of(links, r.first_run, r.first_started),
@@ -190,10 +186,9 @@ std::string missing_html(const Morning& morning, const MorningLinks& links) {
 std::string runs_html(const Morning& morning, const MorningLinks& links) {
   std::string out = "<h2>What ran</h2>\n";
   out +=
-      kTable + std::string(
-                   "<tr><th>Started</th><th>Run</th><th>Host</th><th>Kernel</th><th>Topology</th>"
-                   "<th class=\"num\">Passed</th><th class=\"num\">Failed</th><th class=\"num\">Skipped</th>"
-                   "<th class=\"num\">Took</th></tr>\n");
+      kTable +
+      std::string(
+          "<tr><th>Started</th><th>Run</th><th>Host</th><th>Kernel</th><th>Topology</th><th class=\"num\">Passed</th><th class=\"num\">Failed</th><th class=\"num\">Skipped</th><th class=\"num\">Took</th></tr>\n");
   for (const StoredRun& run : morning.night)
     out += fmt::format(
         "<tr><td>{}</td><td>{}</td><td data-title=\"Host\">{}<br><span class=\"soft\">{}</span></td><td "
@@ -236,8 +231,7 @@ std::string morning_html(const Morning& morning, const MorningLinks& links) {
   };
   std::string out = fmt::format(
       "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
-      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src "
-      "'unsafe-inline'\">\n"
+      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n"
       "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
       "<title>{} - o2lab morning</title>\n<style>{}{}</style></head><body>\n",
       html(morning_headline(morning)), html_style, kStyle);
@@ -249,16 +243,15 @@ std::string morning_html(const Morning& morning, const MorningLinks& links) {
   out += reports_html(morning, links);
   out += section(Standing::still_failing, "Still failing", "Failed every time since the named run.");
   out += section(Standing::fixed, "Fixed", "Failed before, but passed tonight.");
-  out += section(Standing::flaky, "Flaky",
-                 "Pass and fail without a pattern that a kernel change would explain. In brackets: Wilson's "
-                 "95 % interval of the failure rate.");
+  out += section(
+      Standing::flaky, "Flaky",
+      "Pass and fail without a pattern that a kernel change would explain. In brackets: Wilson's 95 % interval of the failure rate.");
   out += section(Standing::known_failure, "Failing as expected", "Known failures in cases/expected.toml.");
   out += times_html(morning.times.faster, links, morning.times, "Faster");
   out += missing_html(morning, links);
   if (morning.times.too_few > 0)
     out += fmt::format(
-        "<p class=\"soft\">{} of {} durations have too few measurements to detect a change; more nights or "
-        "repetitions will help.</p>\n",
+        "<p class=\"soft\">{} of {} durations have too few measurements to detect a change; more nights or repetitions will help.</p>\n",
         morning.times.too_few, morning.times.looked_at);
   return out + runs_html(morning, links) + "</body></html>\n";
 }

@@ -61,10 +61,10 @@ RunHistory history_with(const std::string& runs, const fs::path& results) {
 std::string pattern_of(RunHistory& history, const std::string& runs) {
   if (!is_run_dir(runs)) return runs;
   if (is_a_part(runs))
-    fail(ErrorKind::input,
-         "{}: its cases count in the run that it is merged into: name that one, or merge it first (o2lab "
-         "merge)",
-         runs);
+    fail(
+        ErrorKind::input,
+        "{}: its cases count in the run that it is merged into: name that one, or merge it first (o2lab merge)",
+        runs);
   if (const std::string why = no_ordinary_run(runs); !why.empty())
     fail(ErrorKind::input, "{}: {}, so it says nothing beside other runs", runs, why);
   const RunResult run = read_run(runs);

@@ -30,9 +30,7 @@ TEST(Text, XmlCharsReplacesWhatIsNotUtf8) {
 
 TEST(Text, StripTerminal) {
   EXPECT_EQ(strip_terminal("\x1b[1;31mred\x1b[0m\r\n"), "red\n");
-  EXPECT_EQ(strip_terminal("\x1b]0;title\a"
-                           "x"),
-            "x");
+  EXPECT_EQ(strip_terminal("\x1b]0;title\ax"), "x");
   EXPECT_EQ(strip_terminal("cut \x1b[3"), "cut ");
   EXPECT_EQ(strip_terminal("cut \x1b"), "cut ");
 }

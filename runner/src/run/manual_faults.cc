@@ -21,11 +21,10 @@ Cause cause_named(const std::string& name) {
        {Cause::quorum, Cause::disk_timeout, Cause::own_link, Cause::panic, Cause::host_power, Cause::watchdog,
         Cause::poison_pill, Cause::guest_reboot, Cause::guest_power_off})
     if (name == name_of(cause)) return cause;
-  fail(ErrorKind::input,
-       "--cause {}: use quorum, disk_timeout, own_link, panic, host_power, watchdog, poison_pill, "
-       "guest_reboot or "
-       "guest_power_off",
-       name);
+  fail(
+      ErrorKind::input,
+      "--cause {}: use quorum, disk_timeout, own_link, panic, host_power, watchdog, poison_pill, guest_reboot or guest_power_off",
+      name);
 }
 
 void require_audit(const std::string& name) {

@@ -151,17 +151,18 @@ Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure&
 }
 
 Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes) {
-  return finding_at_line(script.file, line,
-                         fmt::format("expect held only on {}, which counts as false; if no node may print "
-                                     "the text, write `refuse expect ...`",
-                                     fmt::join(nodes, ", ")));
+  return finding_at_line(
+      script.file, line,
+      fmt::format(
+          "expect held only on {}, which counts as false; if no node may print the text, write `refuse expect ...`",
+          fmt::join(nodes, ", ")));
 }
 
 Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed) {
-  return finding_at_line(script.file, failed.first_line,
-                         short_command(failed.text) +
-                             " failed before &&, so bash skipped the rest and went on; use if, or put the "
-                             "commands on separate lines");
+  return finding_at_line(
+      script.file, failed.first_line,
+      short_command(failed.text) +
+          " failed before &&, so bash skipped the rest and went on; use if, or put the commands on separate lines");
 }
 
 }  // namespace o2lab

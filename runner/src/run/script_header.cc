@@ -179,10 +179,11 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
       out.settings.push_back({line->key, line->value, place});
       in_effect[line->key] = lower_case(line->value);
     } else if (meaning == Meaning::ambiguous) {
-      out.warnings.push_back(finding_at_line(script, number,
-                                             fmt::format("this line is only a comment: a setting is `# {}: "
-                                                         "VALUE` with a valid value, above the first command",
-                                                         line->key)));
+      out.warnings.push_back(finding_at_line(
+          script, number,
+          fmt::format(
+              "this line is only a comment: a setting is `# {}: VALUE` with a valid value, above the first command",
+              line->key)));
     } else if (meaning == Meaning::setting && lower_case(line->written_key) + "s" == lower_case(line->key)) {
       fail(ErrorKind::input, "{}: {}: write {}", place, line->written_key, line->key);
     } else if (meaning == Meaning::setting && lower_case(bare_value(*line)) != in_effect[line->key]) {

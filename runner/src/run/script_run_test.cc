@@ -284,8 +284,10 @@ TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
        }) {
     const Ended seen = run("true\n" + text);
     EXPECT_EQ(seen.text(), "passed") << text;
-    EXPECT_THAT(seen.warnings, ElementsAre("a.sh:2: node1 false failed before &&, so bash skipped the rest "
-                                           "and went on; use if, or put the commands on separate lines"))
+    EXPECT_THAT(
+        seen.warnings,
+        ElementsAre(
+            "a.sh:2: node1 false failed before &&, so bash skipped the rest and went on; use if, or put the commands on separate lines"))
         << text;
   }
   for (const char* text : {

@@ -50,8 +50,7 @@ void bring_suite(Lab& lab, const fs::path& dir) {
 
 std::string suite_command(const SuiteProgram& program, int nodes, int node) {
   return fmt::format(
-      "exec 2>&1; cd {} || exit; export O2LAB_NODE={} O2LAB_NODES={} O2LAB_HOSTS='{}' O2LAB_MOUNT={} "
-      "O2LAB_DEVICE={}\n{}",
+      "exec 2>&1; cd {} || exit; export O2LAB_NODE={} O2LAB_NODES={} O2LAB_HOSTS='{}' O2LAB_MOUNT={} O2LAB_DEVICE={}\n{}",
       shell_quoted(program.dir), node, nodes, hosts(nodes, " "), o2cb_script::mount_point(0),
       o2cb_script::device(0), program.command);
 }

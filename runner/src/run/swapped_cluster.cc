@@ -26,8 +26,7 @@ void make_new(const SharedDisk& disk) {
 
 /// Lockdep does not taint the kernel, but is off after its first report.
 constexpr const char* kIsClean =
-    "[ ! -e /proc/lockdep_stats ] || grep -q 'debug_locks: *1' /proc/lockdep_stats || echo lockdep is off; "
-    "cat /proc/sys/kernel/tainted";
+    "[ ! -e /proc/lockdep_stats ] || grep -q 'debug_locks: *1' /proc/lockdep_stats || echo lockdep is off; cat /proc/sys/kernel/tainted";
 
 /// The slabs o2dlm_lockres and o2dlm_lockname, which are not empty at rmmod after refused_migrations(), with
 /// or without patches.

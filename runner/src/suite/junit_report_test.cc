@@ -17,10 +17,8 @@ TEST(JunitReport, ReadsNestedSuites) {
       "\xEF\xBB\xBF<?xml version=\"1.0\" encoding=\"UTF-8\"?>\r\n"
       "<testsuites><testsuite name=\"outer\"><testsuite name=\"inner\">\r\n"
       "<testcase classname=\"Lock\" name=\"Shared\" time=\"1.5\"/>\r\n"
-      "<testcase classname=\"Lock\" name=\"Lock.Upgraded\" time=\"nan\">"
-      "<failure message=\"stale &lt;data&gt;\"><![CDATA[stale <data>\nat line 3]]></failure></testcase>\r\n"
-      "</testsuite><testcase name=\"quota\"><skipped/></testcase>"
-      "<testcase name=\"quota\"><error message=\"no device\"/></testcase></testsuite></testsuites>",
+      "<testcase classname=\"Lock\" name=\"Lock.Upgraded\" time=\"nan\"><failure message=\"stale &lt;data&gt;\"><![CDATA[stale <data>\nat line 3]]></failure></testcase>\r\n"
+      "</testsuite><testcase name=\"quota\"><skipped/></testcase><testcase name=\"quota\"><error message=\"no device\"/></testcase></testsuite></testsuites>",
       "a.xml");
   ASSERT_EQ(report.tests.size(), 4U);
   EXPECT_EQ(report.tests[0], (TestResult{"Lock.Shared", Outcome::pass, "", "", 1500ms}));

@@ -36,8 +36,7 @@ std::vector<std::string> results(const TestReport& report) {
 
 TEST(XfstestsReport, ReadsTheSummaryAndTheReasons) {
   const TestReport report = read(
-      "\r\nTue Dec 22 10:00:00 UTC 2026\r\nRan: generic/001 generic/002 generic/003\r\nNot run: "
-      "generic/002\r\nFailures: generic/003\r\nFailed 1 of 3 tests\r\n",
+      "\r\nTue Dec 22 10:00:00 UTC 2026\r\nRan: generic/001 generic/002 generic/003\r\nNot run: generic/002\r\nFailures: generic/003\r\nFailed 1 of 3 tests\r\n",
       kBegin + kTests + "Ran: generic/001 generic/002 generic/003\nFailures: generic/003\n",
       "generic/001 3\ngeneric/003 2\ngeneric/009 7\n");
   ASSERT_EQ(report.tests.size(), 3U);
@@ -123,9 +122,9 @@ TEST(XfstestsReport, WhatTheUserHasExcludedIsNoResult) {
 
 TEST(XfstestsReport, TimestampsAreNoReason) {
   const TestReport report = read_xfstests(  // check -T
-      {}, kBegin +
-              "generic/001        [10:00:01] [10:00:04] 3s\ngeneric/002        [10:00:04] [10:00:05] "
-              "[not run]\n\tgeneric/002 -- this test needs reflink\n");
+      {},
+      kBegin +
+          "generic/001        [10:00:01] [10:00:04] 3s\ngeneric/002        [10:00:04] [10:00:05] [not run]\n\tgeneric/002 -- this test needs reflink\n");
   EXPECT_THAT(results(report), ElementsAre("generic/001 pass", "generic/002 skip"));
   EXPECT_EQ(report.tests.back().text, "this test needs reflink");
 }

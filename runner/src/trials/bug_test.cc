@@ -65,10 +65,9 @@ TEST(Bug, KernelsMayDifferInOneFix) {
 }
 
 TEST(Bug, ErrorsNameFileAndLine) {
-  EXPECT_EQ(refusal("title = ", "titel = "),
-            "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; known are title, source, case, "
-            "other_cases, "
-            "kernels, linux, [symptom], [bad], [good], [expect]");
+  EXPECT_EQ(
+      refusal("title = ", "titel = "),
+      "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; known are title, source, case, other_cases, kernels, linux, [symptom], [bad], [good], [expect]");
   EXPECT_EQ(refusal("rate = 0.25", "rate = 0"),
             "/nowhere/some-bug/bug.toml:13: expect.rate: 0 is out of range 0.0001..1");
   EXPECT_NE(refusal("BugTest.Shows", "BugTest.No").find("BugTest.No: there is no such case"),
@@ -129,10 +128,9 @@ TEST(BugTrial, ShownBugPassesOnTheBadKernel) {
   }
   EXPECT_TRUE(trial.answered());
   EXPECT_EQ(trial.exit_code(), 0);
-  EXPECT_EQ(trial.verdict(),
-            "reproduced: some-bug: 1 of 1 runs, 100 % [2.5 to 100 %] on the unpatched kernel; 0 of 17 runs, "
-            "0 % [0 to "
-            "25.4 %] on the patched kernel");
+  EXPECT_EQ(
+      trial.verdict(),
+      "reproduced: some-bug: 1 of 1 runs, 100 % [2.5 to 100 %] on the unpatched kernel; 0 of 17 runs, 0 % [0 to 25.4 %] on the patched kernel");
 }
 
 TEST(BugTrial, CountsOtherFailuresAndErrorsSeparately) {

@@ -138,8 +138,7 @@ std::string Overall::text() const {
 std::string Comparison::together() const {
   if (looked_at < 2) return "";
   return fmt::format(
-      "{} of {} intervals differ if each is tested alone, up to {:.0f} by chance; corrected for multiple "
-      "tests (Benjamini-Hochberg, 5 %): {}",
+      "{} of {} intervals differ if each is tested alone, up to {:.0f} by chance; corrected for multiple tests (Benjamini-Hochberg, 5 %): {}",
       differ, looked_at, std::ceil(0.05 * static_cast<double>(looked_at)),
       hold == 0 ? "none" : std::to_string(hold));
 }

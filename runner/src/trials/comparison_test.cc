@@ -134,9 +134,9 @@ TEST(Comparison, CorrectsForMultipleTests) {
   EXPECT_NEAR(one.intervals[0].p, 2.0 / 70, 1e-9);
   EXPECT_TRUE(one.intervals[0].shift.differs());
   EXPECT_FALSE(one.intervals[0].holds);
-  EXPECT_EQ(one.together(),
-            "1 of 40 intervals differ if each is tested alone, up to 2 by chance; corrected for multiple "
-            "tests (Benjamini-Hochberg, 5 %): none");
+  EXPECT_EQ(
+      one.together(),
+      "1 of 40 intervals differ if each is tested alone, up to 2 by chance; corrected for multiple tests (Benjamini-Hochberg, 5 %): none");
   const Comparison most = compare(side(30, 0), side(30, 3));
   EXPECT_EQ(most.hold, 30U);
   EXPECT_EQ(compare(samples("A.B", "pass", {5}), samples("A.B", "pass", {5})).together(), "");

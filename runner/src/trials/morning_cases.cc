@@ -115,8 +115,7 @@ void judge_failing(MorningCase& c, double alpha) {
   c.is_new = rate_change(rates_of(c.runs, false), RateMoved::up).probability > alpha;
   c.standing = c.is_new ? Standing::new_failure : Standing::still_failing;
   c.why = fmt::format(
-      "fails more often: {} of {} since then, {} of {} before; the probability of that at a constant rate is "
-      "{}",
+      "fails more often: {} of {} since then, {} of {} before; the probability of that at a constant rate is {}",
       c.change.after.failed, c.change.after.ran, c.change.before.failed, c.change.before.ran,
       chance(c.change.probability));
 }

@@ -46,8 +46,7 @@ std::string conf_of_root() {
         "libvirt, run as root, needs a user libvirt-qemu: run `make deps`, or run o2lab as an ordinary user");
   // user: where only root may open /dev/kvm, libvirt would otherwise discard its cached capabilities at every
   // check. The other settings turn off work that temporary guests do not need.
-  return "user = \"root\"\ngroup = \"root\"\ndynamic_ownership = 0\nremember_owner = 0\nsecurity_driver = "
-         "\"none\"\n"
+  return "user = \"root\"\ngroup = \"root\"\ndynamic_ownership = 0\nremember_owner = 0\nsecurity_driver = \"none\"\n"
          "namespaces = []\ncgroup_controllers = []\n";
 }
 

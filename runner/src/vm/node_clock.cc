@@ -45,8 +45,7 @@ std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, Pace pace, Accel 
   if (pace.real() && !clock_is_off()) return nullptr;
   if (!connect.empty())
     fail(ErrorKind::input,
-         "--clock {} with --connect {}: only nodes of the embedded driver go by it: use one "
-         "of the two",
+         "--clock {} with --connect {}: only nodes of the embedded driver go by it: use one of the two",
          text_of(pace), connect);
   if (!has_counter(accel))
     fail(ErrorKind::environment, "--clock {}: this host has no steady time stamp counter: use --clock real",
