@@ -1,4 +1,0 @@
-// SPDX-License-Identifier: GPL-2.0-or-later
-// Kept for case files that still include this old path.
-#pragma once
-#include "caseapi/lab.h"
