@@ -39,17 +39,17 @@ FailureRate rate_of(const std::vector<const StoredCase*>& all) {
   return out;
 }
 
-struct Measured {
+struct IntervalHistory {
   std::vector<double> seconds;
   const Interval* last = nullptr;
   int64_t broken = 0;  ///< out of bounds, or never seen
 };
 
-std::map<std::string, Measured> intervals_of(const std::vector<const StoredCase*>& all) {
-  std::map<std::string, Measured> out;
+std::map<std::string, IntervalHistory> intervals_of(const std::vector<const StoredCase*>& all) {
+  std::map<std::string, IntervalHistory> out;
   for (const StoredCase* one : all)
     for (const Interval& i : one->intervals) {
-      Measured& m = out[i.name];
+      IntervalHistory& m = out[i.name];
       m.last = &i;
       if (i.measured) m.seconds.push_back(to_seconds(*i.measured));
       if (!i.ok) ++m.broken;

@@ -54,7 +54,7 @@ rate = 1.0
 one_run = "60 s"
 )";
 
-constexpr const char* kCase = R"(// SPDX-License-Identifier: GPL-2.0-or-later
+constexpr const char* kCaseTemplate = R"(// SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -112,7 +112,7 @@ static int run_new_bug(const NewBugOptions& options) {
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
   write_file(dir / "bug.toml", filled(kToml, camel_case(id)));
   if (options.script.empty())
-    write_file(dir / "case.cc", filled(kCase, camel_case(id)));
+    write_file(dir / "case.cc", filled(kCaseTemplate, camel_case(id)));
   else
     write_file(dir / "steps.sh", steps, 0755);
   if (!options.script.empty()) copy_script_files(options.script, steps, dir);

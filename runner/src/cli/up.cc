@@ -96,7 +96,7 @@ void build_for_lab(const RunOptions& run, const CaseSpec& spec, const StopFd& st
 
 /// Answer of the lab process to the process that the user started, in a line that begins with kAnswer. All
 /// other lines are for the user: stderr of the lab while it comes up.
-constexpr char kAnswer = '\1';
+constexpr char kReplyMarker = '\1';
 struct Answer {
   int code = 0;
   std::string text;
@@ -106,7 +106,7 @@ struct Answer {
 constexpr char kLineEnd = '\2';
 
 void tell(int fd, const Answer& answer) {
-  std::string line = fmt::format("{}{} {}", kAnswer, answer.code, answer.text);
+  std::string line = fmt::format("{}{} {}", kReplyMarker, answer.code, answer.text);
   std::replace(line.begin(), line.end(), '\n', kLineEnd);
   line += '\n';
   [[maybe_unused]] const auto n = ::write(fd, line.data(), line.size());
@@ -141,7 +141,7 @@ Answer hear(int fd, pid_t lab, const StopFd& stop, const std::string& topology) 
       const size_t blank = said.find(' ');
       line.clear();
       std::replace(said.begin(), said.end(), kLineEnd, '\n');
-      if (said.starts_with(kAnswer) && blank != std::string::npos)
+      if (said.starts_with(kReplyMarker) && blank != std::string::npos)
         answer = {std::atoi(said.c_str() + 1), said.substr(blank + 1)};
       else if (!told_to_stop)
         fmt::print(stderr, "{}\n", said);
