@@ -53,7 +53,7 @@ list(FILTER SOURCES EXCLUDE REGEX "(_test|/main)\\.cc$")
 file(GLOB_RECURSE CASES CONFIGURE_DEPENDS ${CHECKOUT}/cases/*.cc)
 
 set(O2LAB_PACKAGES "" CACHE STRING "Debian packages that a lab needs to run, for the bundles it leaves")
-set_source_files_properties(src/run/bundle_script.cc PROPERTIES COMPILE_DEFINITIONS "O2LAB_PACKAGES=\"${O2LAB_PACKAGES}\"")
+set_source_files_properties(src/worker/bundle_script.cc PROPERTIES COMPILE_DEFINITIONS "O2LAB_PACKAGES=\"${O2LAB_PACKAGES}\"")
 # Only where it is used: an absolute path on the command line keeps ccache from serving another checkout.
 set_source_files_properties(
   src/cluster/topology_test.cc src/console/kernel_report_test.cc src/caseapi/case_spec_test.cc src/report/console_summary_test.cc src/report/ktap_test.cc
@@ -89,10 +89,17 @@ function(o2lab_together list)
       list(APPEND alone ${source})
       continue()
     endif()
-    cmake_path(GET source PARENT_PATH folder)
-    cmake_path(GET folder FILENAME folder)
+    string(REGEX REPLACE "^runner/src/([^/]+)/.*" "\\1" folder ${path})
     if(path MATCHES "^cases/bugs/")
       set(folder bugs)
+    elseif(path MATCHES "^cases/")
+      set(folder cases)
+    elseif(folder MATCHES "^(kernel|stack|workload)$")
+      set(folder cluster)
+    elseif(folder MATCHES "^(bash|script)$")
+      set(folder run)
+    elseif(folder STREQUAL "bugs")
+      set(folder stats)
     endif()
     list(APPEND in_${folder} ${source})
     list(LENGTH in_${folder} count)
@@ -129,9 +136,9 @@ target_link_libraries(o2lab_core PUBLIC fmt::fmt nlohmann_json::nlohmann_json CL
                                         Threads::Threads)
 
 # The cases register themselves with GoogleTest, so they are objects of the program, not of a library that the linker may thin out.
-if(EXISTS ${CMAKE_SOURCE_DIR}/src/cli/main.cc)
-  add_executable(o2lab src/cli/main.cc ${CASES})
-  # All of the library, and exported: cases of one's own are loaded into the program (src/run/case_library.h).
+if(EXISTS ${CMAKE_SOURCE_DIR}/src/main.cc)
+  add_executable(o2lab src/main.cc ${CASES})
+  # All of the library, and exported: cases of one's own are loaded into the program (src/caseapi/case_library.h).
   target_link_libraries(o2lab PRIVATE $<LINK_LIBRARY:WHOLE_ARCHIVE,o2lab_core>)
   # Not ENABLE_EXPORTS: its definition would keep ccache from serving what was compiled without it.
   target_link_options(o2lab PRIVATE -rdynamic)

@@ -1,38 +1,45 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A file of runner/src includes only from its own folder and from those before it in this list; those in one line know nothing of each other.
+# Checks the layers of runner/src. A file may include headers from its own directory and from the directories in earlier lines of
+# this list. Directories in one line do not include each other, so no command includes another. Tests may include any header.
 set -euo pipefail
 unset CDPATH
 cd "$(dirname -- "$0")/../src"
 
 order='base
-vm net disk ssh console
+vm net disk ssh console kernel bash
 cluster
+stack workload
 fault
 judge
 caseapi
 suite
-trials
+stats
+bugs
 report
+worker
+script
 run
-posted
-bench
-cli'
+cli
+commands/*
+.'
 
-grep -rnE '^#include "[a-z]+/' --include='*.cc' --include='*.h' . | awk -v order="$order" '
+grep -rnE '^#include "[a-z]+/' --include='*.cc' --include='*.h' --exclude='*_test.cc' . | awk -v order="$order" '
+  function directory_of(path) { return sub("/[^/]*$", "", path) ? path : "." }
+  function level_of(directory) { return level[directory ~ "^commands/[^/]+$" ? "commands/*" : directory] + 0 }
   BEGIN {
     lines = split(order, line, "\n")
     for (i = 1; i <= lines; i++) {
-      folders = split(line[i], folder, " ")
-      for (j = 1; j <= folders; j++) level[folder[j]] = i
+      names = split(line[i], name, " ")
+      for (j = 1; j <= names; j++) level[name[j]] = i
     }
   }
   {
     split($0, part, ":"); file = substr(part[1], 3)
-    here = file; sub("/.*", "", here)
-    there = $0; sub("^[^\"]*\"", "", there); sub("/.*", "", there)
-    if (!(here in level)) { print "runner/src/" file ": its folder is not in the order of runner/tests/include_order.sh"; bad = 1 }
-    else if (here != there && !(level[there] < level[here])) {
+    split($0, quoted, "\"")
+    here = directory_of(file); there = directory_of(quoted[2])
+    if (!level_of(here)) { print "runner/src/" file ": add its directory to the list in runner/tests/include_order.sh"; bad = 1 }
+    else if (here != there && level_of(there) >= level_of(here)) {
       print "runner/src/" file ":" part[2] ": " here "/ may not include " there "/"; bad = 1
     }
   }

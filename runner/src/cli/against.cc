@@ -18,11 +18,11 @@
 #include "run/first_lines.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
-#include "run/suite_case.h"
+#include "script/suite_case.h"
+#include "stats/comparison.h"
+#include "stats/finding_comparison.h"
+#include "stats/kernel_comparison.h"
 #include "suite/test_result.h"
-#include "trials/comparison.h"
-#include "trials/finding_comparison.h"
-#include "trials/kernel_comparison.h"
 
 namespace o2lab {
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "cli/command.h"
-#include "run/node_builds.h"
+#include "kernel/node_builds.h"
 
 namespace o2lab {
 

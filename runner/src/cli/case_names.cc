@@ -12,7 +12,7 @@
 #include "base/installed.h"
 #include "base/nearest_name.h"
 #include "caseapi/case_spec.h"
-#include "run/script_case.h"
+#include "script/script_case.h"
 
 namespace o2lab {
 

@@ -7,12 +7,12 @@
 #include "base/shell_words.h"
 #include "base/signals.h"
 #include "base/supervisor.h"
+#include "caseapi/case_library.h"
 #include "cli/other_host.h"
 #include "cli/resume.h"
 #include "cluster/builds.h"
 #include "run/ask.h"
-#include "run/case_library.h"
-#include "run/script_case.h"
+#include "script/script_case.h"
 
 namespace o2lab {
 

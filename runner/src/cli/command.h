@@ -11,7 +11,7 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "cli/args.h"
-#include "run/run_options.h"
+#include "worker/run_options.h"
 
 namespace o2lab {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "caseapi/case_spec.h"
-#include "run/run_options.h"
+#include "worker/run_options.h"
 
 namespace o2lab {
 

@@ -2,9 +2,9 @@
 // Decides which known failures apply to the kernels and cases of `o2lab run`.
 #pragma once
 
+#include "bugs/expected_failures.h"
 #include "cli/run.h"
 #include "cluster/builds.h"
-#include "trials/expected_failures.h"
 
 namespace o2lab {
 

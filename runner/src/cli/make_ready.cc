@@ -11,9 +11,9 @@
 #include "cli/selection.h"
 #include "cluster/builds.h"
 #include "cluster/kernel_name.h"
+#include "kernel/node_builds.h"
 #include "run/kernel_choice.h"
-#include "run/node_builds.h"
-#include "run/preflight.h"
+#include "worker/preflight.h"
 
 namespace o2lab {
 

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "cli/command.h"
-#include "run/script_case.h"
+#include "script/script_case.h"
 
 namespace o2lab {
 

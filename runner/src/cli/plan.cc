@@ -18,12 +18,12 @@
 #include "cli/command.h"
 #include "cli/selection.h"
 #include "cluster/kernel_name.h"
+#include "commands/nightly/balance.h"
 #include "report/json.h"
 #include "run/kernel_choice.h"
-#include "run/lab_context.h"
-#include "trials/balance.h"
-#include "trials/statistics.h"
-#include "trials/stored_case.h"
+#include "stats/statistics.h"
+#include "stats/stored_case.h"
+#include "worker/lab_context.h"
 
 namespace o2lab {
 

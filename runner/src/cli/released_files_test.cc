@@ -10,10 +10,10 @@
 
 #include "base/process.h"
 #include "base/temporary_dir.h"
-#include "posted/patch_answer.h"
+#include "bugs/bug.h"
+#include "bugs/expected_failures.h"
+#include "commands/try/patch_answer.h"
 #include "report/json.h"
-#include "trials/bug.h"
-#include "trials/expected_failures.h"
 
 namespace o2lab {
 namespace released_files_test {

@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/shell_words.h"
+#include "bugs/expected_failures.h"
 #include "cli/gtest_flags.h"
 #include "cli/known_failures.h"
 #include "cli/last_durations.h"
@@ -29,9 +30,8 @@
 #include "run/gtest_front.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
-#include "run/suite_case.h"
-#include "trials/expected_failures.h"
-#include "trials/failure_rate.h"
+#include "script/suite_case.h"
+#include "stats/failure_rate.h"
 
 namespace o2lab {
 

@@ -21,6 +21,8 @@
 #include "base/temporary_dir.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "bash/script_files.h"
+#include "caseapi/case_library.h"
 #include "cli/inputs.h"
 #include "cli/make_ready.h"
 #include "cli/report.h"
@@ -28,12 +30,10 @@
 #include "cli/selection.h"
 #include "disk/nbdkit_disk_path.h"
 #include "run/ask.h"
-#include "run/case_bundle.h"
-#include "run/case_library.h"
-#include "run/host_info.h"
 #include "run/kernel_choice.h"
-#include "run/script_files.h"
 #include "vm/clock_library.h"
+#include "worker/case_bundle.h"
+#include "worker/host_info.h"
 
 extern char** environ;
 

@@ -14,7 +14,7 @@
 #include "cluster/builds.h"
 #include "cluster/stack.h"
 #include "run/kernel_choice.h"
-#include "run/script_case.h"
+#include "script/script_case.h"
 #include "vm/accel.h"
 #include "vm/node_clock.h"
 

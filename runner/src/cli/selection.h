@@ -6,7 +6,7 @@
 
 #include "caseapi/case_spec.h"
 #include "cli/args.h"
-#include "run/run_options.h"
+#include "worker/run_options.h"
 
 namespace o2lab {
 

@@ -7,8 +7,8 @@
 #include "base/installed.h"
 #include "cli/other_host.h"
 #include "cluster/builds.h"
-#include "run/remote_command.h"
-#include "run/suite_case.h"
+#include "script/suite_case.h"
+#include "worker/remote_command.h"
 
 namespace o2lab {
 

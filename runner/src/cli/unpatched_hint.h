@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "bugs/bug.h"
 #include "cluster/builds.h"
 #include "judge/result.h"
-#include "run/run_options.h"
-#include "trials/bug.h"
+#include "worker/run_options.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 
 #include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"
-#include "run/script_case.h"
+#include "script/script_case.h"
 
 namespace o2lab {
 namespace unpatched_hint_test {

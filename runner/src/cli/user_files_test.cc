@@ -12,14 +12,14 @@
 #include "base/temporary_dir.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
+#include "bash/script_syntax.h"
+#include "bugs/expected_failures.h"
 #include "cli/plan.h"
 #include "cli/schedule_file.h"
 #include "cluster/topology.h"
-#include "run/script_case.h"
-#include "run/script_syntax.h"
+#include "script/script_case.h"
 #include "suite/suite_image.h"
 #include "suite/suite_report.h"
-#include "trials/expected_failures.h"
 
 namespace o2lab {
 namespace user_files_test {

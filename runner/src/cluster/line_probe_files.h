@@ -3,7 +3,8 @@
 
 namespace o2lab {
 
-/// A kernel of `o2lab try` may have this file (posted/line_probes.h). A node runs it whenever it comes up.
+/// A kernel of `o2lab try` may have this file (commands/try/line_probes.h). A node runs it whenever it comes
+/// up.
 inline constexpr const char* kLineProbeScript = "line-probes.sh";
 /// Extension of the file beside a node's console that gets what the script prints, and "hit N" for each trace
 /// event o2line_N.

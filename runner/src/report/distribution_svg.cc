@@ -8,7 +8,7 @@
 #include <map>
 
 #include "report/text.h"
-#include "trials/statistics.h"
+#include "stats/statistics.h"
 
 namespace o2lab {
 namespace {

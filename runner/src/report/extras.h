@@ -8,7 +8,7 @@
 #include "base/fd.h"
 #include "judge/result.h"
 #include "report/case_events.h"
-#include "trials/stored_case.h"
+#include "stats/stored_case.h"
 
 namespace o2lab {
 

@@ -13,7 +13,7 @@
 #include "report/run_events.h"
 #include "report/summary_line.h"
 #include "report/text.h"
-#include "trials/statistics.h"
+#include "stats/statistics.h"
 
 namespace o2lab {
 

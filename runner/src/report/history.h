@@ -9,7 +9,7 @@
 #include "report/case_events.h"
 #include "report/extras.h"
 #include "report/sqlite.h"
-#include "trials/stored_case.h"
+#include "stats/stored_case.h"
 
 namespace o2lab {
 

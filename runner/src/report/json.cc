@@ -5,7 +5,7 @@
 #include "base/parse_json.h"
 #include "base/valid_text.h"
 #include "report/summary_line.h"
-#include "trials/failure_rate.h"
+#include "stats/failure_rate.h"
 
 namespace o2lab {
 

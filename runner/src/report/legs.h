@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "judge/result.h"
-#include "trials/stored_case.h"
+#include "stats/stored_case.h"
 
 namespace o2lab {
 

@@ -10,7 +10,7 @@
 #include "judge/result.h"
 #include "report/legs.h"
 #include "report/progress.h"
-#include "trials/failure_rate.h"
+#include "stats/failure_rate.h"
 
 namespace o2lab {
 

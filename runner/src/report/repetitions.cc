@@ -7,7 +7,7 @@
 
 #include "report/legs.h"
 #include "report/text.h"
-#include "trials/failure_rate.h"
+#include "stats/failure_rate.h"
 
 namespace o2lab {
 

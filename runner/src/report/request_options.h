@@ -8,7 +8,7 @@
 #include <string>
 
 #include "report/progress.h"
-#include "trials/failure_rate.h"
+#include "stats/failure_rate.h"
 
 namespace o2lab {
 

@@ -8,16 +8,16 @@
 #include "base/error.h"
 #include "base/valid_text.h"
 #include "cluster/topology.h"
+#include "commands/nightly/morning.h"
+#include "commands/nightly/morning_html.h"
+#include "commands/nightly/morning_json.h"
+#include "commands/nightly/morning_text.h"
 #include "report/console_summary.h"
 #include "report/example_run_for_test.h"
 #include "report/history.h"
 #include "report/json.h"
-#include "report/morning_html.h"
-#include "report/morning_json.h"
-#include "report/morning_text.h"
 #include "report/summary_line.h"
 #include "report/write.h"
-#include "trials/morning.h"
 
 namespace o2lab {
 namespace result_test {

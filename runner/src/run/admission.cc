@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "caseapi/servers.h"
-#include "run/host_info.h"
+#include "worker/host_info.h"
 
 namespace o2lab {
 

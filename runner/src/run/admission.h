@@ -9,8 +9,8 @@
 
 #include "caseapi/case_spec.h"
 #include "cluster/topology.h"
-#include "run/run_options.h"
 #include "vm/accel.h"
+#include "worker/run_options.h"
 
 namespace o2lab {
 

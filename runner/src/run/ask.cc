@@ -10,8 +10,8 @@
 #include "report/stored_runs.h"
 #include "report/write.h"
 #include "run/first_lines.h"
-#include "run/lab_process.h"
 #include "suite/test_result.h"
+#include "worker/lab_process.h"
 
 namespace o2lab {
 

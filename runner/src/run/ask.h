@@ -3,7 +3,7 @@
 
 #include "run/labs.h"
 #include "run/question.h"
-#include "run/run_options.h"
+#include "worker/run_options.h"
 
 namespace o2lab {
 

@@ -8,8 +8,8 @@
 
 #include "judge/result.h"
 #include "run/labs.h"
-#include "run/run_options.h"
-#include "run/trial.h"
+#include "worker/run_options.h"
+#include "worker/trial.h"
 
 namespace o2lab {
 

@@ -2,7 +2,7 @@
 #include "run/kernel_choice.h"
 
 #include "cluster/kernel_name.h"
-#include "run/node_builds.h"
+#include "kernel/node_builds.h"
 
 namespace o2lab {
 

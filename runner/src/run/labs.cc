@@ -17,7 +17,7 @@
 #include "base/process.h"
 #include "caseapi/case_spec.h"
 #include "report/write.h"
-#include "run/json_lines.h"
+#include "worker/json_lines.h"
 
 namespace o2lab {
 

@@ -10,7 +10,7 @@
 
 #include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"
-#include "run/json_lines.h"
+#include "worker/json_lines.h"
 
 namespace o2lab {
 namespace labs_test {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "judge/result.h"
-#include "run/trial.h"
+#include "worker/trial.h"
 
 namespace o2lab {
 

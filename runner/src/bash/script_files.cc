@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bash/script_files.h"
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/pattern.h"
+#include "base/user_text.h"
+#include "bash/script_syntax.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr size_t kMaxFilesInFolder = 1000;
+constexpr uintmax_t kMaxBytesBesideScript = 64 << 20;
+
+std::string without_quotes(std::string word) {
+  std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
+  return word;
+}
+
+bool has_text(std::string_view text, std::string_view part) {
+  return text.find(part) != std::string_view::npos;
+}
+
+/// Returns the length of the `$NAME`, `${…}`, `$(…)` or backquote with which a word starts; 0 for none.
+size_t expansion_length(std::string_view word) {
+  if (word.starts_with('`')) return word.find('`', 1) + 1;
+  if (word.size() < 2 || word[0] != '$') return 0;
+  size_t end = 1;
+  if (word[1] != '(' && word[1] != '{') {
+    while (end < word.size() &&
+           (std::isalnum(static_cast<unsigned char>(word[end])) != 0 || word[end] == '_'))
+      ++end;
+    return end;
+  }
+  for (int open = 0; end < word.size(); ++end) {
+    if (word[end] == '(' || word[end] == '{') ++open;
+    if ((word[end] == ')' || word[end] == '}') && --open == 0) return end + 1;
+  }
+  return 0;
+}
+
+/// Returns how many words of a command, from the first, may name a file that the host reads.
+size_t input_word_count(const ScriptCommand& command) {
+  static const std::set<std::string> no_readers{"echo", "printf", "rm", "rmdir", "mkdir", "touch"};
+  static const Pattern node("node(s|[0-9]+)");
+  const std::vector<std::string>& words = command.words;
+  // A node command may follow expect, refuse or wait_until.
+  const auto end = std::ranges::find_if(words, [&](const std::string& word) {
+    return (word == command.name && no_readers.contains(word)) || (word.size() <= 6 && node.whole(word));
+  });
+  const bool has_target = end == words.end() && (command.name == "copy" || command.name == "cp");
+  return static_cast<size_t>(end - words.begin()) - (has_target ? 1 : 0);
+}
+
+class FileFinder {
+ public:
+  explicit FileFinder(const fs::path& script) : script_(script), dir_(script.parent_path()) {}
+
+  /// `folder`: of the file with this text, relative to the script.
+  void scan(std::string_view text, const fs::path& folder) {
+    const ScriptSyntax syntax = parse_script(text);
+    // A function may use a variable that is assigned below it.
+    for (const ScriptPipeline& pipeline : syntax.pipelines)
+      for (const ScriptCommand& command : pipeline.stages) note_folders(command, pipeline, folder);
+    for (const ScriptPipeline& pipeline : syntax.pipelines)
+      for (const ScriptCommand& command : pipeline.stages)
+        for (size_t i = 0, count = input_word_count(command); i < count; ++i)
+          scan_word(command.words[i], command.name, folder);
+    for (const std::string& word : syntax.other_words) scan_word(word, "<", folder);
+  }
+
+  std::vector<ScriptFile> files() const {
+    std::vector<ScriptFile> out;
+    for (const auto& [name, file] : files_) out.push_back(file);
+    return out;
+  }
+
+ private:
+  bool names_script(std::string_view text) const {
+    if (has_text(text, "basename") || has_text(text, "##")) return false;
+    return std::ranges::any_of(script_names_, [&](const std::string& name) {
+      const size_t at = text.find(name), end = at + name.size();
+      return at != std::string_view::npos &&
+             (end == text.size() ||
+              (std::isalnum(static_cast<unsigned char>(text[end])) == 0 && text[end] != '_'));
+    });
+  }
+
+  /// Returns the path relative to the script, if the word starts with the folder of the script.
+  std::optional<fs::path> resolve(const std::string& word, const fs::path& folder) const {
+    const std::string expansion = word.substr(0, expansion_length(word)),
+                      rest = word.substr(expansion.size());
+    if (expansion.empty() || (!rest.empty() && rest.front() != '/')) return {};
+    if (starts_with_reused_variable(word)) return {};
+    if (const auto known = folders_.find(expansion); known != folders_.end())
+      return fs::path(known->second + rest).lexically_normal();
+    const bool is_folder = has_text(expansion, "dirname") || has_text(expansion, "%/*");
+    if (!is_folder || !names_script(expansion) || has_text(expansion, ")/")) return {};
+    return fs::path((has_text(expansion, "BASH_SOURCE") ? folder.native() : ".") + rest).lexically_normal();
+  }
+
+  void note_folders(const ScriptCommand& command, const ScriptPipeline& pipeline, const fs::path& folder) {
+    for (const std::string& quoted : command.words) {
+      const std::string word = without_quotes(quoted);
+      if ((command.name == "cd" || command.name == "pushd") && !pipeline.in_substitution && !current_folder_)
+        current_folder_ = resolve(word, folder);
+      if (!is_assignment(word)) continue;
+      const std::string name = word.substr(0, word.find('=')), value = word.substr(name.size() + 1);
+      const std::optional<fs::path> path = resolve(value, folder);
+      const bool is_one_expansion = expansion_length(value) == value.size();
+      // `dir=$(realpath "$dir")` keeps the folder.
+      if (value.empty() || (!path && is_one_expansion && has_text(value, "$" + name))) continue;
+      for (const std::string& use : {"$" + name, "${" + name + "}"}) {
+        values_[use].insert(path ? (*path / "").native() : "/");
+        if (path) folders_[use] = path->native();
+        if (!path && is_one_expansion && names_script(value)) script_names_.insert(use);
+      }
+    }
+  }
+
+  bool starts_with_reused_variable(const std::string& word) const {
+    const auto values = values_.find(word.substr(0, expansion_length(word)));
+    return values != values_.end() && values->second.size() > 1 && folders_.contains(values->first);
+  }
+
+  void scan_word(const std::string& quoted, const std::string& command, const fs::path& folder) {
+    std::string word = without_quotes(quoted);
+    const bool assigns = is_assignment(word), sourced = command == "source" || command == ".";
+    if (assigns || word.starts_with("--")) word.erase(0, word.find('=') + 1);
+    const bool only_names_folder =
+        assigns || command == "cd" || command == "pushd" || command == "realpath" || command == "readlink";
+    std::error_code none;
+    if (starts_with_reused_variable(word)) {
+      if (!only_names_folder)
+        report_missing(word, "its variable is assigned several paths: use one for each");
+    } else if (const std::optional<fs::path> path = resolve(word, folder)) {
+      if (!only_names_folder || fs::is_regular_file(dir_ / *path, none)) add(*path, sourced);
+    } else if (word.empty() || word.front() == '/' || word.size() > 255) {
+      return;
+    } else if (current_folder_) {
+      const fs::path here = (*current_folder_ / word).lexically_normal();
+      if (fs::is_regular_file(dir_ / here, none))
+        add(here, sourced);
+      else if (word == quoted && word.find_first_of("*?") != std::string::npos && *here.begin() != "..")
+        add_matches(here);
+      else if (!fs::is_directory(dir_ / here, none))
+        return;
+      else if (command == "copy" || command == "cp")
+        add(here, false);
+      else if (!only_names_folder && word != command)
+        report_missing(
+            here,
+            "the script may only write to this folder: if it reads it, write \"$(dirname \"$0\")/NAME\"");
+    } else if ((sourced || command == "copy" || command == "<" || word.starts_with("./")) &&
+               fs::is_regular_file(dir_ / word, none)) {
+      report_missing(fs::path(word).lexically_normal(),
+                     "the script looks for it in the current folder: write \"$(dirname \"$0\")/NAME\"");
+    }
+  }
+
+  void report_missing(const std::string& name, const char* why) {
+    files_.emplace(name, ScriptFile{name, why});
+  }
+
+  void add(const fs::path& path, bool sourced) {
+    const std::string& name = path.native();
+    std::error_code none;
+    if (name == "." || name == "./")
+      return report_missing("./", "it is the whole folder of the script: name each file");
+    if (*path.begin() == "..") return report_missing(name, "it is outside the folder of the script");
+    if (name.find_first_of("$`") != std::string::npos) return report_missing(name, "its name is computed");
+    if (fs::is_directory(dir_ / path, none)) return add_folder(path);
+    if (fs::is_regular_file(dir_ / path, none)) return add_file(path, sourced);
+    if (!add_matches(path)) report_missing(name, "there is no such file");
+  }
+
+  /// Returns the names in a folder, sorted, so that the same files are over the limit each time.
+  std::set<fs::path> entries_of(const fs::path& folder) const {
+    std::set<fs::path> out;
+    std::error_code none;
+    for (const fs::directory_entry& entry : fs::directory_iterator(dir_ / folder, none))
+      out.insert(folder / entry.path().filename());
+    return out;
+  }
+
+  bool add_matches(const fs::path& pattern) {
+    bool found = false;
+    std::error_code none;
+    for (const fs::path& path : entries_of(pattern.parent_path()))
+      if (::fnmatch(pattern.filename().c_str(), path.filename().c_str(), FNM_PERIOD) == 0) {
+        if (fs::is_regular_file(dir_ / path, none))
+          add_file(path, false);
+        else
+          report_missing(path, "a pattern takes no folders: name it");
+        found = true;
+      }
+    return found;
+  }
+
+  void add_folder(const fs::path& path) {
+    std::vector<fs::path> folders{path.has_filename() ? path : path.parent_path()}, found;
+    std::error_code none;
+    for (size_t i = 0; i < folders.size(); ++i) {
+      const fs::path folder = folders[i];
+      if (folder.filename().native().starts_with('.'))
+        report_missing(folder, "it is a hidden folder: name the files in it");
+      else if (leads_outside(folder) || (i > 0 && fs::is_symlink(dir_ / folder, none)))
+        report_missing(folder, "it is a link to another folder");
+      else
+        for (const fs::path& entry : entries_of(folder))
+          (fs::is_directory(dir_ / entry, none) ? folders : found).push_back(entry);
+      if (found.size() > kMaxFilesInFolder)
+        return report_missing(path, "the folder has more than 1000 files");
+    }
+    for (const fs::path& file : found)
+      if (fs::is_regular_file(dir_ / file, none)) add_file(file, false);
+  }
+
+  bool leads_outside(const fs::path& path) const {
+    std::error_code none;
+    const fs::path target = fs::canonical(dir_ / path, none).lexically_relative(fs::canonical(dir_, none));
+    return target.empty() || *target.begin() == "..";
+  }
+
+  void add_file(const fs::path& path, bool sourced) {
+    if (path == script_.filename()) return;
+    ScriptFile& file = files_[path];
+    if (file.name.empty() || !file.missing.empty()) {
+      std::error_code none;
+      const uintmax_t size = fs::file_size(dir_ / path, none);
+      file.name = path;
+      file.missing = leads_outside(path) ? "it is a link that leads outside the folder of the script"
+                     : size > kMaxBytesBesideScript - bytes_
+                         ? "the files beside a script may have 64 MiB in all"
+                         : "";
+      if (file.missing.empty()) bytes_ += size;
+    }
+    if (sourced && !std::exchange(file.sourced, true))
+      scan(unix_text(read_file_or_empty(dir_ / path)), "." / path.parent_path());
+  }
+
+  const fs::path script_, dir_;
+  std::set<std::string> script_names_{"$0", "${0", "BASH_SOURCE"};  ///< expansions with the script's path
+  std::map<std::string, std::string> folders_;                      ///< variables with a path beside it
+  std::map<std::string, std::set<std::string>> values_;  ///< of all variables; "/" stands for any other text
+  std::optional<fs::path> current_folder_;
+  uintmax_t bytes_ = 0;
+  std::map<std::string, ScriptFile> files_;
+};
+
+}  // namespace
+
+std::vector<ScriptFile> files_beside(const fs::path& script, std::string_view text) {
+  FileFinder finder(fs::absolute(script));
+  finder.scan(text, ".");
+  return finder.files();
+}
+
+}  // namespace o2lab

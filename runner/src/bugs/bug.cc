@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/bug.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/pattern.h"
+#include "base/toml_reader.h"
+#include "base/user_text.h"
+#include "caseapi/case_spec.h"
+#include "cluster/kernel_name.h"
+
+namespace o2lab {
+
+namespace {
+
+std::vector<TomlSection> sections() {
+  return {{"", {"title", "source", "case", "other_cases", "kernels", "linux"}},
+          {"symptom", {"console", "verdict", "fsck"}},
+          {"bad", {"series_end", "without", "patches", "linux"}},
+          {"good", {"series_end", "without", "patches", "linux"}},
+          {"expect", {"rate", "one_run"}}};
+}
+
+std::string text_at(const TomlReader& in, const char* path) {
+  std::string text = in.string(path).value_or("");
+  if (in.has(path) && text.empty()) in.refuse(path, "is empty");
+  return text;
+}
+
+std::string pattern_at(const TomlReader& in, const char* path) {
+  std::string pattern = text_at(in, path);
+  const std::string wrong = pattern_error(pattern);
+  if (!wrong.empty()) in.refuse(path, "{}", wrong);
+  return pattern;
+}
+
+BugKernel kernel_at(const TomlReader& in, const std::string& table, const fs::path& dir) {
+  const std::string end = table + ".series_end", patches = table + ".patches";
+  BugKernel out{text_at(in, end.c_str()), {}, text_at(in, (table + ".linux").c_str()), {}};
+  const std::string without = table + ".without";
+  in.strings(without.c_str(), out.without);
+  for (const std::string& number : out.without)
+    if (number.empty() || number.find_first_not_of("0123456789") != std::string::npos)
+      in.refuse(without.c_str(), "{}: name a fix by its number, e.g. \"0001\"", number);
+  std::vector<std::string> names;
+  in.strings(patches.c_str(), names);
+  for (const std::string& name : names) {
+    const fs::path file = dir / name;
+    if (!fs::is_regular_file(file)) in.refuse(patches.c_str(), "{}: no such file", file.native());
+    // The build takes the patches as one space-separated list.
+    if (file.native().find(' ') != std::string::npos)
+      in.refuse(patches.c_str(), "{}: has a space in its path", file.native());
+    out.patches.push_back(fs::absolute(file));
+  }
+  return out;
+}
+
+/// A patch of kernel-config/fixes that only the good kernel names is one that the bad kernel must not get.
+void leave_out_named_fixes(Bug& bug) {
+  if (bug.bad.series_end == "none" || !bug.bad.without.empty()) return;
+  for (const fs::path& patch : bug.good.patches) {
+    const std::string name = patch.filename().native();
+    if (patch.parent_path().native().ends_with("kernel-config/fixes") &&
+        std::count(bug.bad.patches.begin(), bug.bad.patches.end(), patch) == 0)
+      bug.bad.without.push_back(name.substr(0, name.find('-')));
+  }
+}
+
+}  // namespace
+
+std::string BugKernel::what() const {
+  std::string out = series_end == "none" ? "the unpatched " : series_end.empty() ? "the patched " : "the ";
+  out += linux_version.empty() ? "kernel" : linux_version + " kernel";
+  if (!series_end.empty() && series_end != "none")
+    out += series_end == "fixes" ? " with the fixes" : " patched up to part " + series_end;
+  if (!without.empty()) out += fmt::format(" without fix {}", fmt::join(without, " and "));
+  for (const fs::path& patch : patches) out += " + " + patch.filename().native();
+  return out;
+}
+
+bool Bug::can_fail(const std::string& full_name) const {
+  return full_name == case_name || std::ranges::any_of(other_cases, [&](const std::string& pattern) {
+           return pattern_matches(pattern, full_name);
+         });
+}
+
+int Bug::runs_needed() const {
+  constexpr double kMissed = 0.01;
+  constexpr int kMost = 10000;
+  constexpr int kLeast = 3;  // a rate of 100 % only means that no run has passed yet
+  if (rate > 1 - kMissed) return kLeast;
+  const double runs = std::ceil(std::log(kMissed) / std::log1p(-rate));
+  return static_cast<int>(std::clamp<double>(runs, kLeast, kMost));
+}
+
+Bug parse_bug(std::string_view text, const fs::path& file) {
+  const TomlReader in(text, file, sections(), "`o2lab new-bug`");
+  in.refuse_unknown();
+  for (const char* path : {"title", "source", "case", "kernels", "bad", "expect.rate", "expect.one_run"})
+    in.require(path);
+  const fs::path dir = fs::absolute(file).parent_path();
+  Bug bug;
+  bug.id = dir.filename().native();
+  bug.file = file;
+  bug.title = text_at(in, "title");
+  in.strings("source", bug.source);
+  bug.case_name = text_at(in, "case");
+  in.strings("other_cases", bug.other_cases);
+  in.strings("kernels", bug.kernels);
+  if (bug.kernels.empty()) in.refuse("kernels", "is empty; name a flavour, e.g. \"lab\"");
+  bug.linux_version = text_at(in, "linux");
+  bug.symptom = {pattern_at(in, "symptom.console"), pattern_at(in, "symptom.verdict")};
+  in.strings("symptom.fsck", bug.symptom.fsck);
+  if (bug.symptom.console.empty() && bug.symptom.verdict.empty())
+    in.refuse("symptom", "has neither console nor verdict: set one, to recognise the bug");
+  bug.bad = kernel_at(in, "bad", dir);
+  bug.good = kernel_at(in, "good", dir);
+  bug.has_good = in.has("good");
+  if (std::ranges::all_of(bug.kernels, is_debian_name)) {
+    constexpr const char* kRemedy = "has no effect on Debian's unpatched kernel: set kernels = [\"stock\"]";
+    if (in.has("bad.series_end") && bug.bad.series_end != "none") in.refuse("bad.series_end", "{}", kRemedy);
+    if (in.has("bad.without")) in.refuse("bad.without", "{}", kRemedy);
+  }
+  leave_out_named_fixes(bug);
+  if (bug.has_good && bug.bad == bug.good) in.refuse("good", "is the same kernel as [bad]");
+  in.number("expect.rate", bug.rate, 0.0001, 1);
+  in.duration("expect.one_run", bug.one_run, 1s, 3600s);
+  if (find_case(bug.case_name) == nullptr)
+    in.refuse("case", "{}: there is no such case: `make runner` after adding one, `{} list` shows them",
+              bug.case_name, typed_program());
+  for (const std::string& pattern : bug.other_cases)
+    if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
+          return pattern_matches(pattern, one.full_name());
+        }))
+      in.refuse("other_cases", "{}: no case matches: `{} list` shows them", pattern, typed_program());
+  // The template of `o2lab new-bug` has this word.
+  if (bug.symptom.verdict == "TODO") in.refuse("symptom.verdict", "still TODO: how does the bug show?");
+  return bug;
+}
+
+std::vector<std::string> bug_ids(const fs::path& repository) {
+  std::vector<std::string> out;
+  std::error_code none;
+  for (const fs::path& cases : case_folders(repository))
+    for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", none))
+      if (fs::exists(entry.path() / "bug.toml")) out.push_back(entry.path().filename());
+  std::sort(out.begin(), out.end());
+  return out;
+}
+
+Bug load_bug(const fs::path& repository, const std::string& id) {
+  for (const fs::path& cases : case_folders(repository))
+    if (const fs::path file = cases / "bugs" / id / "bug.toml"; fs::exists(file))
+      return parse_bug(read_text(file), file);
+  fail(ErrorKind::input, "{}: no such folder in cases/bugs: `{} repro` lists them", id, typed_program());
+}
+
+std::vector<Bug> bugs_with_a_fix(const fs::path& repository) {
+  std::vector<Bug> out;
+  for (const std::string& id : bug_ids(repository)) {
+    try {
+      Bug bug = load_bug(repository, id);
+      if (!bug.bad.without.empty()) out.push_back(std::move(bug));
+    } catch (const Error&) {
+      continue;  // `o2lab repro` says what is wrong with it
+    }
+  }
+  return out;
+}
+
+}  // namespace o2lab

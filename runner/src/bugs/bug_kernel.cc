@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/bug_kernel.h"
+
+#include <algorithm>
+
+#include "cluster/kernel_name.h"
+
+namespace o2lab {
+
+namespace {
+
+BugKernel without_lab_patches(BugKernel side) {
+  side.series_end = "none";
+  side.without.clear();
+  return side;
+}
+
+}  // namespace
+
+bool can_run_on(const Bug& bug, const std::string& kernel) {
+  return std::ranges::any_of(bug.kernels, [&](const std::string& named) {
+    return named == kernel || (is_debian_name(kernel) && (named == "stock" || is_debian_name(named)));
+  });
+}
+
+Bug bug_on_kernel(Bug bug, const std::string& kernel) {
+  if (!is_debian_name(kernel)) return bug;
+  if (kernel != "debian") bug.linux_version = debian_version_of(kernel);
+  const bool same_series = bug.good.series_end == bug.bad.series_end;
+  bug.bad = without_lab_patches(bug.bad);
+  if (const BugKernel good = without_lab_patches(bug.good); same_series && good != bug.bad) bug.good = good;
+  return bug;
+}
+
+std::string build_name_of(const Bug& bug, const BugKernel& side, const std::string& kernel) {
+  if (!is_debian_name(kernel)) return kernel;
+  if (side.series_end != "none") return "stock";
+  const std::string& version = side.linux_version.empty() ? bug.linux_version : side.linux_version;
+  return version.empty() ? kernel : debian_name_for(version);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/bug.h"
+
+#include <gtest/gtest.h>
+
+#include "base/refusal_for_test.h"
+#include "caseapi/case_spec.h"
+#include "commands/repro/repro_trial.h"
+#include "judge/results_for_test.h"
+
+namespace o2lab {
+namespace bug_test {
+
+void nothing(Lab&) {}
+const bool kRegistered = [] {
+  CaseSpec spec;
+  spec.suite = "BugTest";
+  spec.name = "Shows";
+  return register_case(spec, &nothing, {});
+}();
+
+constexpr const char* kWhole = R"(
+title = "a title"
+source = ["CVE-1"]
+case = "BugTest.Shows"
+kernels = ["debug", "lab"]
+[symptom]
+verdict = "stuck for [0-9]+ s"
+console = "^BUG: "
+[bad]
+series_end = "none"
+[good]
+[expect]
+rate = 0.25
+one_run = "40 s"
+)";
+
+Bug parse(const std::string& text) {
+  EXPECT_TRUE(kRegistered);
+  return parse_bug(text, "/nowhere/some-bug/bug.toml");
+}
+
+std::string refusal(const std::string& from, const std::string& to) {
+  std::string text = kWhole;
+  text.replace(text.find(from), from.size(), to);
+  return refusal_of([&] { parse(text); });
+}
+
+TEST(Bug, IsRead) {
+  const Bug bug = parse(kWhole);
+  EXPECT_EQ(bug.id, "some-bug");
+  EXPECT_EQ(bug.kernels, (std::vector<std::string>{"debug", "lab"}));
+  EXPECT_EQ(bug.bad.what(), "the unpatched kernel");
+  EXPECT_EQ(bug.good.what(), "the patched kernel");
+  EXPECT_EQ(bug.one_run, 40s);
+}
+
+TEST(Bug, KernelsMayDifferInOneFix) {
+  const std::string end = "series_end = \"none\"";
+  std::string text = kWhole;
+  text.replace(text.find(end), end.size(), "without = [\"0001\"]");
+  EXPECT_EQ(parse(text).bad.what(), "the patched kernel without fix 0001");
+  EXPECT_NE(refusal(end, "without = [\"append\"]").find("bad.without: append: name a fix by its number"),
+            std::string::npos);
+}
+
+TEST(Bug, ErrorsNameFileAndLine) {
+  EXPECT_EQ(
+      refusal("title = ", "titel = "),
+      "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; known are title, source, case, other_cases, kernels, linux, [symptom], [bad], [good], [expect]");
+  EXPECT_EQ(refusal("rate = 0.25", "rate = 0"),
+            "/nowhere/some-bug/bug.toml:13: expect.rate: 0 is out of range 0.0001..1");
+  EXPECT_NE(refusal("BugTest.Shows", "BugTest.No").find("BugTest.No: there is no such case"),
+            std::string::npos);
+  EXPECT_NE(refusal("\"^BUG: \"", "\"(\"").find("symptom.console: is no regular expression"),
+            std::string::npos);
+  EXPECT_NE(refusal("[good]", "[good]\nseries_end = \"none\"").find("good: is the same kernel as [bad]"),
+            std::string::npos);
+  EXPECT_NE(refusal("[good]", "[good]\npatches = [\"no.patch\"]").find("no.patch: no such file"),
+            std::string::npos);
+  EXPECT_NE(refusal("verdict = \"stuck for [0-9]+ s\"\nconsole = \"^BUG: \"", "")
+                .find("has neither console nor verdict"),
+            std::string::npos);
+}
+
+TEST(Bug, CalculatesRunsNeeded) {
+  Bug bug;
+  bug.rate = 1;
+  EXPECT_EQ(bug.runs_needed(), 3) << "one clean run does not prove that the bug is gone";
+  bug.rate = 0.5;
+  EXPECT_EQ(bug.runs_needed(), 7);  // 0.5^7 = 0.0078
+  bug.rate = 0.0001;
+  EXPECT_EQ(bug.runs_needed(), 10000);
+}
+
+CaseResult failed(const std::string& text) {
+  CaseResult out;
+  out.verdict = Verdict::fail;
+  out.failure = FailureClass::expectation;
+  out.messages.push_back({text, "", 0});
+  return out;
+}
+
+TEST(Bug, ShowsOnlyInAFailureWithTheSymptom) {
+  const Bug bug = parse(kWhole);
+  EXPECT_EQ(symptom_in(bug.symptom, failed("first\nnode2 stuck for 12 s"), "/nowhere"),
+            "node2 stuck for 12 s");
+  EXPECT_FALSE(symptom_in(bug.symptom, failed("something else"), "/nowhere"));
+  CaseResult passed;
+  passed.messages.push_back({"stuck for 12 s", "", 0});
+  EXPECT_FALSE(symptom_in(bug.symptom, passed, "/nowhere"));
+  CaseResult report = failed("x");
+  report.kernel_reports.push_back({2, {}, "bug", "BUG: a", "[  1.0] here\nBUG: a\n"});
+  EXPECT_EQ(symptom_in(bug.symptom, report, "/nowhere"), "BUG: a");
+}
+
+TEST(BugTrial, ShownBugPassesOnTheBadKernel) {
+  BugTrial trial(parse(kWhole), true);
+  const CaseResult shown = trial.take(true, failed("stuck for 1 s"), "/nowhere");
+  EXPECT_EQ(shown.verdict, Verdict::pass);
+  EXPECT_EQ(shown.messages.front().text, "the bug shows, as expected on this kernel: stuck for 1 s");
+  EXPECT_FALSE(trial.needs(true)) << "the bug has shown";
+  // At a rate of 1/4, 17 runs show it with 99 %, so 17 clean runs are needed.
+  for (int run = 0; run < 17; ++run) {
+    EXPECT_EQ(trial.answer(), BugTrial::Answer::inconclusive) << run;
+    EXPECT_TRUE(trial.needs(false)) << run;
+    trial.take(false, CaseResult(), "/nowhere");
+  }
+  EXPECT_TRUE(trial.answered());
+  EXPECT_EQ(trial.exit_code(), 0);
+  EXPECT_EQ(
+      trial.verdict(),
+      "reproduced: some-bug: 1 of 1 runs, 100 % [2.5 to 100 %] on the unpatched kernel; 0 of 17 runs, 0 % [0 to 25.4 %] on the patched kernel");
+}
+
+TEST(BugTrial, CountsOtherFailuresAndErrorsSeparately) {
+  BugTrial trial(parse(kWhole), false);
+  EXPECT_EQ(trial.take(true, failed("another"), "/nowhere").verdict, Verdict::fail);
+  CaseResult error = failed("lab broke");
+  error.verdict = Verdict::error;
+  trial.take(true, error, "/nowhere");
+  EXPECT_EQ(trial.exit_code(), 3);
+  EXPECT_EQ(trial.tally(true).trials(), 1);
+  EXPECT_EQ(trial.tally(true).text(Sampling::fixed),
+            "0 of 1 runs, 0 % [0 to 79.3 %], 1 with another failure: CASE: another, 1 without a verdict");
+}
+
+TEST(BugTrial, AnotherFaultBesideTheSymptomIsAnotherFailure) {
+  const Bug bug = parse(kWhole);
+  const auto with = [](FindingKind kind, const std::string& text) {
+    CaseResult out = failed("stuck for 1 s");
+    out.messages.front().kind = FindingKind::timeout;
+    Finding other{text};
+    other.kind = kind;
+    other.nodes = {2};
+    other.seen = text;
+    out.messages.push_back(std::move(other));
+    return out;
+  };
+  BugTrial trial(bug, false);
+  const CaseResult lost = trial.take(true, with(FindingKind::audit, "record 9 is lost"), "/nowhere");
+  EXPECT_EQ(lost.verdict, Verdict::fail);
+  EXPECT_NE(lost.messages.front().text.find("so does this"), std::string::npos);
+  EXPECT_EQ(trial.tally(true).first_other_failure, "record 9 is lost");
+  EXPECT_EQ(trial.tally(true).shown, 0);
+  CaseResult panicked = with(FindingKind::kernel_report, "kernel BUG in dlm_x");
+  panicked.kernel_reports = {{2, {}, "bug", "kernel BUG in dlm_x", "BUG: a\n"},
+                             {2, {}, "panic", "panic: Fatal exception", "Kernel panic\n"}};
+  panicked.messages.push_back(panicked.messages.back());
+  panicked.messages.back().text = panicked.messages.back().seen = "panic: Fatal exception";
+  EXPECT_TRUE(unexplained_findings({bug.symptom}, panicked).empty());
+  panicked.kernel_reports[0].text = "another\n";
+  EXPECT_EQ(unexplained_findings({bug.symptom}, panicked).size(), 2U);
+  trial.take(true, with(FindingKind::check, "how the case saw it"), "/nowhere");
+  EXPECT_EQ(trial.tally(true).shown, 1);
+}
+
+TEST(BugTrial, ARunThatPassedAfterTheSymptomIsNotClean) {
+  BugTrial trial(parse(kWhole), true);
+  const auto stuck = [](CaseRecord& record) { record.fail(FailureClass::timeout, "stuck for 1 s"); };
+  trial.take(false, passed_after("A.a", stuck), "/nowhere");
+  trial.take(false, passed_after("A.a", record_hung_task), "/nowhere");
+  EXPECT_EQ(trial.tally(false).clean, 0);
+  trial.take(false, passed_after("A.a", record_timeout), "/nowhere");
+  EXPECT_EQ(trial.tally(false).clean, 1);
+  EXPECT_NE(trial.verdict().find("a retried attempt had: stuck for 1 s"), std::string::npos);
+}
+
+TEST(BugTrial, GoodKernelMustNotShowTheBug) {
+  BugTrial trial(parse(kWhole), true);
+  trial.take(true, failed("stuck for 1 s"), "/nowhere");
+  EXPECT_EQ(trial.take(false, failed("stuck for 2 s"), "/nowhere").verdict, Verdict::fail);
+  EXPECT_EQ(trial.exit_code(), 1);
+  EXPECT_TRUE(trial.answered());
+  EXPECT_NE(trial.verdict().find("reproduced, but the good kernel is not clean: "), std::string::npos);
+}
+
+TEST(BugTrial, NotReproducedNeedsEnoughRuns) {
+  BugTrial trial(parse(kWhole), false);
+  for (int run = 0; run < 16; ++run) trial.take(true, CaseResult(), "/nowhere");
+  EXPECT_TRUE(trial.needs(true));
+  EXPECT_EQ(trial.exit_code(), 3);
+  EXPECT_NE(trial.verdict().find("cannot tell: "), std::string::npos);
+  trial.take(true, CaseResult(), "/nowhere");
+  EXPECT_TRUE(trial.answered());
+  EXPECT_EQ(trial.exit_code(), 1);
+  EXPECT_NE(trial.verdict().find("not reproduced: "), std::string::npos);
+}
+
+TEST(BugTrial, GivesUpAfterRunsWithoutVerdict) {
+  BugTrial trial(parse(kWhole), true);
+  CaseResult error = failed("lab broke");
+  error.verdict = Verdict::error;
+  for (int run = 0; run < 3; ++run) {
+    EXPECT_TRUE(trial.needs(true)) << run;
+    trial.take(true, error, "/nowhere");
+  }
+  EXPECT_FALSE(trial.needs(true)) << "a lab that always fails is given up";
+  EXPECT_EQ(trial.exit_code(), 3);
+  EXPECT_NE(trial.verdict().find("cannot tell: some-bug: none of 3 runs had a verdict"), std::string::npos);
+}
+
+TEST(BugTrial, GivesUpAfterOtherFailures) {
+  BugTrial trial(parse(kWhole), false);
+  for (int run = 0; run < 3; ++run) {
+    EXPECT_TRUE(trial.needs(true)) << run;
+    trial.take(true, failed("another"), "/nowhere");
+  }
+  EXPECT_FALSE(trial.needs(true)) << "the other failure hides the bug";
+  EXPECT_EQ(trial.exit_code(), 3);
+  BugTrial fixed(parse(kWhole), false, 3);
+  for (int run = 0; run < 3; ++run) fixed.take(true, failed("another"), "/nowhere");
+  EXPECT_EQ(fixed.exit_code(), 3);
+}
+
+TEST(BugTrial, RunsAFixedNumber) {
+  BugTrial trial(parse(kWhole), true, 2);
+  for (int run = 0; run < 2; ++run) {
+    EXPECT_TRUE(trial.needs(true) && trial.needs(false)) << run;
+    trial.take(true, failed("stuck for 1 s"), "/nowhere");
+    trial.take(false, CaseResult(), "/nowhere");
+  }
+  EXPECT_TRUE(trial.answered());
+  EXPECT_EQ(trial.exit_code(), 0);
+  EXPECT_NE(trial.verdict().find("17 runs would be needed to be 99 % sure"), std::string::npos);
+}
+
+}  // namespace bug_test
+}  // namespace o2lab

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/expected_failures.h"
+
+#include <fmt/format.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/error.h"
+#include "base/pattern.h"
+#include "base/user_text.h"
+#include "base/valid_text.h"
+#include "judge/finding_id.h"
+
+namespace o2lab {
+
+namespace {
+
+using Day = ExpectedFailures::Day;
+
+std::string text_of(Day day) {
+  return fmt::format("{:04}-{:02}-{:02}", static_cast<int>(day.year()), static_cast<unsigned>(day.month()),
+                     static_cast<unsigned>(day.day()));
+}
+
+std::string text_in(const toml::table& table, const char* key, const std::string& place) {
+  const toml::node* node = table.get(key);
+  const auto value = node == nullptr ? std::optional<std::string>() : node->value_exact<std::string>();
+  if (!value || value->find_first_not_of(" \t\n") == std::string::npos)
+    fail(ErrorKind::input, "{}: {} = \"...\" is missing", place, key);
+  return *value;
+}
+
+std::vector<std::string> fsck_codes_in(const toml::table& table, const std::string& place) {
+  const toml::array* codes = table["fsck"].as_array();
+  if (codes == nullptr || !codes->is_homogeneous<std::string>() || !table.contains("verdict"))
+    fail(ErrorKind::input, "{}: write fsck = [\"CODE\", ...] beside a verdict", place);
+  std::vector<std::string> out;
+  for (const toml::node& code : *codes) out.push_back(code.value_or(std::string()));
+  return out;
+}
+
+Day day_in(const toml::table& table, const char* key, const std::string& place) {
+  const auto date = table[key].value_exact<toml::date>();
+  if (!date) fail(ErrorKind::input, "{}: {} = YYYY-MM-DD is missing (no quotes)", place, key);
+  return Day{std::chrono::year(date->year), std::chrono::month(date->month), std::chrono::day(date->day)};
+}
+
+void fail_case(CaseResult& result, const std::string& text) {
+  if (result.verdict == Verdict::pass) {
+    result.unexpected_pass = true;
+    result.verdict = Verdict::fail;
+    result.failure = FailureClass::expectation;
+  }
+  result.messages.insert(result.messages.begin(), {text, "", 0});
+}
+
+std::vector<Bug> bugs_shown(std::vector<Bug> bugs, const CaseResult& result) {
+  std::erase_if(bugs, [&](const Bug& bug) {
+    return !bug.can_fail(result.full_name()) || !symptom_in(bug.symptom, result, {});
+  });
+  return bugs;
+}
+
+std::vector<Symptom> symptoms_of(const std::vector<Bug>& bugs) {
+  std::vector<Symptom> out;
+  out.reserve(bugs.size());
+  for (const Bug& bug : bugs) out.push_back(bug.symptom);
+  return out;
+}
+
+std::string reference_to(const Bug& bug) {
+  return fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
+}
+
+/// Parses "ocfs2-tools < 1.8.8" into the name and the version.
+std::pair<std::string, std::string> package_condition(const std::string& text, const std::string& place) {
+  static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
+  const std::optional<Pattern::Match> match = condition.whole(text);
+  if (!match) fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", place, one_line(text));
+  return {match->groups[1], match->groups[2]};
+}
+
+}  // namespace
+
+ExpectedFailures::Day today() {
+  return Day{std::chrono::floor<std::chrono::days>(std::chrono::system_clock::now())};
+}
+
+ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today,
+                                   IsSince is_since, PackageVersion package_version)
+    : today_(today), is_since_(std::move(is_since)), package_version_(std::move(package_version)) {
+  toml::table root;
+  try {
+    root = toml::parse(read_text(file), file.native());
+  } catch (const toml::parse_error& error) {
+    fail(ErrorKind::input, "{}:{}: {}", file.native(), error.source().begin.line, error.description());
+  }
+  for (const auto& [key, value] : root)
+    if (key.str() != "expected" || !value.is_array_of_tables())
+      fail(ErrorKind::input, "{}:{}: only [[expected]] tables are allowed", file.native(),
+           value.source().begin.line);
+  const toml::array* list = root["expected"].as_array();
+  if (list == nullptr) return;
+  for (const toml::node& node : *list) {
+    const toml::table& table = *node.as_table();
+    Entry entry;
+    entry.place = fmt::format("{}:{}", file.native(), table.source().begin.line);
+    for (const auto& [key, value] : table)
+      if (key != "case" && key != "kernel" && key != "since" && key != "before" && key != "package" &&
+          key != "verdict" && key != "fsck" && key != "reason" && key != "link" && key != "expires")
+        fail(ErrorKind::input,
+             "{}: {}: use case, kernel, since, before, package, verdict, fsck, reason, link, expires",
+             entry.place, key.str());
+    entry.pattern = text_in(table, "case", entry.place);
+    if (table.contains("kernel")) entry.kernel = text_in(table, "kernel", entry.place);
+    if (table.contains("since")) entry.since = text_in(table, "since", entry.place);
+    if (table.contains("before")) entry.before = text_in(table, "before", entry.place);
+    if (table.contains("package"))
+      std::tie(entry.package, entry.package_before) =
+          package_condition(text_in(table, "package", entry.place), entry.place);
+    if (table.contains("verdict")) entry.symptom.verdict = text_in(table, "verdict", entry.place);
+    if (const std::string wrong = pattern_error(entry.symptom.verdict); !wrong.empty())
+      fail(ErrorKind::input, "{}: verdict {}", entry.place, wrong);
+    if (table.contains("fsck")) entry.symptom.fsck = fsck_codes_in(table, entry.place);
+    entry.reason = text_in(table, "reason", entry.place);
+    entry.link = text_in(table, "link", entry.place);
+    entry.expires = day_in(table, "expires", entry.place);
+    // The tests of a suite have names only when it has run.
+    if (!entry.pattern.starts_with("Suite.") &&
+        std::none_of(cases.begin(), cases.end(),
+                     [&](const std::string& name) { return pattern_matches(entry.pattern, name); }))
+      fail(ErrorKind::input, "{}: no case is named {}: remove the entry", entry.place, entry.pattern);
+    entries_.push_back(std::move(entry));
+  }
+}
+
+std::map<std::string, std::string> ExpectedFailures::kernel_names() const {
+  std::map<std::string, std::string> out;
+  for (const Entry& entry : entries_)
+    if (!entry.kernel.empty()) out[entry.place] = entry.kernel;
+  return out;
+}
+
+bool ExpectedFailures::has_older_package(const Entry& entry) const {
+  const std::string version = package_version_ ? package_version_(entry.package) : "";
+  const std::string without_epoch = version.substr(version.find(':') + 1);
+  return !version.empty() && ::strverscmp(without_epoch.c_str(), entry.package_before.c_str()) < 0;
+}
+
+const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& full_name,
+                                                           const std::string& flavour) const {
+  const auto at = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
+    return pattern_matches(entry.pattern, full_name) &&
+           (entry.kernel.empty() || names_kernel_(entry.kernel, flavour)) &&
+           (entry.since.empty() || is_since_(flavour, entry.since)) &&
+           (entry.before.empty() || !is_since_(flavour, entry.before)) &&
+           (entry.package.empty() || has_older_package(entry));
+  });
+  return at == entries_.end() ? nullptr : &*at;
+}
+
+bool ExpectedFailures::as_expected(CaseResult result) const {
+  judge(result);
+  return result.failed_as_expected();
+}
+
+void ExpectedFailures::judge_by_entry(const Entry& entry, const std::vector<Bug>& bugs,
+                                      CaseResult& result) const {
+  if (entry.expires < today_)
+    return fail_case(result, fmt::format("{}: the expected failure expired on {}: {}", entry.place,
+                                         text_of(entry.expires), entry.why()));
+  const bool passed = result.verdict == Verdict::pass;
+  if (!passed && entry.symptom != Symptom()) {
+    if (!symptom_in(entry.symptom, result, {}))
+      return fail_case(
+          result, fmt::format("{}: failed differently: {} (the known failure matches {}: {})", entry.place,
+                              one_line(main_failure_of(result)), entry.symptom.verdict, entry.why()));
+    std::vector<Symptom> symptoms = symptoms_of(bugs);
+    symptoms.push_back(entry.symptom);
+    if (const std::vector<Finding> others = unexplained_findings(symptoms, result); !others.empty())
+      return fail_case(result, fmt::format("{}: failed as known, but also by this: {} (known: {})",
+                                           entry.place, one_line(others.front().text), entry.why()));
+  }
+  result.expected = entry.why();
+  if (passed)
+    fail_case(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}", entry.place,
+                                  entry.why()));
+}
+
+void ExpectedFailures::judge(CaseResult& result) const {
+  if (!result.has_verdict()) return;
+  const Entry* entry = entry_for(result.full_name(), result.flavour);
+  const UnfixedBugs unfixed =
+      unfixed_ && result.verdict == Verdict::fail ? unfixed_(result.flavour) : UnfixedBugs();
+  const std::vector<Bug> present = bugs_shown(unfixed.present, result);
+  if (is_exempt_ && is_exempt_(result)) {
+    if (result.verdict == Verdict::fail && (entry != nullptr || !present.empty()))
+      result.messages.push_back({fmt::format(
+          "not excused as a known failure, because you named the case and the kernel is your own: {}",
+          entry != nullptr ? entry->why() : reference_to(present.front()))});
+    return;
+  }
+  if (entry != nullptr) return judge_by_entry(*entry, present, result);
+  if (!present.empty() && unexplained_findings(symptoms_of(present), result).empty()) {
+    result.expected = reference_to(present.front());
+    return;
+  }
+  for (const Bug& bug : bugs_shown(unfixed.uncertain, result))
+    result.messages.push_back({fmt::format(
+        "not excused as a known bug, because this source has its fix or the fix does not apply to it: {}",
+        reference_to(bug))});
+}
+
+}  // namespace o2lab

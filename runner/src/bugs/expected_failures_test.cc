@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/expected_failures.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/refusal_for_test.h"
+#include "report/junit.h"
+#include "report/ktap.h"
+#include "report/summary_line.h"
+#include "suite/test_result.h"
+
+namespace o2lab {
+namespace expected_failures_test {
+
+using std::chrono::day;
+using std::chrono::month;
+using std::chrono::year;
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr ExpectedFailures::Day kToday{year{2026}, month{11}, day{23}};
+constexpr const char* kEntry =
+    "[[expected]]\ncase = \"Fencing.*\"\nreason = \"loses a race\"\nlink = \"https://example.org/1\"\n";
+
+ExpectedFailures read(const std::string& text) {
+  const fs::path file = fs::path(testing::TempDir()) / "expected_failures_test.toml";
+  write_file(file, text);
+  return {file,
+          {"Fencing.Hung", "Failover.Kill"},
+          kToday,
+          [](const std::string& flavour, const std::string& version) {
+            return flavour == "lab" && version == "6.12";
+          },
+          [](const std::string& package) { return package == "ocfs2-tools" ? "1:1.8.7-1+b1" : ""; }};
+}
+
+std::string refused(const std::string& text) {
+  return refusal_of([&] { read(text); });
+}
+
+CaseResult result(Verdict verdict, const std::string& name = "Hung") {
+  CaseResult out;
+  out.suite = name == "Hung" ? "Fencing" : "Failover";
+  out.name = name;
+  out.flavour = "lab";
+  out.verdict = verdict;
+  if (verdict == Verdict::fail) out.failure = FailureClass::kernel;
+  if (verdict == Verdict::error) out.failure = FailureClass::infra;
+  if (verdict != Verdict::pass) out.messages.push_back({"what it said", "", 0, FindingKind::check});
+  return out;
+}
+
+CaseResult judged(const std::string& text, CaseResult one) {
+  read(text).judge(one);
+  return one;
+}
+
+TEST(ExpectedFailures, FailureCountsAsExpected) {
+  const CaseResult one = judged(kEntry + std::string("expires = 2026-11-23\n"), result(Verdict::fail));
+  EXPECT_TRUE(one.failed_as_expected());
+  EXPECT_FALSE(one.failed());
+  EXPECT_TRUE(one.counts_as_failure()) << "failure rates count it";
+  EXPECT_EQ(one.expected, "loses a race (https://example.org/1)");
+  const Counts counts = count({one, result(Verdict::pass, "Kill")});
+  EXPECT_EQ(summary_line(counts), "1 passed, 0 failed, 0 skipped, 1 failed as expected");
+  RunResult run;
+  run.cases = {one};
+  EXPECT_THAT(ktap(run), HasSubstr("not ok 1 Hung # TODO loses a race (https://example.org/1)\n"));
+  EXPECT_THAT(ktap(run), HasSubstr("\nok 1 Fencing\n")) << "the suite did not fail";
+  EXPECT_THAT(junit_xml(run), HasSubstr("<skipped message=\"expected to fail: loses a race"));
+  EXPECT_THAT(junit_xml(run), HasSubstr("failures=\"0\" errors=\"0\" skipped=\"1\""));
+  EXPECT_THAT(junit_xml(run), HasSubstr("what it said")) << "the report still has the failure";
+}
+
+TEST(ExpectedFailures, UnexpectedPassFailsTheRun) {
+  const CaseResult one = judged(kEntry + std::string("expires = 2027-01-01\n"), result(Verdict::pass));
+  EXPECT_TRUE(one.failed());
+  EXPECT_FALSE(one.failed_as_expected());
+  EXPECT_FALSE(one.counts_as_failure());
+  EXPECT_THAT(one.reason(), HasSubstr(":1: passed, though expected to fail: remove the entry: loses a race"));
+  EXPECT_EQ(count({one}).failed, 1);
+}
+
+TEST(ExpectedFailures, RecognisesExpectedFailures) {
+  const ExpectedFailures known =
+      read(kEntry + std::string("verdict = \"what it said\"\nexpires = 2026-11-23\n"));
+  CaseResult failed = result(Verdict::fail);
+  EXPECT_TRUE(known.as_expected(failed));
+  failed.messages = {{"node1 panicked", "", 0}};
+  EXPECT_FALSE(known.as_expected(failed));
+  EXPECT_FALSE(known.as_expected(result(Verdict::fail, "Kill")));
+}
+
+TEST(ExpectedFailures, ExpiredEntryFailsTheRun) {
+  const std::string entry = kEntry + std::string("expires = 2026-11-22\n");
+  for (const Verdict verdict : {Verdict::pass, Verdict::fail}) {
+    const CaseResult one = judged(entry, result(verdict));
+    EXPECT_TRUE(one.failed());
+    EXPECT_THAT(one.reason(), HasSubstr(":1: the expected failure expired on 2026-11-22: loses a race"));
+    EXPECT_EQ(one.counts_as_failure(), verdict == Verdict::fail);
+  }
+}
+
+TEST(ExpectedFailures, IgnoresErrorsAndSkips) {
+  const std::string entry = kEntry + std::string("expires = 2027-01-01\n");
+  EXPECT_TRUE(judged(entry, result(Verdict::error)).failed());
+  EXPECT_EQ(judged(entry, result(Verdict::skip)), result(Verdict::skip));
+}
+
+TEST(ExpectedFailures, NameAndKernelMustMatch) {
+  const std::string entry = kEntry + std::string("expires = 2027-01-01\n");
+  EXPECT_EQ(judged(entry, result(Verdict::fail, "Kill")), result(Verdict::fail, "Kill"));
+  EXPECT_TRUE(judged(entry + "kernel = \"debug\"\n", result(Verdict::fail)).failed());
+  EXPECT_FALSE(judged(entry + "kernel = \"lab\"\n", result(Verdict::fail)).failed());
+  CaseResult prefix = result(Verdict::fail);
+  prefix.flavour = "lab@none";
+  EXPECT_FALSE(judged(entry + "kernel = \"lab@none\"\n", prefix).failed());
+  EXPECT_TRUE(judged(entry + "kernel = \"lab\"\n", prefix).failed());
+}
+
+TEST(ExpectedFailures, LinuxVersionMustMatch) {
+  const std::string entry = kEntry + std::string("expires = 2027-01-01\n");
+  EXPECT_FALSE(judged(entry + "since = \"6.12\"\n", result(Verdict::fail)).failed());
+  EXPECT_TRUE(judged(entry + "since = \"7.3\"\n", result(Verdict::fail)).failed());
+  EXPECT_EQ(judged(entry + "since = \"7.3\"\n", result(Verdict::pass)), result(Verdict::pass));
+  EXPECT_FALSE(judged(entry + "before = \"7.3\"\n", result(Verdict::fail)).failed());
+  EXPECT_TRUE(judged(entry + "before = \"6.12\"\n", result(Verdict::fail)).failed());
+}
+
+TEST(ExpectedFailures, AnotherFailureIsUnexpected) {
+  const std::string entry = kEntry + std::string("expires = 2027-01-01\n");
+  EXPECT_TRUE(judged(entry + "verdict = \"it s.id\"\n", result(Verdict::fail)).failed_as_expected());
+  const CaseResult other = judged(entry + "verdict = \"stale\"\n", result(Verdict::fail));
+  EXPECT_TRUE(other.failed());
+  EXPECT_THAT(other.reason(),
+              testing::ContainsRegex(
+                  ":1: failed differently: .*it said.* .the known failure matches stale: loses a race"));
+  EXPECT_TRUE(judged(entry + "verdict = \"it s.id\"\n", result(Verdict::pass)).failed());
+}
+
+TEST(ExpectedFailures, KnownFailureExcusesNoOther) {
+  const std::string entry = kEntry + std::string("expires = 2027-01-01\nverdict = \"it s.id\"\n");
+  CaseResult one = result(Verdict::fail);
+  one.messages.push_back({"a remark"});
+  EXPECT_TRUE(judged(entry, one).failed_as_expected());
+  for (const FindingKind kind : {FindingKind::audit, FindingKind::kernel_report, FindingKind::check}) {
+    one.messages.back() = {"record 9 is lost"};
+    one.messages.back().kind = kind;
+    const CaseResult both = judged(entry, one);
+    EXPECT_TRUE(both.failed()) << name_of(kind);
+    EXPECT_THAT(both.reason(), HasSubstr("failed as known, but also by this: record 9 is lost"));
+  }
+}
+
+TEST(ExpectedFailures, KernelWithoutAFixMayShowItsBug) {
+  Bug bug;
+  bug.id = "race";
+  bug.title = "loses a race";
+  bug.case_name = "Fencing.Hung";
+  bug.symptom.verdict = "it s.id";
+  ExpectedFailures known;
+  known.allow_bugs([&](const std::string& flavour) {
+    return ExpectedFailures::UnfixedBugs{flavour == "lab" ? std::vector{bug} : std::vector<Bug>()};
+  });
+  CaseResult one = result(Verdict::fail);
+  known.judge(one);
+  EXPECT_EQ(one.expected, "loses a race (cases/bugs/race/bug.toml)");
+  one = result(Verdict::pass);
+  known.judge(one);
+  EXPECT_EQ(one, result(Verdict::pass)) << "the source may have a fix of its own";
+  EXPECT_FALSE(known.as_expected(result(Verdict::fail, "Kill")));
+  one = result(Verdict::fail);
+  one.flavour = "patched";
+  EXPECT_FALSE(known.as_expected(one));
+  one = result(Verdict::fail);
+  one.messages.push_back({"record 9 is lost"});
+  one.messages.back().kind = FindingKind::audit;
+  EXPECT_FALSE(known.as_expected(one));
+  one.messages.erase(one.messages.begin());
+  EXPECT_FALSE(known.as_expected(one));
+}
+
+Bug bug_with(const std::string& case_name, const std::string& verdict) {
+  Bug bug;
+  bug.id = "orphan";
+  bug.case_name = case_name;
+  bug.symptom.verdict = verdict;
+  return bug;
+}
+
+TEST(ExpectedFailures, ABugCoversItsOtherCasesAlsoBesideAnEntry) {
+  Bug bug = bug_with("Failover.Kill", "keep their space");
+  bug.other_cases = {"Fencing.H*"};
+  const auto allow = [&](ExpectedFailures known) {
+    known.allow_bugs([&](const std::string&) { return ExpectedFailures::UnfixedBugs{{bug}}; });
+    return known;
+  };
+  CaseResult one = result(Verdict::fail);
+  one.messages.push_back({"deleted files keep their space", "", 0, FindingKind::audit});
+  EXPECT_FALSE(allow({}).as_expected(one));
+  EXPECT_TRUE(
+      allow(read(kEntry + std::string("expires = 2027-01-01\nverdict = \"it s.id\"\n"))).as_expected(one));
+  one.messages.erase(one.messages.begin());
+  EXPECT_TRUE(allow({}).as_expected(one));
+}
+
+TEST(ExpectedFailures, ABugThatTheSourceMayNotHaveIsNamedAndNotExcused) {
+  ExpectedFailures known;
+  known.allow_bugs([](const std::string&) {
+    return ExpectedFailures::UnfixedBugs{.uncertain = {bug_with("Fencing.Hung", "it s.id")}};
+  });
+  CaseResult one = result(Verdict::fail);
+  known.judge(one);
+  EXPECT_TRUE(one.failed());
+  EXPECT_THAT(one.messages.back().text, HasSubstr("cases/bugs/orphan/bug.toml"));
+}
+
+TEST(ExpectedFailures, AnExemptCaseHasItsOwnVerdict) {
+  ExpectedFailures known = read(kEntry + std::string("expires = 2027-01-01\n"));
+  known.exempt([](const CaseResult&) { return true; });
+  CaseResult failed = result(Verdict::fail), passed = result(Verdict::pass);
+  known.judge(failed);
+  known.judge(passed);
+  EXPECT_TRUE(failed.failed());
+  EXPECT_THAT(failed.messages.back().text, HasSubstr("not excused"));
+  EXPECT_EQ(passed, result(Verdict::pass));
+}
+
+TEST(ExpectedFailures, PackageVersionMustMatch) {
+  const auto applies = [](const std::string& condition) {
+    return judged(kEntry + ("expires = 2027-01-01\npackage = \"" + condition + "\"\n"), result(Verdict::pass))
+        .unexpected_pass;
+  };
+  EXPECT_TRUE(applies("ocfs2-tools < 1.8.8"));
+  EXPECT_TRUE(applies("ocfs2-tools<1.8.10"));
+  EXPECT_FALSE(applies("ocfs2-tools < 1.8.7"));
+  EXPECT_FALSE(applies("absent < 9"));
+  EXPECT_THAT(refusal_of([&] { applies("ocfs2-tools"); }), HasSubstr("write \"NAME < VERSION\""));
+}
+
+TEST(ExpectedFailures, TheResultSurvivesItsJson) {
+  CaseResult one = judged(kEntry + std::string("expires = 2027-01-01\n"), result(Verdict::pass));
+  one.started = one.ended = from_ns(5);
+  EXPECT_EQ(nlohmann::json(one).get<CaseResult>(), one);
+}
+
+TEST(ExpectedFailures, ErrorsNameFileAndLine) {
+  const std::string all = kEntry + std::string("expires = 2027-01-01\n");
+  EXPECT_THAT(refused(kEntry), HasSubstr("_test.toml:1: expires = YYYY-MM-DD is missing"));
+  EXPECT_THAT(refused(kEntry + std::string("expires = \"2027-01-01\"\n")), HasSubstr("no quotes"));
+  EXPECT_THAT(refused("[[expected]]\ncase = \"Fencing.*\"\nlink = \"x\"\nexpires = 2027-01-01\n"),
+              HasSubstr("reason = \"...\" is missing"));
+  EXPECT_THAT(refused("\n" + all + "kernels = \"lab\"\n"), HasSubstr(":2: kernels: use case, kernel"));
+  EXPECT_THAT(refused(all + "verdict = \"(\"\n"), HasSubstr(":1: verdict is no regular expression: "));
+  EXPECT_THAT(
+      refused("[[expected]]\ncase = \"Gone.*\"\nreason = \"r\"\nlink = \"l\"\nexpires = 2027-01-01\n"),
+      HasSubstr(":1: no case is named Gone.*: remove the entry"));
+  EXPECT_THAT(refused("case = \"x\"\n"), HasSubstr(":1: only [[expected]] tables are allowed"));
+  EXPECT_THAT(refused("[[expected]\n"), HasSubstr("_test.toml:1: "));
+  EXPECT_EQ(refused("# nothing yet\n"), "accepted");
+}
+
+TEST(ExpectedFailures, TakeTestsOfASuite) {
+  const fs::path file = fs::path(testing::TempDir()) / "expected_tests.toml";
+  write_file(file,
+             "[[expected]]\ncase = \"Suite.Demo/link/*\"\nverdict = \"EPERM\"\nreason = \"by design\"\n"
+             "link = \"https://example.org/1\"\nexpires = 2026-12-31\n");
+  const ExpectedFailures expected(
+      file, {}, ExpectedFailures::Day{std::chrono::year{2026}, std::chrono::month{12}, std::chrono::day{1}},
+      nullptr);
+  const auto judged = [&](TestResult test) {
+    judge_test(test, kSuiteOfUser, "Demo", [&](CaseResult& one) { expected.judge(one); });
+    return test;
+  };
+  EXPECT_EQ(judged({"link/1", TestResult::Outcome::fail, "got EPERM", "", {}}).known,
+            "by design (https://example.org/1)");
+  const TestResult other = judged({"link/1", TestResult::Outcome::fail, "got EIO", "", {}});
+  EXPECT_EQ(other.known, "");
+  EXPECT_THAT(other.text, testing::HasSubstr("the known failure matches EPERM"));
+  EXPECT_EQ(judged({"link/1", TestResult::Outcome::pass, "", "", {}}).outcome, TestResult::Outcome::fail)
+      << "the entry is to go";
+  EXPECT_EQ(judged({"open/1", TestResult::Outcome::pass, "", "", {}}).outcome, TestResult::Outcome::pass);
+  EXPECT_EQ(judged({"link/1", TestResult::Outcome::skip, "no MPI", "", {}}).text, "no MPI");
+}
+
+}  // namespace expected_failures_test
+}  // namespace o2lab

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/sought_failure.h"
+
+#include <algorithm>
+
+#include "stats/noisy_bisect.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Common signature of all runs that show the symptom, whatever else they reported.
+FailureSignature shown(const Symptom& symptom) {
+  return {"symptom", symptom.verdict, symptom.console};
+}
+
+bool has_finding(const std::vector<FailureSignature>& failures, const FindingId& id) {
+  return std::ranges::any_of(
+      failures, [&](const FailureSignature& one) { return std::ranges::count(one.findings, id) > 0; });
+}
+
+/// What a search could look for in this failure, the best first: each finding, and then its place alone, for
+/// findings whose text differs in every run. Findings that one of `ignored` has are left out.
+std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
+                                            const std::vector<FailureSignature>& ignored) {
+  if (failure.findings.empty()) return {failure};
+  std::vector<FindingId> ids = failure.findings;
+  std::erase_if(ids, [&](const FindingId& id) { return has_finding(ignored, id); });
+  std::vector<FailureSignature> out;
+  for (const bool exact : {true, false})
+    for (const FindingId& id : ids) {
+      if (!exact && id.place.empty()) continue;
+      FailureSignature& candidate = out.emplace_back(failure);
+      candidate.findings = {{id.kind, id.place, exact ? id.what : ""}};
+      if (id == failure.findings.front()) continue;
+      candidate.report.clear();
+      candidate.text = id.place.empty() ? id.what : id.place + ": " + id.what;
+    }
+  return out;
+}
+
+}  // namespace
+
+FailureSignature signature_by(const Symptom& symptom, const CaseResult& result, const fs::path& run_dir) {
+  return symptom_in(symptom, result, run_dir) ? shown(symptom) : signature_of(result);
+}
+
+std::optional<bool> SoughtFailure::is_in(const FailureSignature& seen) const {
+  if (shows_failure(seen, signature)) return true;
+  const auto is_background = [&](const FindingId& id) { return std::ranges::count(background, id) > 0; };
+  if (!seen.findings.empty() && std::ranges::all_of(seen.findings, is_background)) return false;
+  return std::nullopt;
+}
+
+std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
+                                            const std::vector<FailureSignature>& bad_end,
+                                            const std::vector<FailureSignature>& good_end) {
+  if (symptom != Symptom()) return SoughtFailure{shown(symptom)};
+  if (bad_end.empty()) return std::nullopt;
+  const bool has_own = std::ranges::any_of(
+      bad_end, [&](const FailureSignature& one) { return !candidates_in(one, good_end).empty(); });
+  const std::vector<FailureSignature> ignored = has_own ? good_end : std::vector<FailureSignature>();
+  SoughtFailure out;
+  int64_t max_times = 0;
+  for (auto at = bad_end.begin(); at != bad_end.end() && max_times < NoisyBisect::failures_before_search;
+       ++at)
+    for (const FailureSignature& candidate : candidates_in(*at, ignored)) {
+      const auto times = std::count_if(bad_end.begin(), at + 1, [&](const FailureSignature& one) {
+        return shows_failure(one, candidate);
+      });
+      if (times <= max_times) continue;
+      max_times = times;
+      out.signature = candidate;
+    }
+  for (const FailureSignature& failure : bad_end)
+    for (const FindingId& id : failure.findings)
+      if (shows_failure(failure, out.signature) && has_finding(good_end, id)) out.background.push_back(id);
+  return out;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "bugs/sought_failure.h"
+
+#include <gtest/gtest.h>
+
+#include "judge/results_for_test.h"
+
+namespace o2lab {
+namespace sought_failure_test {
+
+const FailureSignature kBug{"KERNEL", "node 2: it is stuck", "WARNING in here"};
+const FailureSignature kOther{"TIMEOUT", "waited # for the moon", ""};
+
+FailureSignature chosen(const std::vector<FailureSignature>& bad_end) {
+  return sought_failure({}, bad_end, {}).value().signature;
+}
+
+FailureSignature of(const Recording& what) {
+  return signature_of(recorded("A.a", what));
+}
+
+TEST(SoughtFailure, IsTheFirstFailureSeenThreeTimes) {
+  EXPECT_FALSE(sought_failure({}, {}, {}));
+  EXPECT_EQ(chosen({kOther, kBug}), kOther) << "equally frequent: the first, for now";
+  EXPECT_EQ(chosen({kOther, kBug, kBug}), kBug);
+  EXPECT_EQ(chosen({kBug, kOther, kBug, kBug, kOther, kOther, kOther}), kBug)
+      << "later failures change nothing";
+}
+
+TEST(SoughtFailure, IsTheFindingThatTheGoodEndDoesNotHave) {
+  const FailureSignature old = of(record_warning), both = of([](CaseRecord&record) {
+                                                     record_warning(record);
+                                                     record_kasan(record);
+                                                   });
+  const SoughtFailure sought = sought_failure({}, {both, old, both, old, both}, {old}).value();
+  EXPECT_NE(words(sought.signature).find("KASAN"), std::string::npos);
+  EXPECT_EQ(sought.is_in(both), true);
+  EXPECT_EQ(sought.is_in(old), false);
+  EXPECT_EQ(sought.is_in(of(record_timeout)), std::nullopt);
+}
+
+TEST(SoughtFailure, AnEarlierFailureOfTheGoodEndIsNoPass) {
+  const auto at = [](int line, const char* seen) {
+    return of([&](CaseRecord& record) { record_script_failure(record, line, seen); });
+  };
+  const SoughtFailure sought = sought_failure({}, {at(7, "EIO"), at(7, "EIO")}, {at(3, "gone")}).value();
+  EXPECT_EQ(sought.is_in(at(3, "gone")), std::nullopt);
+  EXPECT_EQ(sought.is_in(at(7, "1")), std::nullopt);
+  EXPECT_EQ(sought_failure({}, {at(7, "a"), at(7, "b"), at(7, "c")}, {}).value().is_in(at(7, "d")), true)
+      << "a text that differs in every run does not count";
+}
+
+TEST(SoughtFailure, SymptomOutranksTheFirstFailure) {
+  const Symptom symptom{"", "stuck for [0-9]+ s"};
+  CaseResult result;
+  result.verdict = Verdict::fail;
+  result.failure = FailureClass::expectation;
+  result.messages.push_back({"node2 stuck for 12 s", "", 0});
+  const auto sought = sought_failure(symptom, {kOther, kOther, kOther}, {});
+  ASSERT_TRUE(sought);
+  EXPECT_EQ(sought->is_in(signature_by(symptom, result, "/nowhere")), true);
+  result.messages.front().text = "another";
+  EXPECT_EQ(sought->is_in(signature_by(symptom, result, "/nowhere")), std::nullopt);
+}
+
+}  // namespace sought_failure_test
+}  // namespace o2lab

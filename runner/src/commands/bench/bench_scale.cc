@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/bench/bench_scale.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "base/error.h"
+#include "commands/bench/bench_reset.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr int kNodes = 16;
+
+/// Proportional set size of a process in bytes (smaps_rollup in proc(5)).
+double pss_of(pid_t pid) {
+  const fs::path file = fmt::format("/proc/{}/smaps_rollup", pid);
+  std::istringstream in(read_file(file));
+  for (std::string line; std::getline(in, line);) {
+    unsigned long long kib = 0;
+    if (std::sscanf(line.c_str(), "Pss: %llu kB", &kib) == 1) return static_cast<double>(kib) * 1024;
+  }
+  fail(ErrorKind::environment, "{}: has no Pss", file.native());
+}
+
+CaseSpec nodes_spec(int nodes) {
+  CaseSpec spec;
+  spec.suite = "bench";
+  spec.topology = "sixteen-node";
+  spec.nodes = nodes;
+  spec.ready = Ready::booted;
+  return spec;
+}
+
+}  // namespace
+
+void BenchScale::warm_up() {
+  for (const int nodes : {1, kNodes}) lab_.restore(nodes_spec(nodes));
+}
+
+std::pair<Cluster&, double> BenchScale::up(int nodes, bool from_checkpoint) {
+  const CaseSpec spec = nodes_spec(nodes);
+  lab_.power_off();
+  const TimePoint begun = Clock::now();
+  Cluster& cluster = from_checkpoint ? restore_or_fail(lab_, spec) : lab_.boot(spec);
+  on_each(cluster.nodes(), [](Node& node) { node.sh("true"); });
+  return {cluster, to_seconds(Clock::now() - begun)};
+}
+
+std::string BenchScale::measure(StartMode& mode) {
+  const double one = up(1, mode.from_checkpoint).second;
+  const auto [cluster, all] = up(kNodes, mode.from_checkpoint);
+  double memory = 0;
+  for (Node* node : cluster.nodes()) memory += pss_of(node->domain().pid()) / kNodes;
+  const auto ram = static_cast<double>(cluster.topology().memory);
+  lab_.power_off();
+  const auto cores = static_cast<double>(::sysconf(_SC_NPROCESSORS_ONLN));
+  // 16 nodes cannot be faster than one.
+  mode.time.values.push_back(all / (one * std::max(1.0, kNodes / cores)));
+  mode.memory.values.push_back(memory / ram);
+  return fmt::format(
+      "{}: one node {:.2f} s, {} nodes {:.2f} s ({:.2f}), {:.0f} MiB of the host each ({:.2f})", mode.name,
+      one, kNodes, all, mode.time.values.back(), memory / (1 << 20), mode.memory.values.back());
+}
+
+std::string BenchScale::round() {
+  const std::string restored = measure(restored_);
+  return restored + "; " + measure(booted_);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <map>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/fd.h"
+#include "bugs/bug.h"
+#include "judge/failure_signature.h"
+
+namespace o2lab {
+
+/// Exit code of a bisection, or of a step, that gives no result, as in git-bisect(1).
+inline constexpr int kCannotTell = 125;
+
+/// Parameters of a bisection. They stay the same when it is resumed.
+struct BisectRequest {
+  std::string test;    ///< full name of the case
+  std::string kernel;  ///< flavour
+  std::string topology;
+  std::string source;  ///< KERNEL_SRC; empty: Debian's kernel
+  std::string series;
+  std::string key;           ///< BisectLine::key(); other patches would be another bisection
+  bool fix = false;          ///< find the patch that fixed the failure, not the one that caused it
+  size_t low = 0, high = 0;  ///< number of patches at the ends
+  bool parts_only = false;
+  double confidence = 0.99;
+  double background = 0;
+  int64_t give_up = 100;
+  Symptom symptom;  ///< how the failure shows, if the user has said so
+  uint64_t seed = 0;
+};
+
+struct BisectTrial {
+  size_t step = 0;  ///< number of patches
+  std::string verdict;
+  std::string reason;
+  std::string folder;  ///< in the directory of the run that made the trial
+  double seconds = 0;
+  std::optional<FailureSignature> failure = {};  ///< from signature_by(); empty if it did not fail
+  std::optional<FailureSignature> retried = {};  ///< the same for its retried attempts
+};
+
+/// Writes bisect.json and bisect.log of a run directory. bisect.json is written atomically after every trial,
+/// so that a bisection can be resumed wherever it was interrupted.
+class BisectRecord {
+ public:
+  /// Starts a new record in `run_dir`.
+  BisectRecord(fs::path run_dir, BisectRequest asked)
+      : run_dir_(std::move(run_dir)), asked_(std::move(asked)) {}
+  /// Reads the record of an earlier run; throws an input error if there is none.
+  static BisectRecord read(const fs::path& run_dir);
+  /// Continues the record in another run directory.
+  void move_to(const fs::path& run_dir) { run_dir_ = run_dir; }
+
+  const BisectRequest& asked() const { return asked_; }
+  const std::vector<BisectTrial>& trials() const { return trials_; }
+  const std::map<size_t, std::string>& cannot_tell() const { return cannot_tell_; }
+  /// True if a step between the one with so many patches and the good end was tried.
+  bool has_trial_nearer_good_end(size_t patches) const;
+  void add(const BisectTrial& trial) { trials_.push_back(trial); }
+  void cannot_tell(size_t step, const std::string& why) { cannot_tell_[step] = why; }
+  void answer(const std::string& text) { answer_ = text; }
+  /// Writes bisect.json. Throws an infra error.
+  void save() const;
+  /// Adds a line to bisect.log and prints it to stdout.
+  void log(const std::string& line) const;
+  nlohmann::json json() const;
+
+ private:
+  fs::path run_dir_;
+  BisectRequest asked_;
+  std::vector<BisectTrial> trials_;
+  std::map<size_t, std::string> cannot_tell_;
+  std::string answer_;
+};
+
+}  // namespace o2lab

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+
+#include "base/error.h"
+#include "base/paths.h"
+#include "commands/bisect/bisect_line.h"
+#include "commands/bisect/bisect_record.h"
+
+namespace o2lab {
+namespace bisect_test {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class BisectLineTest : public testing::Test {
+ protected:
+  BisectLineTest() : dir_(fs::path(testing::TempDir()) / "bisect_test") {
+    fs::remove_all(dir_);
+    fs::create_directories(dir_);
+    for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
+      write_file(dir_ / name, fmt::format("why\n---\n--- a/{0}\n+++ b/{0}\n@@ -1 +1 @@\n-a\n+b\n", name));
+  }
+  BisectLine line() { return {repository_root(), dir_.native(), "lab", dir_ / "work", stop_}; }
+  fs::path dir_;
+  StopFd stop_;
+};
+
+TEST(BisectRecord, KnowsWhetherTheGoodSideOfAStepWasTried) {
+  for (const bool fix : {false, true}) {
+    BisectRequest asked;
+    asked.fix = fix;
+    BisectRecord record("/nowhere", asked);
+    record.add({3, "fail", "another failure", "", 1});
+    EXPECT_EQ(record.has_trial_nearer_good_end(5), !fix);
+    EXPECT_EQ(record.has_trial_nearer_good_end(0), fix);
+    EXPECT_FALSE(record.has_trial_nearer_good_end(3));
+  }
+}
+
+TEST_F(BisectLineTest, AFolderOfPatchesIsALineByName) {
+  const BisectLine patches = line();
+  EXPECT_EQ(patches.size(), 4u);
+  EXPECT_EQ(patches.name(0), "none");
+  EXPECT_EQ(patches.name(2), "0002-b.patch");
+  EXPECT_THAT(patches.part_ends(), ElementsAre(0, 4));
+  EXPECT_EQ(patches.first_for("10"), 0u) << "without parts nobody can tell";
+  EXPECT_EQ(patches.find("0"), 0u) << "not 0001-a.patch";
+}
+
+TEST_F(BisectLineTest, LinksOfBisectionsThatAreGoneAreRemoved) {
+  const std::string dead = fmt::format("bisect-{}-3", 999999999);  // above any pid_max
+  for (const std::string& name : {dead, bisect_link("3"), std::string("bisect-mine")})
+    fs::create_symlink("/nowhere", dir_ / name);
+  remove_dead_links(dir_);
+  EXPECT_FALSE(fs::is_symlink(dir_ / dead));
+  EXPECT_TRUE(fs::is_symlink(dir_ / bisect_link("3")));
+  EXPECT_TRUE(fs::is_symlink(dir_ / "bisect-mine"));
+}
+
+TEST_F(BisectLineTest, ACoverLetterIsNoPatch) {
+  write_file(dir_ / "0000-cover-letter.patch", "Subject: [PATCH 0/4]\n---\n a.c | 2 +-\n-- \n2.39.5\n");
+  EXPECT_EQ(line().patch(1), "0001-a.patch");
+}
+
+TEST_F(BisectLineTest, AnMboxIsALineByItsParts) {
+  std::string mbox;
+  for (const char* subject : {"2/2] second", "1/2] first"})
+    mbox += fmt::format("From x Mon Sep 17 00:00:00 2001\nSubject: [PATCH {}\n\n{}\n", subject,
+                        read_file(dir_ / "0001-a.patch"));
+  write_file(dir_ / "thread", mbox);
+  const BisectLine patches(repository_root(), dir_ / "thread", "lab", dir_ / "work", stop_);
+  EXPECT_EQ(patches.size(), 2u);
+  EXPECT_EQ(patches.name(2), "0002-second.patch");
+}
+
+TEST_F(BisectLineTest, PatchesAfterTheEndAreNotBuilt) {
+  BisectLine patches = line();
+  patches.end_at(2);
+  EXPECT_EQ(patches.size(), 2u);
+  EXPECT_THAT(patches.part_ends(), ElementsAre(0, 2));
+}
+
+TEST_F(BisectLineTest, ASeriesHasItsOrderAndParts) {
+  write_file(
+      dir_ / "series",
+      "# a comment\n# part x: first\n0002-b.patch # why\n\n0001-a.patch\n# part y: second\n0003-c.patch\n");
+  const BisectLine series = line();
+  EXPECT_EQ(series.size(), 3u);
+  EXPECT_EQ(series.name(1), "0002-b.patch of part x");
+  EXPECT_THAT(series.part_ends(), ElementsAre(0, 2, 3));
+  EXPECT_EQ(series.find("none"), 0u);
+  EXPECT_EQ(series.find("x"), 2u);
+  EXPECT_EQ(series.find("0002"), 1u);
+  EXPECT_EQ(series.find("3"), 3u);
+  EXPECT_EQ(series.end_of("y"), 3u);
+  EXPECT_EQ(series.end_of("z"), 4u);
+  EXPECT_EQ(series.first_for("y"), 3u);
+  EXPECT_EQ(series.first_for(""), 0u);
+  EXPECT_THROW(series.find("z"), Error);
+  EXPECT_THROW(series.find("5"), Error);
+}
+
+TEST_F(BisectLineTest, KeyChangesWithWhatIsInThePatches) {
+  const std::string before = line().key();
+  EXPECT_EQ(line().key(), before);
+  write_file(dir_ / "0003-c.patch", "--- a/c\n+++ b/c\n@@ -1 +1 @@\n-a\n+other\n");
+  EXPECT_NE(line().key(), before);
+}
+
+TEST_F(BisectLineTest, KnowsTheKeyThatEarlierReleasesGaveAFolder) {
+  write_file(dir_ / "0000-cover-letter.patch", "Subject: [PATCH 0/4] all\n\nwhy\n");
+  std::string all;
+  for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
+    all += read_file(dir_ / name);
+  EXPECT_TRUE(line().has_key(fmt::format("4-{:016x}", std::hash<std::string>{}(all))));
+  EXPECT_TRUE(line().has_key(line().key()));
+  EXPECT_FALSE(line().has_key("4-0"));
+}
+
+TEST_F(BisectLineTest, NothingToBisectIsRefused) {
+  write_file(dir_ / "series", "# nothing\n");
+  EXPECT_THROW(line(), Error);
+}
+
+TEST_F(BisectLineTest, ARecordIsReadAsItWasWritten) {
+  BisectRequest asked;
+  asked.test = "Fencing.Hung";
+  asked.kernel = "debug";
+  asked.topology = "two-node";
+  asked.source = "/some/tree";
+  asked.series = "/some/series";
+  asked.key = "4-00";
+  asked.fix = true;
+  asked.low = 1;
+  asked.high = 4;
+  asked.confidence = 0.97;
+  asked.symptom.verdict = "it broke";
+  asked.seed = 77;
+  BisectRecord record(dir_, asked);
+  record.add({4, "fail", "KERNEL: it broke", "cases/x", 2.5, FailureSignature{"KERNEL", "it broke", ""}});
+  record.add({2, "pass", "", "cases/y", 1.5});
+  record.cannot_tell(3, "compiling failed");
+  record.save();
+  const BisectRecord again = BisectRecord::read(dir_);
+  EXPECT_EQ(again.json(), record.json());
+  EXPECT_EQ(again.asked().confidence, 0.97);
+  EXPECT_TRUE(again.asked().fix);
+  EXPECT_EQ(again.asked().symptom, asked.symptom);
+  EXPECT_EQ(again.asked().topology, asked.topology);
+  EXPECT_EQ(again.asked().source, asked.source);
+  ASSERT_EQ(again.trials().size(), 2u);
+  EXPECT_EQ(again.trials()[0].failure, record.trials()[0].failure);
+  EXPECT_FALSE(again.trials()[1].failure);
+  EXPECT_EQ(again.cannot_tell().at(3), "compiling failed");
+  EXPECT_FALSE(fs::exists(dir_ / "bisect.json.part"));
+}
+
+TEST_F(BisectLineTest, ADirectoryWithoutARecordIsNoBisection) {
+  try {
+    BisectRecord::read(dir_);
+    FAIL() << "not refused";
+  } catch (const Error& error) {
+    EXPECT_EQ(error.kind(), ErrorKind::input);
+    EXPECT_THAT(error.what(), HasSubstr("--resume wants the directory of a bisection"));
+  }
+}
+
+}  // namespace bisect_test
+}  // namespace o2lab

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab cp, ssh-config: access to files of the nodes with the usual tools.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/process.h"
+#include "cli/command.h"
+#include "commands/manual/lab_state.h"
+#include "worker/lab_record.h"
+
+namespace o2lab {
+
+namespace {
+
+struct FileOptions {
+  std::vector<std::string> paths;
+  std::string lab;
+};
+
+bool names_a_node(const std::string& path) {
+  const size_t colon = path.find(':');
+  return colon != std::string::npos && path.find('/') > colon;
+}
+
+int run_cp(const FileOptions& options) {
+  const std::vector<std::string>& paths = options.paths;
+  if (paths.size() < 2)
+    fail(ErrorKind::input, "cp: name a source and a target: {} cp steps.sh node1:/root/", typed_program());
+  if (std::none_of(paths.begin(), paths.end(), names_a_node))
+    fail(ErrorKind::input, "cp: no path is on a node: write node1:/PATH");
+  const LabRecord lab = lab_to_enter(options.lab, repository_root());
+  for (const std::string& path : paths)
+    if (names_a_node(path) &&
+        say_if_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
+      return kNoConnection;
+  const fs::path scp = find_program("scp");
+  if (scp.empty()) fail(ErrorKind::environment, "scp: not found: run `make deps`");
+  const std::string config = ssh_config(lab).native();
+  std::vector<const char*> argv{"scp", "-q", "-r", "-p", "-F", config.c_str(), "--"};
+  for (const std::string& path : paths) argv.push_back(path.c_str());
+  argv.push_back(nullptr);
+  ::execv(scp.c_str(), const_cast<char* const*>(argv.data()));
+  fail_errno("exec scp");
+}
+
+int run_ssh_config(const FileOptions& options) {
+  fmt::print("{}", read_file(ssh_config(lab_to_enter(options.lab, repository_root()))));
+  return 0;
+}
+
+}  // namespace
+
+int cp_command(Args& args) {
+  FileOptions options;
+  args.add("PATH", options.paths, "Sources, then the target; on a node as node1:/PATH").required();
+  add_lab_option(args, options.lab);
+  args.footer("  o2lab cp -- test.sh node1:/root/\n  o2lab cp node2:/var/log .");
+  if (!args.parse()) return 0;
+  return run_cp(options);
+}
+
+int ssh_config_command(Args& args) {
+  FileOptions options;
+  add_lab_option(args, options.lab);
+  args.footer("  o2lab ssh-config >lab.cfg && scp -F lab.cfg test.sh node1:/root/");
+  if (!args.parse()) return 0;
+  return run_ssh_config(options);
+}
+
+}  // namespace o2lab

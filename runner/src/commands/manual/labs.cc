@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <fmt/format.h>
+#include <signal.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "base/error.h"
+#include "base/every_second.h"
+#include "base/process.h"
+#include "base/shell_words.h"
+#include "base/signals.h"
+#include "base/valid_text.h"
+#include "base/wait.h"
+#include "cli/command.h"
+#include "commands/manual/lab_state.h"
+#include "worker/node_exec.h"
+#include "worker/remote_command.h"
+
+namespace o2lab {
+
+namespace {
+
+struct LabOptions : ExecOptions {
+  std::string node;
+  std::string lab;
+  fs::path exit_codes;
+  bool json = false;
+};
+
+/// ssh catches SIGTERM, but cannot act on it while the terminal keeps stopping it as a background process.
+/// So wait for the terminal before ssh starts, while SIGTERM still ends this process.
+void wait_for_terminal() {
+  const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
+  if (foreground < 0 || foreground == ::getpgrp()) return;
+  fmt::print(stderr, "o2lab: shell: waiting for the terminal: use `fg`, or `timeout --foreground`\n");
+  ::tcdrain(STDIN_FILENO);  // raises SIGTTOU until this process is in the foreground
+}
+
+std::string ssh_line(const LabRecord& lab, int node) {
+  return shell_line({"ssh", "-F", ssh_config(lab).native(), fmt::format("node{}", node)});
+}
+
+/// Returns the command to log in to the node, or why that is not possible.
+std::string text_of(const LabRecord& lab, int node, const NodeState& state) {
+  switch (state.is) {
+    case NodeState::Is::on:
+      return ssh_line(lab, node);
+    case NodeState::Is::off:
+      return "off: " + state.why;
+    case NodeState::Is::silent:
+      return "does not answer SSH: " + state.why;
+  }
+  return {};
+}
+
+}  // namespace
+
+static int run_status(const LabOptions& options) {
+  nlohmann::ordered_json out = nlohmann::ordered_json::array();
+  std::string text;
+  const std::vector<LabRecord> labs = running_labs();
+  for (const LabRecord& lab :
+       options.lab.empty() ? labs : std::vector{find_lab(options.lab, repository_root())}) {
+    const std::string named = labs.size() > 1 || !is_of(lab, repository_root()) ? lab.id : "";
+    const std::map<int, NodeState> states = node_states(lab);
+    nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
+    text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.what, lab.started, lab.pid,
+                        lab.run_dir.native());
+    text += setup_of_lab(lab);
+    if (!is_of(lab, repository_root()))
+      text += fmt::format("  of the checkout {}\n", lab.repository.native());
+    for (const auto& node : lab.nodes) {
+      const NodeState& state = states.at(node.number);
+      nodes.push_back({{"name", fmt::format("node{}", node.number)},
+                       {"ssh_port", node.ssh_port},
+                       {"ssh", ssh_line(lab, node.number)},
+                       {"state", name_of(state.is)},
+                       {"why", state.why},
+                       {"reports", state.reports}});
+      text += fmt::format("  node{}  {}\n", node.number, text_of(lab, node.number, state));
+      const std::string back = way_back(lab, node.number, named);
+      if (state.is == NodeState::Is::off && !back.empty()) text += fmt::format("         back: {}\n", back);
+    }
+    for (const std::string& line : report_lines(states)) text += fmt::format("  {}\n", line);
+    out.push_back({{"id", lab.id},
+                   {"what", lab.what},
+                   {"kernel", lab.kernel},
+                   {"cluster", lab.cluster},
+                   {"started", lab.started},
+                   {"run_dir", lab.run_dir.native()},
+                   {"nodes", nodes}});
+  }
+  if (text.empty()) text = "no lab runs\n";
+  fmt::print("{}", options.json ? json_text(out, 2) + "\n" : text);
+  return 0;
+}
+
+static int run_shell(const LabOptions& options) {
+  const LabRecord lab = lab_to_enter(options.lab, repository_root());
+  const auto node = find_node(lab, options.node);
+  if (say_if_off(lab, node.number, options.lab)) return kNoConnection;
+  const fs::path ssh = find_program("ssh");
+  if (ssh.empty()) fail(ErrorKind::environment, "ssh: not found: run `make deps`");
+  const fs::path config = ssh_config(lab);
+  const std::string name = fmt::format("node{}", node.number);
+  const char* const argv[] = {"ssh", "-F", config.c_str(), name.c_str(), nullptr};
+  wait_for_terminal();
+  ::execv(ssh.c_str(), const_cast<char* const*>(argv));
+  fail_errno("exec ssh");
+}
+
+static int run_exec(const LabOptions& options) {
+  const LabRecord lab = lab_to_enter(options.lab, repository_root());
+  NodeCommand wanted;
+  wanted.command = remote_command(options.command);
+  wanted.limit = options.limit;
+  wanted.input = !options.no_input;
+  const SignalStop signals;
+  const StopFd gone;
+  std::optional<EverySecond> watch;
+  // Not for a script, which sends many commands while its timeline grows.
+  std::map<int, std::string> off;
+  if (lab.by_hand || lab.kept) off = off_lines(lab, options.lab);
+  std::map<int, int> codes;
+  for (const auto& node : options.node == "all" ? lab.nodes : std::vector{find_node(lab, options.node)}) {
+    if (off.count(node.number) == 0) {
+      wanted.nodes.push_back(ssh_target(lab, node));
+    } else {
+      fmt::print(stderr, "o2lab: {}\n", off.at(node.number));
+      codes[node.number] = kNoConnection;
+    }
+  }
+  wanted.prefixed = options.node == "all" && lab.nodes.size() > 1;
+  if (options.node != "all" && !wanted.nodes.empty()) {
+    // TCP alone would notice only after minutes that the node has stopped.
+    watch.emplace([&gone, events = lab.events, node = wanted.nodes.front().number] {
+      const std::map<int, NodeState> states = told_states(events);
+      const auto state = states.find(node);
+      if (state != states.end() && state->second.is == NodeState::Is::off) gone.raise();
+    });
+  }
+  if (!wanted.nodes.empty()) codes.merge(exec_on_nodes(wanted, gone));
+  int highest = 0;
+  std::string lines;
+  for (const auto& [node, code] : codes) {
+    if (code == kNoConnection && off.count(node) == 0 && (lab.by_hand || lab.kept))
+      say_if_off(lab, node, options.lab);
+    highest = std::max(highest, code);
+    lines += fmt::format("node{} {}\n", node, code);
+  }
+  if (!options.exit_codes.empty()) write_output(options.exit_codes, lines);
+  return signals.received() != 0 ? 128 + signals.received() : highest;
+}
+
+static int run_down(const LabOptions& options) {
+  const LabRecord lab = find_lab(options.lab, repository_root());
+  if (!lab.by_hand)
+    fail(ErrorKind::input, "lab {} belongs to a run ({}): end that with Ctrl-C", lab.id, lab.what);
+  const std::vector<std::string> reports = report_lines(told_states(lab.events));
+  ::kill(lab.pid, SIGTERM);
+  WaitHub hub;
+  hub.wait(fmt::format("lab {} to end", lab.id), Deadline::in(60s), [&] {
+    const bool runs =
+        process_runs(lab.pid, lab.start_time) || process_runs(lab.supervisor, lab.supervisor_start_time);
+    return Seen{!runs, fmt::format("process {} or {} still runs", lab.pid, lab.supervisor)};
+  });
+  fmt::print("o2lab: lab {} ended\n", lab.id);
+  for (const std::string& line : reports) fmt::print("o2lab: {}\n", line);
+  return 0;
+}
+
+int shell_command(Args& args) {
+  LabOptions options;
+  args.add("NODE", options.node, "node1, node2, … or 1, 2, …").required();
+  add_lab_option(args, options.lab);
+  if (!args.parse()) return 0;
+  return run_shell(options);
+}
+
+int exec_command(Args& args) {
+  LabOptions options;
+  args.add("NODE", options.node, "node1, node2, … or all").required();
+  args.add("CMD", options.command, "Command and arguments").required();
+  add_exec_options(args, options);
+  args.add("--exit-codes", options.exit_codes,
+           "Write the exit code of each node to this file, as lines such as `node2 1`");
+  add_lab_option(args, options.lab);
+  args.footer(
+      "Stdin goes to CMD, and what it prints comes at once. With all, nodes run it side by side, each gets the\n"
+      "same stdin, and each line begins with its node.\n"
+      "\n"
+      "Exit: that of CMD, with all the highest; 255 when a node cannot be reached or is gone, or a signal ended\n"
+      "CMD; 124 after --timeout.\n"
+      "\n"
+      "  o2lab exec node1 -- 'cat >/root/test.sh' <test.sh\n"
+      "  o2lab exec all --timeout 60 -- sh /root/test.sh");
+  if (!args.parse()) return 0;
+  return run_exec(options);
+}
+
+int status_command(Args& args) {
+  LabOptions options;
+  args.flag("--json", options.json, "Machine-readable");
+  args.add("--lab", options.lab, "Show only the lab with this ID");
+  if (!args.parse()) return 0;
+  return run_status(options);
+}
+
+int down_command(Args& args) {
+  LabOptions options;
+  add_lab_option(args, options.lab);
+  if (!args.parse()) return 0;
+  return run_down(options);
+}
+
+}  // namespace o2lab

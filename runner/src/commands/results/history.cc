@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "report/history.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/valid_text.h"
+#include "cli/command.h"
+#include "report/json.h"
+#include "report/stored_runs.h"
+#include "report/text.h"
+#include "stats/failure_rate.h"
+#include "stats/stored_case.h"
+
+namespace o2lab {
+
+namespace {
+
+struct HistoryOptions {
+  std::vector<std::string> patterns;
+  std::vector<std::string> runs;  ///< to import
+  fs::path results = default_run_options().results;
+  bool json = false;
+};
+
+using nlohmann::ordered_json;
+
+FailureRate rate_of(const std::vector<const StoredCase*>& all) {
+  FailureRate out;
+  for (const StoredCase* one : all) {
+    if (!one->has_verdict()) continue;
+    ++out.ran;
+    if (one->failed()) ++out.failed;
+  }
+  return out;
+}
+
+struct IntervalHistory {
+  std::vector<double> seconds;
+  const Interval* last = nullptr;
+  int64_t broken = 0;  ///< out of bounds, or never seen
+};
+
+std::map<std::string, IntervalHistory> intervals_of(const std::vector<const StoredCase*>& all) {
+  std::map<std::string, IntervalHistory> out;
+  for (const StoredCase* one : all)
+    for (const Interval& i : one->intervals) {
+      IntervalHistory& m = out[i.name];
+      m.last = &i;
+      if (i.measured) m.seconds.push_back(to_seconds(*i.measured));
+      if (!i.ok) ++m.broken;
+    }
+  return out;
+}
+
+ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& all) {
+  const FailureRate rate = rate_of(all);
+  const Range range = wilson(rate.failed, rate.ran);
+  ordered_json out{
+      {"name", key.name},
+      {"flavour", key.flavour},
+      {"topology", key.topology},
+      {"ran", rate.ran},
+      {"failed", rate.failed},
+      {"failure_rate", rate.ran == 0 ? ordered_json() : ordered_json(double(rate.failed) / double(rate.ran))},
+      {"failure_rate_95", {range.low, range.high}},
+      {"runs", ordered_json::array()},
+      {"intervals", ordered_json::array()}};
+  for (const StoredCase* one : all)
+    out["runs"].push_back({{"run", one->run},
+                           {"started", one->started},
+                           {"kernel", one->kernel},
+                           {"kernel_hash", one->kernel_hash},
+                           {"verdict", one->verdict},
+                           {"reason", one->reason},
+                           {"seconds", to_seconds(one->duration)}});
+  for (const auto& [interval, m] : intervals_of(all))
+    out["intervals"].push_back(
+        {{"name", interval},
+         {"seconds", m.seconds},
+         {"median", m.seconds.empty() ? ordered_json() : ordered_json(median(m.seconds))},
+         {"out_of_bounds", m.broken}});
+  return out;
+}
+
+void print_one(const CaseKey& key, const std::vector<const StoredCase*>& all) {
+  constexpr size_t shown = 40;
+  fmt::print("{}: {}\n", label_of(key), text_of(rate_of(all)));
+  if (all.size() > shown) fmt::print("  {} older ones are in --json\n", all.size() - shown);
+  for (size_t i = all.size() - std::min(all.size(), shown); i < all.size(); ++i)
+    fmt::print("  {}  {:<5} {:>8}  {}  {}{}\n", all[i]->started.substr(0, 16), all[i]->verdict,
+               human(all[i]->duration), all[i]->run, all[i]->kernel,
+               all[i]->failed() || all[i]->verdict == "skip" ? "  " + all[i]->reason : "");
+  const auto intervals = intervals_of(all);
+  if (!intervals.empty()) fmt::print("intervals\n");
+  for (const auto& [interval, m] : intervals) {
+    if (m.seconds.empty()) {
+      fmt::print("  {}: never seen\n", interval);
+      continue;
+    }
+    fmt::print(
+        "  {}: median {:.2f} s, middle half {:.2f} to {:.2f} s, all {:.2f} to {:.2f} s of {}; allowed {}{}\n",
+        interval, median(m.seconds), quantile(m.seconds, 0.25), quantile(m.seconds, 0.75),
+        quantile(m.seconds, 0), quantile(m.seconds, 1), m.seconds.size(), bounds_of(*m.last),
+        m.broken > 0 ? fmt::format("; {} out of bounds", m.broken) : "");
+  }
+}
+
+}  // namespace
+
+static int run_history(const HistoryOptions& options) {
+  RunHistory history = history_of(options.results);
+  if (!options.runs.empty()) {
+    int added = 0;
+    for (const std::string& dir : options.runs) {
+      std::string why = no_ordinary_run(dir);
+      if (why.empty() && is_a_part(dir)) why = "it counts where it is merged (o2lab merge)";
+      bool is_new = false;
+      try {
+        is_new = why.empty() && import_run(history, dir);
+      } catch (const Error& error) {
+        // results/* also matches folders that are no runs.
+        if (options.runs.size() == 1 || error.kind() != ErrorKind::input) throw;
+        why = error.what();
+      }
+      added += is_new ? 1 : 0;
+      if (options.json) continue;
+      if (!why.empty())
+        fmt::print("{}: left out: {}\n", dir, why);
+      else
+        fmt::print("{}: {}\n", dir, is_new ? "added" : "was there already");
+    }
+    if (options.patterns.empty()) {
+      if (options.json) fmt::print("{}\n", json_text(ordered_json{{"added", added}}));
+      return 0;
+    }
+  }
+  std::vector<StoredCase> stored;
+  for (const std::string& pattern :
+       options.patterns.empty() ? std::vector<std::string>{"*"} : options.patterns)
+    for (StoredCase& one : history.cases(pattern)) stored.push_back(std::move(one));
+  std::map<CaseKey, std::vector<const StoredCase*>> by_key;
+  for (const StoredCase& one : stored) by_key[key_of(one)].push_back(&one);
+  if (options.json) {
+    ordered_json out = ordered_json::array();
+    for (const auto& [key, all] : by_key) out.push_back(json_of(key, all));
+    fmt::print("{}\n", json_text(out, 2));
+    return by_key.empty() ? 4 : 0;
+  }
+  if (by_key.empty()) {
+    fmt::print(
+        stderr,
+        "o2lab: no stored run has such a case: `{} history --import results/*` reads runs made before the history was kept\n",
+        typed_program());
+    return 4;
+  }
+  const bool one_case = by_key.begin()->first.name == by_key.rbegin()->first.name;
+  for (const auto& [key, all] : by_key) {
+    if (one_case)
+      print_one(key, all);
+    else
+      fmt::print("{:<60} {}\n", label_of(key), text_of(rate_of(all)));
+  }
+  return 0;
+}
+
+int history_command(Args& args) {
+  HistoryOptions options;
+  args.add("CASE", options.patterns, "Names, * and ? allowed; default: a line for each case");
+  args.add("--import", options.runs,
+           "First store these run directories; runs store themselves, and none is stored twice")
+      .takes(1, -1);
+  add_history_option(args, options.results);
+  args.flag("--json", options.json, "Machine-readable");
+  if (!args.parse()) return 0;
+  return run_history(options);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/try/difference.h"
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+#include <tuple>
+
+#include "suite/test_result.h"
+
+namespace o2lab {
+
+namespace {
+
+bool run_shows(const CaseResult* result, const std::optional<FindingId>& id) {
+  if (result == nullptr || !result->counts_as_failure()) return false;
+  return !id ||
+         std::ranges::any_of(failures_of(*result), [&](const Finding& one) { return id_of(one) == id; });
+}
+
+/// True if the findings are of one check, and their texts differ in at most two words.
+bool is_variant_of(const FindingId& one, const FindingId& other) {
+  if (one.kind != other.kind || one.place != other.place) return false;
+  std::istringstream a(one.what), b(other.what);
+  int different = 0;
+  for (std::string word, other_word; a >> word; different += word == other_word ? 0 : 1)
+    if (!(b >> other_word)) return false;
+  std::string rest;
+  return !(b >> rest) && different <= 2;
+}
+
+/// Compares the runs of one case, or of one test of its suite.
+class TestComparison {
+ public:
+  TestComparison(const std::string& name, const std::vector<PatchRun>& runs);
+
+  std::optional<Difference> worse() const;
+  std::optional<Difference> better() const;
+  const std::vector<FindingTally>& tallies() const { return tallies_; }
+  /// False if the other side has no verdict on this test.
+  bool is_comparable() const { return failures().all[0].ran > 0 && failures().all[1].ran > 0; }
+
+ private:
+  using State = Difference::State;
+
+  const FindingTally& failures() const { return tallies_.front(); }
+  bool base_always_fails() const { return failures().all[kWithoutPatch].share() == 1; }
+  State open_state() const;
+  std::optional<State> state_with_patch(const FindingTally& tally) const;
+  bool text_varies(const FindingTally& tally) const;
+  bool base_may_hide(const FindingId& audit_finding) const;
+  bool base_may_not_reach(const FindingTally& tally) const;
+  const FindingTally& tally_to_quote(size_t side) const;
+  Difference describe(size_t side, const FindingTally& lead, State state) const;
+
+  std::array<std::vector<const CaseResult*>, 2> results_;  ///< by side, the paired runs first
+  std::array<const CaseResult*, 2> first_runs_{};
+  std::vector<FindingTally> tallies_;
+  bool repeated_ = false, given_up_ = false;
+  unsigned lost_runs_ = 0;
+};
+
+TestComparison::TestComparison(const std::string& name, const std::vector<PatchRun>& runs) {
+  FindingComparison comparison(
+      {.a = "without", .b = "with", .until_confident = true, .confidence = kSureOfPatch, .within = 0});
+  for (const PatchRun& run : runs) {
+    const CaseResult* result = result_named(run.results, name);
+    if (result != nullptr && (result->has_verdict() || result == &run.results.front())) {
+      comparison.add(run.side, run.pair, *result);
+    } else {
+      CaseResult absent;
+      absent.verdict = has_verdict_on(run.results, name) ? Verdict::pass : Verdict::error;
+      comparison.add(run.side, run.pair, absent);
+    }
+    std::vector<const CaseResult*>& of_side = results_.at(run.side);
+    if (result != nullptr) of_side.insert(run.pair ? of_side.begin() : of_side.end(), result);
+    if (!run.pair) first_runs_.at(run.side) = result;
+    repeated_ = repeated_ || run.pair;
+    if (run.pair && !has_verdict_on(run.results, name)) ++lost_runs_;
+  }
+  tallies_ = comparison.tallies();
+  given_up_ = comparison.given_up();
+}
+
+Difference::State TestComparison::open_state() const {
+  return repeated_ ? State::unsure : State::unrepeated;
+}
+
+/// True if the base fails the same check with another text in each run, such as a random file name. One more
+/// such text with the patches then means nothing.
+bool TestComparison::text_varies(const FindingTally& tally) const {
+  const auto seen_once = [](const FindingTally& one, size_t side) {
+    return one.id && one.only_on(side) && one.all.at(side).failed == 1;
+  };
+  if (!tally.id || !seen_once(tally, kWithPatch)) return false;
+  const FindingId& id = *tally.id;
+  if (id.kind == FindingKind::kernel_report || id.kind == FindingKind::death || is_fsck_code(id))
+    return false;
+  const auto has_unique_text = [&](const CaseResult* run) {
+    return std::ranges::any_of(tallies_, [&](const FindingTally& other) {
+      return other.id && seen_once(other, kWithoutPatch) && is_variant_of(*other.id, id) &&
+             run_shows(run, other.id);
+    });
+  };
+  constexpr int kMinRuns = 3;
+  return std::ranges::count_if(results_[kWithoutPatch], has_unique_text) >= kMinRuns;
+}
+
+/// True if the base fails this audit with another text, or fails too early to run it.
+bool TestComparison::base_may_hide(const FindingId& audit_finding) const {
+  return std::ranges::all_of(results_[kWithoutPatch], [&](const CaseResult* result) {
+    if (!result->has_verdict()) return true;
+    const auto audit = std::ranges::find(result->audits, audit_finding.place, &AuditResult::name);
+    if (audit == result->audits.end()) return false;
+    return audit->outcome == AuditResult::Outcome::skip ||
+           (audit->outcome == AuditResult::Outcome::fail && !is_fsck_code(audit_finding));
+  });
+}
+
+/// True if the patches may only have removed a failure that kept the base from reaching this finding.
+bool TestComparison::base_may_not_reach(const FindingTally& tally) const {
+  if (!tally.id || !base_always_fails()) return false;
+  const Finding& finding = tally.example;
+  const bool is_new = tally.only_on(kWithPatch);
+  if (is_new && (finding.kind == FindingKind::kernel_report || finding.kind == FindingKind::death))
+    return false;
+  if (is_new && finding.kind == FindingKind::audit) return base_may_hide(*tally.id);
+  bool one_is_gone = false;
+  for (const FindingTally& other : tallies_) {
+    if (!other.id || other.all[kWithoutPatch].failed == 0) continue;
+    if (!finding.file.empty() && other.example.file == finding.file && other.example.line > finding.line)
+      return false;
+    one_is_gone = one_is_gone || other.all[kWithPatch].share() < other.all[kWithoutPatch].share();
+  }
+  return one_is_gone;
+}
+
+/// Empty if the tally shows nothing against the patches.
+std::optional<Difference::State> TestComparison::state_with_patch(const FindingTally& tally) const {
+  if (tally.surely_more_on(kWithPatch)) return base_may_not_reach(tally) ? State::not_reached : State::sure;
+  if (tally.all[kWithPatch].failed == 0) {
+    if (!tally.only_on(kWithPatch)) return std::nullopt;
+    // A busy host causes single timeouts, and the attempt is retried for that reason.
+    const bool suspicious =
+        tally.example.kind == FindingKind::kernel_report || tally.discarded[kWithPatch] > 1;
+    return suspicious ? open_state() : State::chance;
+  }
+  if (tally.surely_more_on(kWithoutPatch)) return std::nullopt;
+  if (std::ranges::all_of(first_runs_, [&](const CaseResult* run) { return run_shows(run, tally.id); })) {
+    // The base may have failed by chance, so a case runs one more pair. That would take too long for a suite.
+    const bool confirmed = base_always_fails() && tally.paired[0].ran > 0 && tally.paired[1].ran > 0;
+    if (tally.id || confirmed || first_runs_[kWithPatch]->suite == kSuiteOfUser) return std::nullopt;
+  }
+  return tally.matched[kWithPatch] || text_varies(tally) ? State::chance : open_state();
+}
+
+/// Prefers the repetitions, because the first run with the patches has probes, which can cause a failure.
+const FindingTally& TestComparison::tally_to_quote(size_t side) const {
+  return *std::ranges::max_element(tallies_, {}, [&](const FindingTally& one) {
+    return std::tuple(one.id && one.all.at(side).failed > 0, one.paired.at(side).failed > 0,
+                      one.only_on(side));
+  });
+}
+
+Difference TestComparison::describe(size_t side, const FindingTally& lead, State state) const {
+  const FindingTally& quoted = lead.id ? lead : tally_to_quote(side);
+  const std::vector<const CaseResult*>& results = results_.at(side);
+  const auto example =
+      std::ranges::find_if(results, [&](const CaseResult* one) { return run_shows(one, quoted.id); });
+  Difference out;
+  out.worse = side == kWithPatch;
+  out.state = state;
+  out.failure = example == results.end() ? *results.front() : **example;
+  out.tally = lead;
+  out.finding = quoted.example;
+  out.given_up = given_up_;
+  out.lost_runs = lost_runs_;
+  out.fails_otherwise = out.worse && base_always_fails() && lead.only_on(kWithPatch);
+  out.confirming = out.worse && base_always_fails() && !lead.id;
+  out.base_failure = summary_of(tally_to_quote(kWithoutPatch).example);
+  for (const FindingTally& tally : tallies_) {
+    if (tally.id && tally.only_on(side)) out.exclusive.insert(*tally.id);
+    if (tally.id && tally.all[0].failed > 0 && tally.all[1].failed > 0) out.shared.insert(*tally.id);
+  }
+  return out;
+}
+
+std::optional<Difference> TestComparison::worse() const {
+  constexpr std::array kByWeight{State::chance, State::not_reached, State::unrepeated, State::unsure,
+                                 State::sure};
+  const FindingTally* lead = nullptr;
+  std::tuple<std::ptrdiff_t, bool, bool, int64_t> lead_rank;
+  bool came_again = false;
+  for (const FindingTally& tally : tallies_) {
+    const std::optional<State> state = state_with_patch(tally);
+    if (!state) continue;
+    // If the base always fails, the overall rate says less than any finding.
+    const bool in_repetitions = (tally.id || !base_always_fails()) &&
+                                (tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1);
+    came_again = came_again || (in_repetitions && state == open_state());
+    // The most frequent of the undecided findings will be decided first.
+    const int64_t frequency = state == open_state() ? tally.all[kWithPatch].failed : 0;
+    const std::tuple rank(std::ranges::find(kByWeight, *state) - kByWeight.begin(), in_repetitions,
+                          tally.id.has_value(), frequency);
+    if (lead != nullptr && rank <= lead_rank) continue;
+    lead = &tally;
+    lead_rank = rank;
+  }
+  if (lead == nullptr) return std::nullopt;
+  Difference out = describe(kWithPatch, *lead, kByWeight.at(static_cast<size_t>(std::get<0>(lead_rank))));
+  out.came_again = came_again;
+  return out;
+}
+
+std::optional<Difference> TestComparison::better() const {
+  const FindingTally& tally = failures();
+  // A test that no longer runs is not fixed.
+  const CaseResult* with = first_runs_[kWithPatch];
+  if (with == nullptr || !with->has_verdict()) return std::nullopt;
+  if (tally.surely_more_on(kWithoutPatch)) return describe(kWithoutPatch, tally, State::sure);
+  if (with->verdict != Verdict::pass || !run_shows(first_runs_[kWithoutPatch], std::nullopt))
+    return std::nullopt;
+  const bool by_chance = tally.matched[kWithoutPatch] || tally.differs;
+  Difference out = describe(kWithoutPatch, tally, by_chance ? State::chance : open_state());
+  out.came_again = tally.paired[kWithoutPatch].failed > 0;
+  return out;
+}
+
+}  // namespace
+
+const CaseResult* result_named(const TrialResults& results, const std::string& name) {
+  const auto at = std::ranges::find(results, name, &CaseResult::full_name);
+  return at == results.end() ? nullptr : &*at;
+}
+
+bool has_verdict_on(const TrialResults& results, const std::string& name) {
+  if (!results.front().has_verdict()) return false;
+  const CaseResult* result = result_named(results, name);
+  return !results.front().counts_as_failure() || (result != nullptr && result->has_verdict());
+}
+
+CaseDifferences differences_in(const std::string& test, const std::vector<PatchRun>& runs) {
+  std::set<std::string> names;
+  for (const PatchRun& run : runs)
+    for (const CaseResult& result : run.results)
+      if (result.counts_as_failure() || !discarded_findings(result).empty()) names.insert(result.full_name());
+  CaseDifferences out;
+  for (const std::string& name : names) {
+    const TestComparison comparison(name, runs);
+    for (const FindingTally& tally : comparison.tallies())
+      for (const size_t side : {kWithoutPatch, kWithPatch})
+        if (tally.id && tally.only_on(side)) out.one_sided.push_back({name, side, tally});
+    if (!comparison.is_comparable()) continue;
+    for (const std::optional<Difference>& found : {comparison.worse(), comparison.better()})
+      if (found) out.differences.emplace_back(*found).test = test;
+  }
+  return out;
+}
+
+}  // namespace o2lab

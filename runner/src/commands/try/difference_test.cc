@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What `o2lab try` answers when the findings differ in more than pass and fail.
+#include "commands/try/difference.h"
+
+#include <gmock/gmock.h>
+
+#include <random>
+
+#include "commands/try/patch_progress.h"
+#include "commands/try/played_for_test.h"
+#include "judge/results_for_test.h"
+
+namespace o2lab::difference_test {
+
+using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
+using Step = PatchTrial::Step;
+
+/// Plays the case A.a, beside a case that always passes.
+Played play_results(const std::function<CaseResult(const PatchTrial&)>& world, uint64_t seed = 0) {
+  return {{{.seed = seed}, {"A.a", "B.b"}},
+          [&](const PatchTrial& trial) {
+            return TrialResults{trial.test == "A.a" ? world(trial) : recorded("B.b")};
+          },
+          1};
+}
+
+Played play(const std::function<void(const PatchTrial&, CaseRecord&)>& world, uint64_t seed = 0) {
+  return play_results(
+      [&](const PatchTrial& trial) {
+        return recorded("A.a", [&](CaseRecord& record) { world(trial, record); });
+      },
+      seed);
+}
+
+std::string text_of(const PatchAnswer& answer) {
+  std::string text = answer_text(answer);
+  std::ranges::replace(text, '\n', ' ');
+  text.erase(std::unique(text.begin(), text.end(), [](char a, char b) { return a == ' ' && b == ' '; }),
+             text.end());
+  return text;
+}
+
+void expect_reported(const Played& played, int code, const std::string& finding) {
+  EXPECT_EQ(exit_code(played.verdict()), code) << answer_text(played.answer);
+  EXPECT_THAT(text_of(played.answer), HasSubstr(finding));
+  EXPECT_THAT(answer_json(played.answer).at("seen_only_with").dump(), HasSubstr(finding));
+}
+
+TEST(Difference, AFindingOfTheBaseHidesNoFurtherOne) {
+  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+    record_warning(record);
+    if (trial.patches == 0) return;
+    record_kasan(record);
+    record_audit(record, "acknowledged_writes_present", "record 9 is lost");
+  });
+  expect_reported(played, 1, "KASAN");
+  expect_reported(played, 1, "record 9 is lost");
+}
+
+TEST(Difference, AFailureInTheRepetitionsOfAnApparentFixBreaks) {
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    if (trial.step == Step::look && trial.patches == 0) record_timeout(record);
+                    if (trial.step == Step::repeat && trial.patches > 0) record_kasan(record);
+                  }),
+                  1, "KASAN");
+}
+
+TEST(Difference, AReversedDifferenceBreaks) {
+  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+    if ((trial.step == Step::look) == (trial.patches == 0)) record_timeout(record);
+  });
+  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+}
+
+TEST(Difference, AFixWithOneKernelReportIsInconclusive) {
+  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+    if (trial.patches == 0) record_timeout(record);
+    if (trial.patches > 0 && trial.repetition == 2) record_kasan(record);
+  });
+  expect_reported(played, 4, "KASAN");
+  EXPECT_THAT(text_of(played.answer), HasSubstr("fixed: A.a"));
+}
+
+TEST(Difference, NoTryThatSawANewKernelReportIsGreen) {
+  std::mt19937 random(1);
+  int saw_it = 0;
+  for (uint64_t seed = 0; seed < 40; ++seed) {
+    bool seen = false;
+    const Played played = play(
+        [&](const PatchTrial& trial, CaseRecord& record) {
+          if (trial.patches > 0 && random() % 10 < 3) {
+            record_kasan(record);
+            seen = true;
+          } else if (random() % 5 == 0) {
+            record_timeout(record);
+          }
+        },
+        seed);
+    if (!seen) continue;
+    ++saw_it;
+    EXPECT_NE(exit_code(played.verdict()), 0);
+    EXPECT_THAT(text_of(played.answer), HasSubstr("KASAN"));
+  }
+  EXPECT_GE(saw_it, 10);
+}
+
+TEST(Difference, AnotherResultOfTheSameLineIsReported) {
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    record_script_failure(record, 7, trial.patches > 0 ? "Input/output error" : "got: 1");
+                  }),
+                  4, "Input/output error");
+}
+
+TEST(Difference, APartialFixIsNotBlamedForALaterFailure) {
+  const auto fails_at = [](int with_patch) {
+    return play([&](const PatchTrial& trial, CaseRecord& record) {
+      record_script_failure(record, trial.patches > 0 ? with_patch : 3, "wrong");
+    });
+  };
+  EXPECT_THAT(text_of(fails_at(7).answer), StartsWith("Inconclusive: A.a fails later"));
+  EXPECT_EQ(fails_at(2).verdict(), PatchVerdict::breaks) << "the base gets past that line";
+}
+
+TEST(Difference, AnAuditBreaksUnlessTheBaseNeverRunsIt) {
+  for (const auto outcome : {AuditResult::Outcome::skip, AuditResult::Outcome::pass}) {
+    const Played played = play([&](const PatchTrial& trial, CaseRecord& record) {
+      if (trial.patches > 0) return record_audit(record, "deleted_files_gone", "inode 9 keeps its space");
+      record_timeout(record);
+      record.audit({.name = "deleted_files_gone", .outcome = outcome, .looked_at = "", .findings = {}});
+    });
+    expect_reported(played, outcome == AuditResult::Outcome::skip ? 4 : 1, "keeps its space");
+  }
+}
+
+TEST(Difference, ATextThatVariesOnBothSidesIsChance) {
+  char name = 'g';
+  const Played played = play([&](const PatchTrial&, CaseRecord& record) {
+    record_script_failure(record, 7, std::string(5, name++));
+  });
+  EXPECT_EQ(played.verdict(), PatchVerdict::no_difference);
+  EXPECT_THAT(text_of(played.answer), HasSubstr("Seen only with the patch"));
+}
+
+TEST(Difference, AnotherWaitWithAVaryingTextIsNoChance) {
+  char name = 'a';
+  const Played played = play([&](const PatchTrial& trial, CaseRecord& record) {
+    record.fail(
+        FailureClass::timeout,
+        (trial.patches > 0 ? "waited for umount of dir_" : "waited for file_") + std::string(1, name++));
+  });
+  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+}
+
+TEST(Difference, SeveralFindingsOfOneRunAreNoVaryingText) {
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    record_audit(
+                        record, "fsck_clean",
+                        trial.patches > 0 ? "[DUP_CLUSTERS_CLONE] a\n" : "[A_A] a\n[B_B] b\n[C_C] c\n");
+                  }),
+                  1, "DUP_CLUSTERS_CLONE");
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    if (trial.patches > 0) return record.fail(FailureClass::kernel, "stale record");
+                    for (const char* text : {"stale a", "stale b", "stale c"})
+                      record.fail(FailureClass::kernel, text);
+                  }),
+                  4, "stale record");
+}
+
+TEST(Difference, AFixOfARacyFailureIsNotBlamedForTheNextOne) {
+  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+    record_script_failure(record, trial.patches > 0 || trial.repetition % 4 == 3 ? 7 : 3, "wrong");
+  });
+  EXPECT_THAT(text_of(played.answer), StartsWith("Inconclusive: A.a fails later"));
+}
+
+TEST(Difference, AnotherTextOfAnAuditThatTheBaseFailsIsInconclusive) {
+  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+                    record_audit(
+                        record, "fsck_clean",
+                        trial.patches > 0 ? "fsck.gfs2 -n: bad leaf" : "fsck.gfs2 -y: bad leaf\nbad link");
+                  }),
+                  4, "bad leaf");
+}
+
+TEST(Difference, ARetriedAttemptIsReported) {
+  const auto retried = [](const Recording& what) {
+    return play_results([&](const PatchTrial& trial) {
+      return trial.patches > 0 && trial.step == Step::look ? passed_after("A.a", what) : recorded("A.a");
+    });
+  };
+  expect_reported(retried(record_hung_task), 4, "hung task");
+  expect_reported(retried(record_timeout), 0, "to mount");
+}
+
+TEST(Difference, ARetriedAttemptOfTheBaseOffsetsNoFailure) {
+  expect_reported(play_results([](const PatchTrial& trial) {
+                    return trial.patches > 0 ? recorded("A.a", record_hung_task)
+                                             : passed_after("A.a", record_hung_task);
+                  }),
+                  1, "hung task");
+}
+
+TEST(Difference, AFindingIsReportedThoughTheBaseHasNoVerdict) {
+  expect_reported(play_results([](const PatchTrial& trial) {
+                    CaseResult result = recorded("A.a", trial.patches > 0 ? record_kasan : record_timeout);
+                    if (trial.patches == 0) result.verdict = Verdict::error;
+                    return result;
+                  }),
+                  3, "KASAN");
+}
+
+TEST(Difference, IfNoCasePassesItIsInconclusive) {
+  const Played played({{}, {"A.a"}}, [](const PatchTrial&) {
+    return TrialResults{
+        recorded("A.a", [](CaseRecord& record) { record_script_failure(record, 2, "nod1: not found"); })};
+  });
+  EXPECT_THAT(text_of(played.answer),
+              StartsWith("Inconclusive: no case passed, with the patch or without. A.a: nod1: not found"));
+  EXPECT_EQ(exit_code(played.verdict()), 4);
+}
+
+TEST(Difference, TheFailureOfTheRepetitionsIsQuotedNotThatOfTheProbes) {
+  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+    if (trial.patches > 0 && trial.step == Step::look)
+      record_report(record, ReportKind::oops, "page fault in insn_get_modrm");
+    if (trial.patches > 0 && trial.step == Step::repeat) record_script_failure(record, 1, "modprobe failed");
+  });
+  EXPECT_THAT(text_of(played.answer), StartsWith("It breaks A.a: modprobe failed"));
+}
+
+TEST(Difference, ACaseWithAFurtherFindingIsRepeatedItself) {
+  const Played played(
+      {{.keep_going = true}, {"A.a", "B.b"}},
+      [](const PatchTrial& trial) {
+        return TrialResults{recorded(trial.test, [&](CaseRecord& record) {
+          if (trial.patches > 0) record_warning(record);
+          if (trial.patches > 0 && trial.test == "B.b") record_kasan(record);
+        })};
+      },
+      1);
+  EXPECT_EQ(played.found.differences.size(), 2U);
+}
+
+TEST(PatchProgress, NamesSidePairAndTimeAndAnInterruptedRunHasTheRealRemainder) {
+  PatchTrials trials({}, {"A.a"});
+  PatchProgress progress(trials, 1, {{"A.a", "", 30s}}, 1);
+  std::vector<std::string> lines;
+  for (int i = 0; i < 6; ++i) {
+    const PatchTrial trial = trials.next().value();
+    CaseResult result = recorded("A.a", trial.patches > 0 ? record_kasan : Recording());
+    result.host_time = 30s;
+    trials.take(trial, {result});
+    lines.push_back(progress.lines_after(trial, result));
+  }
+  EXPECT_THAT(lines[0], HasSubstr("A.a (with the patch): fail after 30.00 s; about 30 s left\n       KASAN"));
+  EXPECT_THAT(lines[1],
+              HasSubstr("about 5 min left\no2lab: preliminary: A.a fails only with the patch: KASAN"));
+  EXPECT_THAT(lines[5], HasSubstr(" the patch, pair 2 of 5): "));
+  EXPECT_THAT(lines[5], Not(HasSubstr("preliminary")));
+  PatchAnswer answer;
+  answer.posting.titles = {"a patch"};
+  answer.findings = trials.findings();
+  answer.interrupted = true;
+  EXPECT_THAT(text_of(answer), HasSubstr("3 of 3 times with the patch, 0 of 3 without: KASAN"));
+  EXPECT_THAT(text_of(answer), HasSubstr("about 3 pairs more, 3 minutes on this host."));
+  EXPECT_EQ(answer_json(answer).at("exit"), 130);
+}
+
+TEST(PatchProgress, ARareSecondFindingDoesNotLengthenThePlan) {
+  PatchTrials trials({}, {"A.a"});
+  for (int i = 0; i < 8; ++i) {
+    const PatchTrial trial = trials.next().value();
+    trials.take(trial, {recorded("A.a", [&](CaseRecord& record) {
+                  if (trial.patches == 0) return;
+                  record_script_failure(record, 3, "no such file");
+                  if (trial.repetition >= 2) record_audit(record, "same_content_on_every_node", "differs");
+                })});
+  }
+  EXPECT_EQ(trials.planned_pairs("A.a"), 5U);
+}
+
+}  // namespace o2lab::difference_test

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Where the code of a line is, by the line tables of the modules.
+#include <dwarf.h>
+#include <elfutils/libdwfl.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "base/error.h"
+#include "commands/try/line_probes.h"
+
+namespace o2lab {
+
+namespace {
+
+int no_debug_file(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*, const char*, GElf_Word,
+                  char**) {
+  return -1;
+}
+
+const Dwfl_Callbacks kModuleFile = {dwfl_build_id_find_elf, no_debug_file, dwfl_offline_section_address,
+                                    nullptr};
+
+class ModuleLines {
+ public:
+  explicit ModuleLines(const fs::path& path)
+      : dwfl_(dwfl_begin(&kModuleFile), &dwfl_end), name_(path.stem()) {
+    std::replace(name_.begin(), name_.end(), '-', '_');
+    module_ = dwfl_report_offline(dwfl_.get(), "", path.c_str(), -1);
+    if (module_ == nullptr || dwfl_report_end(dwfl_.get(), nullptr, nullptr) != 0)
+      fail(ErrorKind::environment, "{}: {}", path.native(), dwfl_errmsg(-1));
+    for (int i = 0, count = dwfl_module_getsymtab(module_); i < count; ++i) {
+      GElf_Sym symbol;
+      GElf_Addr address = 0;
+      const char* name = dwfl_module_getsym_info(module_, i, &symbol, &address, nullptr, nullptr, nullptr);
+      if (name == nullptr || GELF_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_size == 0) continue;
+      functions_[address] = {name, symbol.st_size};
+      ++of_name_[name];
+    }
+  }
+
+  void add_places(const std::set<FileLine>& lines, LinePlaces& out) const {
+    std::set<std::string> files;
+    for (const FileLine& line : lines) files.insert(line.first);
+    Dwarf_Addr bias = 0;
+    for (Dwarf_Die* unit = nullptr; (unit = dwfl_module_nextcu(module_, unit, &bias)) != nullptr;) {
+      size_t count = 0;
+      if (dwfl_getsrclines(unit, &count) != 0) continue;
+      std::map<const char*, std::string> paths;
+      for (size_t i = 0; i < count; ++i) {
+        Dwfl_Line* row = dwfl_onesrcline(unit, i);
+        Dwarf_Addr address = 0;
+        int number = 0;
+        const char* source = dwfl_lineinfo(row, &address, &number, nullptr, nullptr, nullptr);
+        if (source == nullptr || !begins_statement(row)) continue;
+        const auto [path, is_new] = paths.try_emplace(source);
+        if (is_new) path->second = among(files, dwfl_line_comp_dir(row), source);
+        const FileLine line{path->second, number};
+        if (lines.contains(line)) out[line].insert(place_at(address));
+      }
+    }
+  }
+
+ private:
+  struct Function {
+    std::string name;
+    uint64_t size = 0;
+  };
+
+  static bool begins_statement(Dwfl_Line* row) {
+    Dwarf_Addr bias = 0;
+    Dwarf_Line* line = dwfl_dwarf_line(row, &bias);
+    bool begins = false, ends_code = false;
+    dwarf_linebeginstatement(line, &begins);
+    dwarf_lineendsequence(line, &ends_code);
+    return begins && !ends_code;
+  }
+
+  /// Each version of kbuild names a source relative to another folder.
+  static std::string among(const std::set<std::string>& files, const char* folder, const char* source) {
+    const std::string path =
+        "/" + (fs::path(folder == nullptr ? "" : folder) / source).lexically_normal().native();
+    const auto found = std::find_if(files.begin(), files.end(),
+                                    [&](const std::string& file) { return path.ends_with("/" + file); });
+    return found == files.end() ? "" : *found;
+  }
+
+  /// The kernel frees this code when the module has been loaded, or has failed to load. Setting a probe there
+  /// can crash the node.
+  bool is_init_code(Dwarf_Addr address) const {
+    const int section = dwfl_module_relocate_address(module_, &address);
+    if (section < 0) return false;
+    const char* name = dwfl_module_relocation_info(module_, static_cast<unsigned>(section), nullptr);
+    return name != nullptr && std::string_view(name).starts_with(".init");
+  }
+
+  std::string place_at(Dwarf_Addr address) const {
+    if (is_init_code(address)) return {};
+    auto at = functions_.upper_bound(address);
+    if (at == functions_.begin()) return {};
+    const auto& [begin, function] = *--at;
+    if (address - begin >= function.size || of_name_.at(function.name) > 1) return {};
+    return fmt::format("{}:{}+{}", name_, function.name, address - begin);
+  }
+
+  std::unique_ptr<Dwfl, decltype(&dwfl_end)> dwfl_;
+  std::string name_;
+  Dwfl_Module* module_ = nullptr;
+  std::map<Dwarf_Addr, Function> functions_;
+  std::map<std::string, int> of_name_;
+};
+
+}  // namespace
+
+LinePlaces places_of(const fs::path& modules, const std::set<FileLine>& lines) {
+  LinePlaces out;
+  for (const fs::directory_entry& entry : fs::recursive_directory_iterator(modules))
+    if (entry.path().extension() == ".ko") ModuleLines(entry.path()).add_places(lines, out);
+  return out;
+}
+
+}  // namespace o2lab

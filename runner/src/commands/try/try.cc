@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab try: what a posted patch breaks or mends.
+#include <fmt/format.h>
+#include <poll.h>
+
+#include "base/installed.h"
+#include "base/paths.h"
+#include "base/valid_text.h"
+#include "caseapi/case_stacks.h"
+#include "cli/gtest_flags.h"
+#include "cli/last_durations.h"
+#include "cli/make_ready.h"
+#include "cli/run.h"
+#include "cli/selection.h"
+#include "cli/suite.h"
+#include "cluster/builds.h"
+#include "commands/try/try_patch.h"
+#include "commands/try/watched_folder.h"
+#include "run/ask.h"
+#include "run/kernel_choice.h"
+
+namespace o2lab {
+
+namespace {
+
+struct TryArguments : RunArguments {
+  std::vector<std::string> inputs;
+  std::string base = kUsualBase;
+  std::string watch;
+  bool whole = false, json = false;
+  PatchTrials::Options trials;
+};
+
+/// Returns why a case says nothing on this base; empty if it does.
+std::string unfit_for_base(const RunOptions& run, const CaseSpec& spec) {
+  const std::string flavour = load_kernel(run.repository, run.flavour).info.value("flavour", "");
+  if (flavour_in(spec, flavour) != flavour) return fmt::format("needs the kernel {}", spec.flavour);
+  CaseSpec as_run = spec;
+  as_run.flavour.clear();
+  const std::string why = lacks(run.repository, run.flavour, spec);
+  return why.empty() ? why_skipped(run, as_run) : why;
+}
+
+/// The usual cases run none of fs/dlm, fs/gfs2 and OCFS2's glue to fs/dlm.
+bool needs_dlm(const std::string& path) {
+  return path.starts_with("fs/dlm/") || path.starts_with("fs/gfs2/") || path == "fs/ocfs2/stack_user.c";
+}
+
+/// Empty if the usual cases will do.
+StackChoice stack_for_paths(const std::vector<std::string>& paths) {
+  const auto changes = [&](const char* folder) {
+    return std::ranges::any_of(
+        paths, [&](const std::string& path) { return needs_dlm(path) && path.starts_with(folder); });
+  };
+  if (std::ranges::none_of(paths, needs_dlm)) return {};
+  StackChoice choice{{"dlm"}, {}};
+  if (changes("fs/dlm/") || changes("fs/gfs2/")) choice.file_systems.emplace_back("gfs2");
+  if (changes("fs/dlm/") || changes("fs/ocfs2/")) choice.file_systems.emplace_back("ocfs2");
+  return choice;
+}
+
+CasesToTry cases_to_try(const TryArguments& own, const RunArguments& options,
+                        const std::vector<std::string>& usual, const RunOptions& run,
+                        const std::vector<std::string>& paths) {
+  const bool by_paths = options.patterns.empty();
+  const StackChoice stack =
+      by_paths ? stack_for_paths(paths) : StackChoice{options.stacks, options.file_systems};
+  std::vector<std::string> names;
+  if (by_paths) names = choose_stacks(stack, {}, options.selection != "lab-test");
+  if (!by_paths || !std::ranges::all_of(paths, needs_dlm))
+    for (const std::string& name : usual)
+      if (std::ranges::count(names, name) == 0) names.push_back(name);
+  CasesToTry out;
+  // First, as it registers cases, which moves the others.
+  if (options.selection == "lab-test")
+    for (const std::string& name : choose_stacks(stack, {}, true))
+      if (std::ranges::count(names, name) == 0 && unfit_for_base(run, find_case(name)->spec).empty())
+        ++out.further;
+  for (const std::string& name : names) {
+    const RegisteredCase* one = find_case(name);
+    if (const std::string why = unfit_for_base(run, one->spec); why.empty())
+      out.cases.push_back(one);
+    else
+      ++out.left_out[why];
+  }
+  // One mail must not end a watch.
+  if (out.cases.empty())
+    fail(own.watch.empty() ? ErrorKind::environment : ErrorKind::input, "no case can run on {}{}", own.base,
+         out.left_out.empty() ? "" : ": one " + out.left_out.begin()->first);
+  for (const auto& [why, count] : out.left_out) fmt::print(stderr, "o2lab: left out ({}): {}\n", count, why);
+  return out;
+}
+
+std::vector<std::string> options_to_repeat(const TryArguments& options) {
+  std::vector<std::string> out;
+  if (options.base != kUsualBase) out.insert(out.end(), {"--base", options.base});
+  if (options.whole) out.emplace_back("--whole");
+  for (auto word = options.line.args.begin(); word != options.line.args.end() && *word != "--"; ++word)
+    for (const std::string name :
+         {"--cases", "--selection", "--stack", "--fs", "--topology", "--suite", "--on", "--timeout"}) {
+      if (word->starts_with(name + "=")) out.push_back(*word);
+      if (*word == name) out.insert(out.end(), word, word + 2);
+    }
+  if (!options.command.empty()) out.emplace_back("--");
+  out.insert(out.end(), options.command.begin(), options.command.end());
+  return out;
+}
+
+std::string answer_as_asked(const PatchAnswer& answer, bool json) {
+  return json ? json_text(answer_json(answer), 2) + "\n" : answer_text(answer);
+}
+
+int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const StopFd& stop) {
+  const auto read = [&](const std::vector<std::string>& files) {
+    const TemporaryDir scratch(cache_dir() / "try/work");
+    return read_posting(setup.run.repository, files, scratch.path(), stop);
+  };
+  WatchedFolder folder(dir, read);
+  fmt::print(stderr, "o2lab: answering the mails in {} until Ctrl-C\n", dir.native());
+  while (!stop.raised()) {
+    const std::vector<std::string> mails = folder.next(fs::file_time_type::clock::now());
+    if (mails.empty()) {
+      pollfd wake{stop.get(), POLLIN, 0};
+      ::poll(&wake, 1, 1000);
+      continue;
+    }
+    std::string text, verdict;
+    try {
+      const PatchAnswer answer = try_patch(setup, mails, stop);
+      if (answer.interrupted) break;
+      // The mail stays without an answer, for the next start.
+      if (verdict_on(answer) == PatchVerdict::host_failed && !answer.stopped.empty()) return 3;
+      text = answer_as_asked(answer, json);
+      verdict = answer_text(answer);
+    } catch (const Error& error) {
+      if (error.kind() != ErrorKind::input) throw;
+      verdict = fmt::format("Not tried: {}\n", valid_utf8(error.what()));
+      text = json ? json_text(
+                        nlohmann::json{
+                            {"schema", kTrySchema}, {"verdict", "no_patch"}, {"exit", 2}, {"text", verdict}},
+                        2) +
+                        "\n"
+                  : verdict;
+    }
+    for (const std::string& mail : mails) write_file(WatchedFolder::answer_of(mail), text);
+    fmt::print("{}: {}\n", WatchedFolder::answer_of(mails.front()).native(),
+               verdict.substr(0, verdict.find('\n')));
+    std::fflush(stdout);
+  }
+  return kInterrupted;
+}
+
+int run_try(const TryArguments& own, const StopFd& stop) {
+  std::optional<SuiteOfUser> suite;
+  if (!own.suite.empty()) suite.emplace(own, stop);
+  const RunArguments& options = suite ? suite->options() : own;
+  std::vector<std::string> usual;
+  for (const RegisteredCase* one : wanted_cases(options)) usual.push_back(one->full_name());
+  TrySetup setup{.run = options.run,
+                 .limits = limits_of(options),
+                 .question = {.trials = own.trials,
+                              .cases = {},
+                              .durations = last_durations(options.run.results),
+                              .is_suite = suite.has_value()},
+                 .base = own.base,
+                 .whole = own.whole,
+                 .unattended = !own.watch.empty(),
+                 .make_ready =
+                     [&] {
+                       make_ready(options.run, stop);
+                       load_image(options.run.repository, "default");
+                     },
+                 .cases =
+                     [&](const RunOptions& run, const std::vector<std::string>& paths) {
+                       return cases_to_try(own, options, usual, run, paths);
+                     },
+                 .typed_options = options_to_repeat(own)};
+  if (!own.watch.empty()) return answer_mails_in(own.watch, setup, own.json, stop);
+  const PatchAnswer answer = try_patch(setup, own.inputs, stop);
+  fmt::print("{}", answer_as_asked(answer, own.json));
+  return answer.interrupted ? kInterrupted : exit_code(verdict_on(answer));
+}
+
+}  // namespace
+
+int try_command(Args& args) {
+  TryArguments options;
+  options.jobs = 0;
+  args.add("PATCH", options.inputs,
+           "A mail, mbox or diff, a folder of git format-patch, or - for standard input");
+  args.add(
+          "--base", options.base,
+          "A kernel of the lab (debian, stock, debug@none, …), a version of Debian's kernel (7.3), or a tree")
+      .shows_default();
+  args.add("--cases", options.patterns,
+           "Only these cases, nightly ones too: a name with * and ?, or a script; may be repeated")
+      .repeatable();
+  args.add("--selection", options.selection, "lab-test, or all: every case")
+      .one_of({"lab-test", "all"})
+      .shows_default();
+  add_stack_options(args, options.stacks, options.file_systems);
+  args.flag("--keep-going", options.trials.keep_going, "Run all cases even when one surely breaks");
+  int pairs = static_cast<int>(options.trials.most_pairs);
+  args.add("--pairs", pairs, "Repeat a case that differs at most so often on each side")
+      .from(pairs, 1000000)
+      .shows_default();
+  const Args::Option whole = args.flag(
+      "--whole", options.whole, "Compile whole kernels: for a patch outside fs/ocfs2, fs/dlm and fs/gfs2");
+  args.add("--watch", options.watch,
+           "Answer each mail that appears in this folder in a file NAME.answer beside it")
+      .existing_folder()
+      .excludes(whole);
+  args.flag("--json", options.json, "The answer as JSON, with every case and line");
+  args.add("--jobs", options.jobs, "Run N cases side by side; default: as many as this host carries")
+      .from(1, 16);
+  args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
+  args.add("--topology", options.run.topology, "As for `o2lab run`");
+  add_host_options(args, options.run);
+  add_suite_options(args, options);
+  args.footer(
+      "Exit: 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4 inconclusive.");
+  if (!args.parse()) return 0;
+  if (options.inputs.empty() == options.watch.empty())
+    fail(ErrorKind::input, "try: name the patches, or a folder by --watch: see {} try --help",
+         typed_program());
+  refuse_gtest_choice("try");
+  check_suite(options);
+  options.trials.most_pairs = static_cast<unsigned>(pairs);
+  const bool has_topology = !options.run.topology.empty();
+  // What the user names runs, nightly or not.
+  if (!options.patterns.empty()) options.selection = "all";
+  if (options.suite.empty()) choose_cases(options, options.run);
+  refuse_unknown(options.patterns);
+  settle(options.run, args.line());
+  options.line = args.line();
+  if (!has_topology && options.suite.empty()) options.run.topology = default_topology(options, options.run);
+  return supervised([&](const StopFd& stop) { return run_try(options, stop); });
+}
+
+}  // namespace o2lab

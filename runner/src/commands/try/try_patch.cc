@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/try/try_patch.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <thread>
+
+#include "base/installed.h"
+#include "base/shell_words.h"
+#include "cluster/builds.h"
+#include "run/ask.h"
+
+namespace o2lab {
+
+namespace {
+
+/// The limit of kernel-config/mail.sh, which names it.
+constexpr size_t kMostMailBytes = 64 << 20;
+
+/// A script cannot open the pipes of this process.
+std::string read_pipe(const std::string& input, const StopFd& stop) {
+  const UniqueFd fd(input == "-" ? ::dup(STDIN_FILENO) : ::open(input.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!fd || ::isatty(fd.get()) == 1)
+    fail(ErrorKind::input, "{}: no pipe or file: b4 am -o- ID | {} try -", input, typed_program());
+  std::string text;
+  std::array<char, 65536> bytes{};
+  while (text.size() <= kMostMailBytes) {
+    std::array<pollfd, 2> wake{{{fd.get(), POLLIN, 0}, {stop.get(), POLLIN, 0}}};
+    if (::poll(wake.data(), wake.size(), -1) < 0) continue;
+    if (stop.raised()) fail(ErrorKind::infra, "interrupted while reading the patch");
+    const ssize_t count = ::read(fd.get(), bytes.data(), bytes.size());
+    if (count < 0) fail_errno("read " + input);
+    if (count == 0) break;
+    text.append(bytes.data(), static_cast<size_t>(count));
+  }
+  return text;
+}
+
+Posting read_inputs(const fs::path& repository, std::vector<std::string> inputs, const fs::path& scratch,
+                    const StopFd& stop) {
+  int pipes = 0;
+  for (std::string& input : inputs) {
+    std::error_code mail_sh_says;
+    if (input != "-" && !fs::is_fifo(input, mail_sh_says)) continue;
+    const fs::path copy =
+        scratch / (input == "-" && pipes == 0 ? "standard input" : fmt::format("pipe {}", pipes + 1));
+    ++pipes;
+    write_file(copy, read_pipe(input, stop));
+    input = copy;
+  }
+  try {
+    return read_posting(repository, inputs, scratch / "mail", stop);
+  } catch (const Error& error) {
+    const std::string text = error.what(), prefix = scratch.native() + "/";
+    throw Error(error.kind(), text.starts_with(prefix) ? text.substr(prefix.size()) : text);
+  }
+}
+
+/// The compiler's line of a build's error, without the folders of this host.
+std::string compiler_words(std::string text) {
+  text = text.substr(0, text.rfind(" (log "));
+  if (const size_t stage = text.find(" failed: "); stage != std::string::npos) text.erase(0, stage + 9);
+  constexpr std::string_view kWorkCopy = "/src/";
+  if (const size_t at = text.rfind(kWorkCopy, text.find(": ")); at != std::string::npos)
+    text.erase(0, at + kWorkCopy.size());
+  return text;
+}
+
+}  // namespace
+
+std::string base_as_built(const std::string& base, const std::string& flavour) {
+  const std::string named = base.substr(0, base.find('@'));
+  if (named == flavour || flavour == "stock") return base;
+  return named == "stock" ? flavour + base.substr(named.size()) : base + ", flavour " + flavour;
+}
+
+std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs) {
+  std::error_code none;
+  const bool one_file = inputs.size() == 1 && fs::is_regular_file(inputs.front(), none);
+  std::vector<std::string> out{"try", one_file ? fs::path(inputs.front()).filename().native() : "PATCH"};
+  if (setup.base != kUsualBase) out.insert(out.end(), {"--base", setup.base});
+  if (setup.whole) out.emplace_back("--whole");
+  // The default depends on the host and on the other cases.
+  out.insert(out.end(),
+             {"--topology", setup.run.topology.empty() ? std::string(kShortTimeouts) : setup.run.topology,
+              "--cases"});
+  return out;
+}
+
+PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop) {
+  RunOptions run = setup.run;
+  PatchBuilds builds(run.repository, setup.base, setup.whole, stop);
+  PatchAnswer answer;
+  answer.base = setup.base;
+  answer.labs = setup.limits.labs;
+  answer.cpus = std::max(1U, std::thread::hardware_concurrency());
+  std::vector<std::string> words{"try"};
+  for (const auto* part : {&inputs, &setup.typed_options})
+    words.insert(words.end(), part->begin(), part->end());
+  answer.repeat = typed_program() + " " + shell_line(words);
+
+  answer.posting = read_inputs(run.repository, inputs, builds.scratch(), stop);
+  answer.fit = builds.apply(answer.posting);
+  if (answer.fit.outcome != "applies") return answer;
+  for (const std::string& path : answer.fit.paths)
+    if (setup.unattended && !path.ends_with(".c") && !path.ends_with(".h")) answer.held_back = path;
+  if (!answer.held_back.empty()) return answer;
+
+  PatchQuestion::Options options = setup.question;
+  options.trials.patches = answer.posting.titles.size();
+  options.trials.seed = run.seed;
+  options.words_to_try_case = words_to_try_case(setup, inputs);
+  setup.make_ready();
+  run.flavour = builds.kernel(0);
+  const KernelBuild base = load_kernel(run.repository, run.flavour);
+  answer.base = base_as_built(setup.base, base.info.value("flavour", "stock"));
+  answer.version = base.release.substr(0, base.release.find('+'));
+  answer.base_description = describe(base);
+  const CasesToTry chosen = setup.cases(run, answer.fit.paths);
+  options.cases = chosen.cases;
+  try {
+    answer.warnings = builds.new_warnings(options.trials.patches);
+  } catch (const Error& error) {
+    if (error.kind() != ErrorKind::kernel) throw;
+    answer.compile_error = compiler_words(error.what());
+    return answer;
+  }
+  answer.same_kernel =
+      boot_the_same(base.dir, load_kernel(run.repository, builds.kernel(options.trials.patches)).dir);
+  if (answer.same_kernel) return answer;
+  answer.cases_left_out = chosen.left_out;
+  answer.further_cases = chosen.further;
+  // A smaller schedule of faults does not help to tell two kernels apart.
+  run.shrink = 0;
+  PatchQuestion question(options, run, builds, answer, stop);
+  ask(question, run, setup.limits, stop);
+  return answer;
+}
+
+}  // namespace o2lab

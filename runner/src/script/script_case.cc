@@ -1,0 +1,295 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "script/script_case.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/paths.h"
+#include "base/user_text.h"
+#include "bash/script_files.h"
+#include "caseapi/case_stacks.h"
+#include "script/script_header.h"
+#include "script/script_run.h"
+#include "worker/lab_control.h"
+#include "worker/lab_record.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr int kDefaultTimeout = 900;  ///< seconds that a script may take
+/// Later commands are still named in failures, but not in the timeline, which is kept in memory.
+constexpr int kMaxTimelineSteps = 10000;
+
+/// A setting with the parsers for its value.
+struct Entry : ScriptSetting {
+  int number(int least, int most) const {
+    int out = 0;
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
+    if (error != std::errc() || end != value.data() + value.size() || out < least || out > most)
+      fail(ErrorKind::input, "{}: {}: \"{}\": use a number from {} to {}", place, key, value, least, most);
+    return out;
+  }
+
+  /// Parses "node1=stock node3=@none".
+  std::map<int, std::string> kernels() const {
+    std::map<int, std::string> out;
+    std::istringstream words(value);
+    for (std::string word; words >> word;) {
+      const size_t sign = word.find('=');
+      const std::string_view node = std::string_view(word).substr(0, sign);
+      int number = 0;
+      if (node.starts_with("node")) std::from_chars(node.data() + 4, node.data() + node.size(), number);
+      if (fmt::format("node{}", number) != node || number < 1 || number > 16 || sign >= word.size() - 1)
+        fail(ErrorKind::input, "{}: {}: \"{}\": write node2=KERNEL, with blanks between several", place, key,
+             word);
+      out[number] = word.substr(sign + 1);
+    }
+    return out;
+  }
+};
+
+/// Settings by their key in lower case. timeout_of() reads the timeout.
+const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
+  static const std::map<std::string, void (*)(CaseSpec&, const Entry&)> all{
+      {"guards", [](CaseSpec& spec, const Entry& e) { spec.guards = e.value; }},
+      {"nodes", [](CaseSpec& spec, const Entry& e) { spec.nodes = e.number(1, 16); }},
+      {"volumes", [](CaseSpec& spec, const Entry& e) { spec.volumes = e.number(0, 4); }},
+      {"format",
+       [](CaseSpec& spec, const Entry& e) {
+         if (const std::string wrong = format_error(e.value); !wrong.empty())
+           fail(ErrorKind::input, "{}: Format: \"{}\": {}", e.place, e.value, wrong);
+         spec.format = e.value;
+       }},
+      {"topology", [](CaseSpec& spec, const Entry& e) { spec.topology = e.value; }},
+      {"kernel", [](CaseSpec& spec, const Entry& e) { spec.flavour = e.value; }},
+      {"kernels", [](CaseSpec& spec, const Entry& e) { spec.kernels = e.kernels(); }},
+      {"ready",
+       [](CaseSpec& spec, const Entry& e) {
+         const std::optional<Ready> ready = ready_named(lower_case(e.value));
+         if (!ready)
+           fail(ErrorKind::input,
+                "{}: Ready: \"{}\": use booted, o2cb, heartbeat, mounted, pacemaker or managed", e.place,
+                e.value);
+         spec.ready = *ready;
+       }},
+      {"mode",
+       [](CaseSpec& spec, const Entry& e) {
+         if (lower_case(e.value) != "disk" && lower_case(e.value) != "user")
+           fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.place, e.value);
+         spec.heartbeat_mode = lower_case(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
+         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = "10";
+       }},
+      {"stack",
+       [](CaseSpec& spec, const Entry& e) {
+         spec.any_stack = lower_case(e.value) == "any";
+         if (spec.any_stack) return;
+         spec.stack = lower_case(e.value);
+         if (const std::string wrong = stack_error(spec.stack, "ocfs2"); !wrong.empty())
+           fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, wrong);
+       }},
+      {"fs",
+       [](CaseSpec& spec, const Entry& e) {
+         OnFileSystem(lower_case(e.value))(spec);
+         if (const std::string wrong = stack_error("dlm", spec.file_system); !wrong.empty())
+           fail(ErrorKind::input, "{}: Fs: {}", e.place, wrong);
+       }},
+      {"selection",
+       [](CaseSpec& spec, const Entry& e) {
+         if (lower_case(e.value) != "lab-test" && lower_case(e.value) != "nightly")
+           fail(ErrorKind::input, "{}: Selection: \"{}\": use lab-test or nightly", e.place, e.value);
+         spec.selection = lower_case(e.value) == "nightly" ? Selection::nightly : Selection::ci;
+       }},
+      {"timeout", [](CaseSpec&, const Entry& e) { e.number(1, 86400); }},
+  };
+  return all;
+}
+
+Duration timeout_of(const ScriptHeader& header) {
+  for (const ScriptSetting& one : header.settings)
+    if (one.key == "Timeout") return std::chrono::seconds(Entry{one}.number(1, 86400));
+  return std::chrono::seconds(kDefaultTimeout);
+}
+
+/// Returns the stack of a script. One that names only a file system gets the first stack that mounts it.
+std::string stack_of_script(const CaseSpec& spec) {
+  if (spec.stack.empty() && spec.file_system != "ocfs2" && spec.heartbeat_mode != HeartbeatMode::user)
+    for (const StackRow& row : stacks())
+      if (stack_error(row.name, spec.file_system).empty() &&
+          has_pacemaker(row.mounted) == has_pacemaker(spec.ready))
+        return row.name;
+  return stack_in(spec);
+}
+
+void refuse_ignored_negation(const fs::path& file, std::string_view text) {
+  if (const int line = parse_script(text).ignored_negation; line > 0)
+    fail(ErrorKind::input, "{}:{}: bash ignores the result of `! COMMAND`: write `refuse COMMAND`",
+         file.native(), line);
+}
+
+std::vector<RegisteredCase>& invalid_script_list() {
+  static std::vector<RegisteredCase> all;
+  return all;
+}
+
+std::string lab_id() {
+  for (const LabRecord& lab : running_labs())
+    if (lab.pid == ::getpid()) return lab.id;
+  fail(ErrorKind::infra, "this lab is not published");
+}
+
+/// Nodes that died since this position of the timeline.
+std::set<int> dead_nodes(Lab& lab, size_t since) {
+  std::set<int> out;
+  for (const Event& death : lab.events().since(since, [](const Event& e) { return e.is("judge", "death"); }))
+    out.insert(death.node);
+  return out;
+}
+
+void run_script(Lab& lab) {
+  const fs::path script = lab.spec().file;
+  const ScriptHeader header = read_header(script, parse_script(read_text(script)));
+  for (const Finding& warning : header.warnings) lab.record().warn(warning);
+  const LabControl control(lab.cluster().plan().runtime_dir, lab);
+  const size_t begin = lab.events().position();
+  int steps = 0;
+  ScriptRun run({.script = script,
+                 .log_dir = lab.cluster().plan().log_dir,
+                 .program = fs::read_symlink("/proc/self/exe"),
+                 .lab_id = lab_id(),
+                 .nodes = lab.cluster().size(),
+                 .on_step = [&](const std::string& step) {
+                   if (steps == kMaxTimelineSteps) return lab.record().set_step(step);
+                   ++steps;
+                   lab.step(step);
+                 }});
+  lab.wait_until(script.filename().native() + " to end", timeout_of(header), [&] {
+    const bool ended = run.poll();
+    return Seen{ended, lab.record().step()};
+  });
+  if (const std::optional<Finding> failure = run.failure(dead_nodes(lab, begin)))
+    lab.record().fail(FailureClass::expectation, *failure);
+  for (const Finding& warning : run.warnings()) lab.record().warn(warning);
+}
+
+}  // namespace
+
+std::string camel_case(std::string_view text) {
+  std::string out;
+  bool begins = true;
+  for (const char c : text) {
+    const auto letter = static_cast<unsigned char>(c);
+    if (std::isalnum(letter) == 0 || letter >= 0x80) {
+      begins = true;
+      continue;
+    }
+    out += begins ? static_cast<char>(std::toupper(letter)) : c;
+    begins = false;
+  }
+  return out;
+}
+
+void require_new_name(const char* command, const std::string& name) {
+  const bool plain = std::all_of(name.begin(), name.end(), [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+  });
+  if (!plain || name.empty() || name.front() < 'a' || name.size() > 48)
+    fail(ErrorKind::input, "{} {}: a name is up to 48 small letters, digits and dashes, a letter first",
+         command, name);
+}
+
+CaseSpec script_spec(const fs::path& script, std::string_view text) {
+  CaseSpec spec;
+  spec.file = script.native();
+  spec.line = 1;
+  spec.real_time = true;  // the script uses the host's clock
+  spec.guards = "the steps of " + script.filename().native() + " succeed";
+  for (const ScriptSetting& one : read_header(script, parse_script(text)).settings)
+    keys().at(lower_case(one.key))(spec, Entry{one});
+  if (!spec.stack.empty() || spec.file_system != "ocfs2") {
+    try {
+      put_on_stack(spec, stack_of_script(spec), std::string(spec.file_system));
+    } catch (const Error& error) {
+      fail(ErrorKind::input, "{}: {}", script.native(), error.what());
+    }
+  }
+  if (!has_pacemaker(spec.ready)) return spec;
+  spec.heartbeat_mode = HeartbeatMode::user;
+  if (spec.topology.empty()) spec.topology = spec.nodes > 3 ? "stack-five-node" : "stack-three-node";
+  if (find_topology(spec.topology).image != "stack")
+    fail(ErrorKind::input, "{}: Ready: {}: topology {} has no Pacemaker in its image: use stack-three-node",
+         script.native(), name_of(spec.ready), spec.topology);
+  return spec;
+}
+
+CaseSpec load_script(const fs::path& script) {
+  std::error_code error;
+  if (!fs::is_regular_file(script, error)) fail(ErrorKind::input, "{}: no such script", script.native());
+  const std::string text = read_text(script);
+  if (text.find_first_not_of(" \t\r\n") == std::string::npos)
+    fail(ErrorKind::input, "{}: it is empty", script.native());
+  // With CR alone as line end, bash would take all of it for one comment, and the case would pass.
+  if (text.find_first_of(std::string_view("\r\0", 2)) != std::string::npos)
+    fail(ErrorKind::input, "{}: it has a CR within a line, or a NUL: save it as UTF-8 with LF",
+         script.native());
+  refuse_ignored_negation(script, text);
+  for (const ScriptFile& file : files_beside(script, text))
+    if (const fs::path path = script.parent_path() / file.name; file.sourced)
+      refuse_ignored_negation(path, read_text(path));
+  return script_spec(fs::absolute(script), text);
+}
+
+std::string register_script(const fs::path& script, const std::string& suite, std::string name) {
+  CaseSpec spec = load_script(script);
+  spec.suite = suite;
+  if (suite == "Bug") spec.selection = Selection::nightly;
+  spec.name = name.empty() ? camel_case(script.stem().native()) : std::move(name);
+  if (spec.name.empty()) spec.name = "Steps";
+  const std::string wanted = spec.name;
+  for (int again = 2; const RegisteredCase* known = find_case(spec.suite + "." + spec.name); ++again) {
+    if (known->spec.file == spec.file) return known->full_name();
+    spec.name = fmt::format("{}{}", wanted, again);
+  }
+  std::string full_name = spec.suite + "." + spec.name;
+  register_case(std::move(spec), run_script, {});
+  return full_name;
+}
+
+void register_scripts_of(const fs::path& repository) {
+  std::vector<std::pair<fs::path, std::string>> found;  // the file, and the suite
+  std::error_code none;
+  for (const fs::path& cases : case_folders(repository)) {
+    for (const fs::directory_entry& entry : fs::directory_iterator(cases, none))
+      if (entry.path().extension() == ".sh") found.emplace_back(entry.path(), "Script");
+    for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", none))
+      if (fs::exists(entry.path() / kScriptName, none)) found.emplace_back(entry.path() / kScriptName, "Bug");
+  }
+  std::sort(found.begin(), found.end());
+  for (const auto& [file, suite] : found) {
+    const std::string name =
+        camel_case((suite == "Bug" ? file.parent_path().filename() : file.stem()).native());
+    try {
+      register_script(file, suite, name);
+    } catch (const Error& error) {
+      fmt::print(stderr, "o2lab: left out: {}\n", error.what());
+      CaseSpec& invalid = invalid_script_list().emplace_back().spec;
+      invalid.suite = suite;
+      invalid.name = name;
+      invalid.file = file;
+      if (suite == "Bug") invalid.selection = Selection::nightly;
+    }
+  }
+}
+
+const std::vector<RegisteredCase>& invalid_scripts() {
+  return invalid_script_list();
+}
+
+}  // namespace o2lab

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "script/script_failure.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "base/shell_words.h"
+#include "base/trimmed.h"
+#include "base/valid_text.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Leaves room for the outcome in a line of the terminal summary.
+constexpr size_t kCommandColumns = 80;
+
+std::string source_line(const ScriptSource& script, int number) {
+  std::istringstream in(script.text);
+  std::string line;
+  for (int i = 0; i < number; ++i) std::getline(in, line);
+  return one_line(trimmed(line));
+}
+
+/// Joins the lines of a text that have content.
+std::string joined_lines(const std::string& text, std::string_view separator) {
+  std::istringstream in(text);
+  std::string out;
+  for (std::string line; std::getline(in, line);)
+    if (line = trimmed(line); !line.empty()) out += fmt::format("{}{}", out.empty() ? "" : separator, line);
+  return out;
+}
+
+std::string short_command(const std::string& command) {
+  return one_line(joined_lines(command, "\\n"), kCommandColumns);
+}
+
+/// Returns the last line with content. If `nodes` has failed on some nodes, it is the last line of the first
+/// of them, because the order of the lines of different nodes is random.
+std::string last_output_line(const std::string& output, const std::vector<std::string>& nodes) {
+  const std::string prefix = nodes.empty() ? "" : nodes.front() + ": ";
+  std::istringstream in(output);
+  std::string last;
+  for (std::string line; std::getline(in, line);) {
+    if (line.starts_with(prefix))
+      line.erase(0, prefix.size());
+    else if (line.starts_with("node") && line.find(": ") <= std::string_view("node16").size())
+      continue;
+    if (line = trimmed(line); !line.empty()) last = line;
+  }
+  return one_line(last);
+}
+
+/// Returns a command of the host as the user wrote it, or with its values if the trace has them.
+std::string host_command(const ScriptSource& script, const ScriptFailure& failure,
+                         const TracedCommand& last) {
+  const std::vector<ScriptSyntax::Match> matches = script.syntax.find(failure.line, failure.command);
+  if (matches.empty()) return source_line(script, failure.line);
+  const ScriptPipeline& pipeline = *matches.front().pipeline;
+  const std::string& name = pipeline.stages.front().name;
+  std::string traced = last.text;
+  if (traced.starts_with("'[' ") && traced.ends_with(" ']'"))
+    traced = fmt::format("[ {} ]", traced.substr(4, traced.size() - 8));
+  const bool is_traced = failure.ended_script && !pipeline.in_substitution && pipeline.stages.size() == 1 &&
+                         last.line == failure.line && traced.starts_with(name + " ");
+  return is_traced && pipeline.text.find('$') != std::string::npos ? traced : pipeline.text;
+}
+
+/// Returns what happened to a command, without its name. `output`: its last line.
+std::string outcome_of(const ScriptFailure::Details& details, const std::string& output) {
+  const std::string where =
+      details.nodes.empty() ? "" : fmt::format(" on {}", fmt::join(details.nodes, ", "));
+  const std::string message = output.empty() ? "" : ": " + output;
+  if (details.check == "wait_until")
+    return fmt::format("did not succeed{} within {} s{}", where, details.argument, message);
+  if (details.check == "refuse")
+    return details.code == 0 ? fmt::format("succeeded{}, expected to fail", where)
+                             : fmt::format("could not run (exit {}){}", details.code, message);
+  if (details.check != "expect" || details.code != 0)
+    return fmt::format("failed{} with exit {}{}", where, details.code, message);
+  const std::string printed = one_line(joined_lines(details.head, " / "), 120);
+  return fmt::format("printed {}{}, expected \"{}\"", printed.empty() ? "nothing" : '"' + printed + '"',
+                     where, one_line(joined_lines(details.argument, " / "), 120));
+}
+
+std::string or_nothing_printed(const std::string& line) {
+  return line.empty() ? "it printed nothing" : line;
+}
+
+}  // namespace
+
+Finding finding_at_line(const fs::path& file, int line, std::string_view text) {
+  const std::string place = one_line(file.filename().native()) + (line > 0 ? fmt::format(":{}", line) : "");
+  return {fmt::format("{}: {}", place, text), file.native(), line};
+}
+
+Finding describe_failure(const ScriptSource& script, const ScriptFailure& failure,
+                         const TracedCommand& last) {
+  ScriptFailure::Details details;
+  details.check = "run";
+  details.code = failure.code;
+  if (failure.details) details = *failure.details;
+  const std::string command =
+      details.words.empty() ? host_command(script, failure, last) : shell_line(details.words);
+  const std::string output =
+      last_output_line(details.check == "run" ? failure.output : details.tail, details.nodes);
+  const char* advice = failure.ended_script ? "" : "; if it may fail, add || true to it";
+  Finding finding = finding_at_line(
+      script.file, failure.line,
+      fmt::format("{}{} {}{}", failure.in_exit_trap && failure.ended_script ? "EXIT trap: " : "",
+                  short_command(command), outcome_of(details, output), advice));
+  finding.kind = FindingKind::check;
+  finding.expected = details.check == "expect"   ? details.argument
+                     : details.check == "refuse" ? "failure"
+                                                 : "success";
+  finding.seen = output.empty() ? fmt::format("exit {}", details.code) : output;
+  finding.legacy_text = fmt::format("`{}` ended with {}: {}{}", source_line(script, failure.line),
+                                    failure.code, or_nothing_printed(failure.last_log_line), advice);
+  return finding;
+}
+
+Finding describe_exit(const ScriptSource& script, const ExitStatus& status, const TracedCommand& last,
+                      const ScriptEnd& end) {
+  const std::string ended = "the script ended with " + status.text();
+  // The reason for `exit` is printed before it. After a syntax error or a signal, any command may be the
+  // last.
+  const bool by_exit = last.text == "exit" || last.text.starts_with("exit ");
+  const bool by_last_command = !by_exit && status.signal == 0 && !last.text.empty();
+  const bool in_function = by_exit && end.call_line != 0;
+  const std::string& output = by_last_command ? end.last_output : end.last_log_line;
+  const std::string where = in_function       ? fmt::format(" in {} (line {})", end.function, last.line)
+                            : by_last_command ? " after " + short_command(last.text)
+                                              : "";
+  Finding finding = finding_at_line(script.file, in_function ? end.call_line : last.line,
+                                    ended + where + (output.empty() ? "" : ": " + output));
+  finding.kind = FindingKind::check;
+  finding.expected = "success";
+  finding.seen = output.empty() ? status.text() : output;
+  finding.legacy_text = fmt::format("{}: {}", ended, or_nothing_printed(end.last_log_line));
+  return finding;
+}
+
+Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure& failure) {
+  return finding_at_line(
+      script.file, failure.line,
+      short_command(host_command(script, failure, {})) +
+          " ended with exit 1 in $(...), and bash went on; if it may fail, add || true to it");
+}
+
+Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes) {
+  return finding_at_line(
+      script.file, line,
+      fmt::format(
+          "expect held only on {}, which counts as false; if no node may print the text, write `refuse expect ...`",
+          fmt::join(nodes, ", ")));
+}
+
+Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed) {
+  return finding_at_line(
+      script.file, failed.first_line,
+      short_command(failed.text) +
+          " failed before &&, so bash skipped the rest and went on; use if, or put the commands on separate lines");
+}
+
+}  // namespace o2lab

@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "script/script_header.h"
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+#include <optional>
+#include <sstream>
+
+#include "base/error.h"
+#include "base/nearest_name.h"
+#include "base/paths.h"
+#include "base/pattern.h"
+#include "base/trimmed.h"
+#include "caseapi/case_spec.h"
+#include "cluster/stack.h"
+#include "cluster/topology.h"
+#include "script/script_failure.h"
+
+namespace o2lab {
+
+namespace {
+
+/// A comment in the form of a setting.
+struct SettingLine {
+  std::string written_key, separator, value;
+  std::string key;     ///< the setting that it resembles
+  bool exact = false;  ///< `# Key: value`, in any case of the letters
+};
+
+/// The keys, each with the value that applies without it if that is fixed.
+const std::map<std::string, std::string>& setting_defaults() {
+  static const std::map<std::string, std::string> all{
+      {"Guards", ""},  {"Nodes", "3"},    {"Volumes", "1"},  {"Format", ""},       {"Topology", ""},
+      {"Kernel", ""},  {"Kernels", ""},   {"Mode", "disk"},  {"Ready", "mounted"}, {"Stack", "o2cb"},
+      {"Fs", "ocfs2"}, {"Selection", ""}, {"Timeout", "900"}};
+  return all;
+}
+
+/// Returns the key that `written` is, or is a misspelling of; empty if there is none.
+std::string key_resembling(std::string written) {
+  std::erase_if(written, [](char c) { return c == ' ' || c == '-' || c == '_'; });
+  written = lower_case(written);
+  if (written == "fstype" || written == "fss" || !nearest_name(written, {"filesystem"}).empty()) return "Fs";
+  if (written == "clusterstack") return "Stack";
+  std::vector<std::string> keys;
+  // The first letter tells "Inodes" and "Code" from misspellings.
+  for (const auto& [key, usual] : setting_defaults())
+    if (lower_case(key).front() == written.front()) keys.push_back(key);
+  return nearest_name(written, keys);
+}
+
+std::optional<SettingLine> parse_setting(std::string comment) {
+  constexpr std::string_view kNoBreakSpace = "\xC2\xA0";
+  for (size_t at = 0; (at = comment.find(kNoBreakSpace, at)) != std::string::npos;)
+    comment.replace(at, kNoBreakSpace.size(), " ");
+  static const Pattern with_sign(R"(^(#[#\s]*)([A-Za-z]+(?:[-_ ][A-Za-z]+)?)(\s*[:=]\s*))");
+  static const Pattern without_sign(R"(^(#[#\s]*)([A-Za-z]+)(\s+)(?=\S+$))");
+  constexpr size_t kLongestKey = 80;
+  const std::string start = comment.substr(0, kLongestKey);
+  std::optional<Pattern::Match> match = with_sign.first(start);
+  if (!match) match = without_sign.first(start);
+  if (!match) return {};
+  SettingLine out{match->groups[2], match->groups[3], trimmed(comment.substr(match->groups[0].size())),
+                  key_resembling(match->groups[2])};
+  if (out.key.empty()) return {};
+  out.exact = trimmed(match->groups[1]) == "#" && trimmed(out.separator) == ":" &&
+              lower_case(out.written_key) == lower_case(out.key);
+  return out;
+}
+
+/// True if the value is one that only this setting would have.
+bool is_typical_value(const std::string& key, const std::string& value) {
+  static const Pattern number(R"([0-9]{1,5})"),
+      kernel(R"((stock|lab|debug|kasan|gcov|debian(-[0-9.]+)?)(@\S+)?)");
+  if (value.empty() || value.size() > 200) return false;
+  const std::string word = lower_case(value);
+  if (key == "Nodes" || key == "Volumes" || key == "Timeout") return number.whole(word).has_value();
+  if (key == "Stack") return word == "any" || stack_error(word, "ocfs2").empty();
+  if (key == "Fs") return stack_error("dlm", word).empty();
+  if (key == "Ready") return ready_named(word).has_value();
+  if (key == "Mode") return word == "disk" || word == "user";
+  if (key == "Selection") return word == "lab-test" || word == "nightly";
+  if (key == "Kernel") return kernel.whole(word).has_value();
+  if (key == "Kernels")
+    return word.starts_with("node") && word.find('=') <= std::string_view("node16").size();
+  if (key == "Topology")
+    return (word.find(' ') == std::string::npos && (word.ends_with("-node") || word.ends_with(".toml"))) ||
+           std::ranges::count(topology_names(repository_root() / "lab"), word) > 0;
+  return key == "Format" && word.size() > 1 && word[0] == '-' && word[1] != ' ';
+}
+
+/// Returns the value without a remark in parentheses or after `#`, and a timeout without its unit.
+std::string bare_value(const SettingLine& line) {
+  static const Pattern remark(R"(\s[#(])"), seconds(R"(([0-9]+) ?(s|secs?|seconds))");
+  std::string value = line.value.substr(0, 256);
+  if (const auto match = remark.first(value)) value = trimmed(value.substr(0, value.find(match->groups[0])));
+  const auto match = seconds.whole(value);
+  return match && line.key == "Timeout" ? match->groups[1] : value;
+}
+
+enum class Meaning { comment, ambiguous, setting };
+
+/// Reports have lines such as "Stack: ffff8881…", "FS: OCFS2 on iSCSI" and "Stack: corosync" (crm_mon).
+Meaning meaning_of_stack_or_fs(const SettingLine& line) {
+  if (line.written_key == "Fs") return Meaning::setting;
+  std::string list = lower_case(line.value);
+  std::ranges::replace(list, ',', ' ');
+  std::istringstream in(list);
+  std::vector<std::string> words;
+  for (std::string word; in >> word && word.front() != '#';) words.push_back(word);
+  if (words.empty() || words.front() == "corosync")
+    return words.empty() ? Meaning::comment : Meaning::ambiguous;
+  const auto typical = [&](const std::string& word) { return is_typical_value(line.key, word); };
+  if (std::ranges::all_of(words, typical)) return Meaning::setting;
+  const std::string& first = words.front();
+  if (words.size() > 1)
+    return typical(first) && first != setting_defaults().at(line.key) ? Meaning::ambiguous : Meaning::comment;
+  static const Pattern name(R"([a-z][-a-z0-9]{1,11})"), hex(R"([0-9a-f]{4,})");
+  if (first.size() > 12 || !name.whole(first) || hex.whole(first)) return Meaning::comment;
+  std::vector<std::string> names;
+  for (const StackRow& row : stacks()) names.emplace_back(row.name);
+  const bool is_misspelt = line.key == "Stack" && !nearest_name(first, names).empty();
+  return is_misspelt ? Meaning::setting : Meaning::ambiguous;
+}
+
+/// For a misplaced or misspelt line whose value, as a whole, is no typical one.
+Meaning meaning_of_other_value(const SettingLine& line, const std::string& value) {
+  if (trimmed(line.separator) != ":" || value.empty() ||
+      lower_case(line.written_key) + "s" == lower_case(line.key))
+    return Meaning::comment;
+  const std::string first = lower_case(value.substr(0, value.find_first_of(" \t,;")));
+  if (is_typical_value(line.key, first))
+    return first == setting_defaults().at(line.key) ? Meaning::comment : Meaning::ambiguous;
+  const bool has_its_key = line.key == "Topology" || (line.written_key == line.key && line.key != "Stack");
+  return has_its_key && first.size() == value.size() ? Meaning::ambiguous : Meaning::comment;
+}
+
+Meaning meaning_of(const SettingLine& line, bool in_header) {
+  const std::string written = lower_case(line.written_key), key = lower_case(line.key);
+  if (line.exact && (line.key == "Stack" || line.key == "Fs") && in_header)
+    return meaning_of_stack_or_fs(line);
+  if (line.exact && in_header) return Meaning::setting;
+  if (line.key == "Guards")
+    return in_header && trimmed(line.separator) == ":" && written.size() <= key.size() ? Meaning::setting
+                                                                                       : Meaning::comment;
+  if (const std::string value = bare_value(line); !is_typical_value(line.key, value))
+    return meaning_of_other_value(line, value);
+  // "# Node 1" and "# Volume: 0" are headings of the steps below them.
+  const bool has_sign = !trimmed(line.separator).empty();
+  if ((!has_sign && written != key) || (!in_header && written + "s" == key)) return Meaning::comment;
+  // "#timeout=30" and "# timeout 30" may be commands that are commented out.
+  const bool is_capitalized = line.written_key == line.key;
+  if ((!has_sign || line.separator == "=") && !is_capitalized)
+    return in_header ? Meaning::ambiguous : Meaning::comment;
+  return Meaning::setting;
+}
+
+}  // namespace
+
+std::string lower_case(std::string text) {
+  std::ranges::transform(text, text.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return text;
+}
+
+ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
+  ScriptHeader out;
+  std::map<std::string, std::string> in_effect = setting_defaults();
+  for (const auto& [number, comment] : syntax.comments) {
+    const std::optional<SettingLine> line = parse_setting(comment);
+    if (!line) continue;
+    const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
+    const Meaning meaning = meaning_of(*line, in_header);
+    const std::string place = fmt::format("{}:{}", script.native(), number);
+    // The description changes nothing about the run, so it may be anywhere.
+    const bool is_late_description = line->exact && line->key == "Guards" && in_effect["Guards"].empty();
+    if ((meaning == Meaning::setting && line->exact && in_header) || is_late_description) {
+      out.settings.push_back({line->key, line->value, place});
+      in_effect[line->key] = lower_case(line->value);
+    } else if (meaning == Meaning::ambiguous) {
+      out.warnings.push_back(finding_at_line(
+          script, number,
+          fmt::format(
+              "this line is only a comment: a setting is `# {}: VALUE` with a valid value, above the first command",
+              line->key)));
+    } else if (meaning == Meaning::setting && lower_case(line->written_key) + "s" == lower_case(line->key)) {
+      fail(ErrorKind::input, "{}: {}: write {}", place, line->written_key, line->key);
+    } else if (meaning == Meaning::setting && lower_case(bare_value(*line)) != in_effect[line->key]) {
+      fail(ErrorKind::input, "{}: this setting would be ignored: write `# {}: {}` above the first command",
+           place, line->key, bare_value(*line));
+    }
+  }
+  return out;
+}
+
+}  // namespace o2lab

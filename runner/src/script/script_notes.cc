@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "script/script_notes.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/valid_text.h"
+#include "worker/node_exec.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Failures of jobs and substitutions that are kept. Only the first one that is not excused is reported.
+constexpr size_t kMaxFailures = 1000;
+constexpr uint64_t kOutputTail = 4096;
+
+/// Splits at `separator`. An empty last field is dropped.
+std::vector<std::string> note_fields(std::string_view text, char separator) {
+  std::vector<std::string> out;
+  while (!text.empty()) {
+    const size_t end = std::min(text.find(separator), text.size());
+    std::string& field = out.emplace_back(text.substr(0, end));
+    std::ranges::replace(field, '\x1e', '\n');
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return out;
+}
+
+template <class Number = int>
+Number note_number(const std::string& text) {
+  Number out = 0;
+  std::from_chars(text.data(), text.data() + text.size(), out);
+  return out;
+}
+
+/// True for commands whose exit status 1 means "no" or "not found".
+bool is_test_command(const ScriptCommand& command) {
+  static const std::set<std::string> names{"[",    "[[",    "((",      "test", "let",   "expr", "cmp",
+                                           "diff", "pidof", "command", "type", "which", "read", "rg"};
+  const std::string name = command.name.substr(command.name.rfind('/') + 1);
+  return names.contains(name) || name.ends_with("grep");
+}
+
+bool is_connection_to_dead_node(const std::set<int>& dead_nodes, const ScriptFailure& failure) {
+  if (failure.code != kNoConnection || dead_nodes.empty()) return false;
+  return failure.function == "nodes" || std::ranges::any_of(dead_nodes, [&](int node) {
+           return failure.function == "node" + std::to_string(node);
+         });
+}
+
+}  // namespace
+
+std::string last_log_line(const CappedFile& log, uint64_t to, uint64_t from) {
+  for (const uint64_t max : {kOutputTail, CappedFile::kKeptBytes}) {
+    std::string text = log.read(from, to, max);
+    text.erase(text.find_last_not_of(" \t\n\v\f\r") + 1);
+    const size_t newline = text.rfind('\n');
+    if (newline != std::string::npos || max != kOutputTail || to <= max)
+      return one_line(std::string_view(text).substr(newline + 1, kOutputTail));
+  }
+  return {};
+}
+
+void ScriptNotes::add(std::string_view line) {
+  const std::vector<std::string> fields = note_fields(line, '\t');
+  if (fields.size() >= 9 && fields[0] == "failed") add_failed(fields);
+  if (fields.size() >= 6 && fields[0] == "ended") add_ended(fields);
+  if (fields.size() >= 4 && fields[0] == "ending" && !end_) add_ending(fields);
+  if (fields.size() >= 3 && fields[0] == "exit") {
+    exit_call_line_ = note_number(fields[1]);
+    exit_function_ = fields[2];
+  }
+  if (fields.size() >= 3 && fields[0] == "partial") {
+    // A later success on all nodes shows that the script was waiting for it.
+    partial_matches_.erase(note_number(fields[1]));
+    if (!fields[2].empty()) partial_matches_[note_number(fields[1])] = note_fields(fields[2], ' ');
+  }
+  if (fields.size() >= 4 && fields[0] == "waited")
+    std::erase_if(failures_, [&](const ScriptFailure& job) { return job.process == note_number(fields[3]); });
+}
+
+/// The fields: status, and start and end of the output of the last command.
+void ScriptNotes::add_ending(const std::vector<std::string>& fields) {
+  const auto to = note_number<uint64_t>(fields[3]);
+  end_ = {note_number(fields[1]), last_log_line(log_, to, note_number<uint64_t>(fields[2])),
+          last_log_line(log_, to), exit_function_, exit_call_line_};
+}
+
+/// The fields: line, status, process, command, start and end of the output, function, PIPESTATUS if the
+/// status may be an answer, and the details.
+void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
+  ScriptFailure failure;
+  failure.line = note_number(fields[1]);
+  failure.code = note_number(fields[2]);
+  failure.process = note_number(fields[3]);
+  if (failure.code == 0) {
+    // After `set +e`. The argument of a command that has several lines is noted with a later line.
+    if (failure.process == script_)
+      std::erase_if(failures_, [&](const ScriptFailure& earlier) {
+        return earlier.process != script_ && earlier.line >= failure.line;
+      });
+    return;
+  }
+  failure.in_exit_trap = end_.has_value();
+  if (failures_.size() >= kMaxFailures) {
+    if (failure.process != script_) return;
+    failures_.pop_back();
+  }
+  failure.command = fields[4];
+  const auto to = note_number<uint64_t>(fields[6]);
+  failure.output = log_.read(note_number<uint64_t>(fields[5]), to, kOutputTail);
+  failure.function = fields[7];
+  const Severity severity =
+      fields[8].empty() ? Severity::error : severity_in_substitution(failure, note_fields(fields[8], ' '));
+  failure.is_warning = severity == Severity::warning;
+  const auto on_same_line = [&](const ScriptFailure& earlier) { return earlier.line == failure.line; };
+  if (severity == Severity::none || (failure.is_warning && std::ranges::any_of(failures_, on_same_line)))
+    return;
+  failure.last_log_line = last_log_line(log_, to);
+  if (fields.size() >= 16)
+    failure.details = {fields[9],
+                       fields[10],
+                       note_fields(fields[11], ' '),
+                       fields[12],
+                       fields[13],
+                       note_number(fields[14]),
+                       note_fields(fields[15], '\x1f')};
+  failures_.push_back(std::move(failure));
+}
+
+/// Decides about the exit status 1 of a host command in `$(…)`. It does not count if the command reports a
+/// result that way, or the script expects it by hiding stderr or by reading `$?`. The commands in a function
+/// or a group are judged on their own. Any other command may be a test, unless it has printed a message.
+ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure& failure,
+                                                            const std::vector<std::string>& statuses) const {
+  const bool printed = !failure.output.empty();
+  std::vector<Severity> severities;
+  for (const ScriptSyntax::Match& match : syntax_.find(failure.line, failure.command)) {
+    if (match.pipeline->stages.size() != statuses.size()) continue;
+    Severity& severity = severities.emplace_back(Severity::none);
+    for (size_t i = 0; i < statuses.size() && !match.pipeline->status_is_read; ++i) {
+      const ScriptCommand& stage = match.pipeline->stages[i];
+      if (statuses[i] == "0" || stage.name.empty() || syntax_.functions.contains(stage.name) ||
+          is_test_command(stage) || stage.hides_stderr)
+        continue;
+      // The message may be from an earlier stage, such as a node.
+      const bool is_its_message = i == 0 || failure.output.find(stage.name + ": ") != std::string::npos;
+      severity = std::max(severity, printed && is_its_message ? Severity::error : Severity::warning);
+    }
+  }
+  if (severities.empty()) return Severity::none;
+  return printed ? std::ranges::max(severities) : std::ranges::min(severities);
+}
+
+/// The fields: line, `$?` before the next command, process, command, and the line of the next command. If
+/// that line is 0, the command has noted its own status, before any `!`.
+void ScriptNotes::add_ended(const std::vector<std::string>& fields) {
+  const std::vector<ScriptSyntax::Match> matches = syntax_.find(note_number(fields[1]), fields[4]);
+  const auto has_failed = [&](const ScriptSyntax::Match& match) {
+    const ScriptPipeline& pipeline = *match.pipeline;
+    // After an earlier stage of a pipeline, `$?` is still that of the previous pipeline.
+    const bool ends_pipeline =
+        std::all_of(pipeline.stages.begin() + static_cast<ptrdiff_t>(match.stage) + 1, pipeline.stages.end(),
+                    [](const ScriptCommand& stage) { return stage.words.empty(); });
+    if (!pipeline.unchecked_and || !ends_pipeline || (pipeline.negated && fields[5] == "0")) return false;
+    // A function definition or a subshell may have reset `$?` since, but then `b` was skipped.
+    const int next_last_line = pipeline.unchecked_and->next_last_line;
+    return note_number(fields[2]) != 0 || (next_last_line != 0 && note_number(fields[5]) > next_last_line);
+  };
+  if (!matches.empty() && std::ranges::all_of(matches, has_failed))
+    unchecked_.emplace(matches.front().pipeline->unchecked_and->start, matches.front().pipeline);
+}
+
+std::optional<ScriptFailure> ScriptNotes::failure(bool script_succeeded, const std::set<int>& dead_nodes,
+                                                  bool with_exit_trap) const {
+  const auto counts = [&](const ScriptFailure& one) {
+    return !one.is_warning && (with_exit_trap || !one.in_exit_trap);
+  };
+  int last_line = 0;
+  for (const ScriptFailure& one : failures_)
+    if (!script_succeeded && one.process == script_ && counts(one)) last_line = one.line;
+  for (const ScriptFailure& one : failures_) {
+    if (!counts(one)) continue;
+    if (last_line != 0 && one.line != last_line) continue;
+    if (one.process != script_ && is_connection_to_dead_node(dead_nodes, one)) continue;
+    ScriptFailure out = one;
+    out.ended_script = last_line != 0;
+    return out;
+  }
+  return {};
+}
+
+std::vector<ScriptFailure> ScriptNotes::warnings() const {
+  std::vector<ScriptFailure> out = failures_;
+  std::erase_if(out, [](const ScriptFailure& one) { return !one.is_warning; });
+  return out;
+}
+
+std::vector<const ScriptPipeline*> ScriptNotes::unchecked_failures() const {
+  std::vector<const ScriptPipeline*> out;
+  for (const auto& [start, pipeline] : unchecked_) out.push_back(pipeline);
+  return out;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "script/script_run.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <charconv>
+
+#include "base/paths.h"
+#include "base/user_text.h"
+#include "base/valid_text.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr const char* kScriptLog = "steps.log";
+constexpr const char* kScriptTrace = "steps.trace";
+constexpr const char* kScriptNotes = "steps.failed";
+
+ScriptSource load_source(const fs::path& file) {
+  std::string text = read_text(file);
+  ScriptSyntax syntax = parse_script(text);
+  return {file, std::move(text), std::move(syntax)};
+}
+
+/// " 3 4 9 ", which bash can search with a pattern.
+std::string line_list(const std::set<int>& lines) {
+  return fmt::format(" {} ", fmt::join(lines, " "));
+}
+
+}  // namespace
+
+ScriptRun::ScriptRun(Options options)
+    : options_(std::move(options)),
+      source_(load_source(options_.script)),
+      scratch_(options_.log_dir),
+      run_as_(file_for_bash()),
+      log_(options_.log_dir / kScriptLog),
+      trace_(options_.log_dir / kScriptTrace),
+      notes_file_(options_.log_dir / kScriptNotes),
+      errors_(source_.file, source_.text, run_as_),
+      process_(start()),
+      notes_(source_.syntax, log_, process_.pid()) {}
+
+ScriptRun::~ScriptRun() {
+  process_.stop_group(5s);
+  for (CappedFile* file : {&log_, &trace_, &notes_file_}) file->cut_middle();
+}
+
+/// Bash runs the user's file, so that `$0` and BASH_SOURCE name it. A file that needs conversion, such as one
+/// with CR LF, runs as a copy in a folder of links to the files beside it.
+fs::path ScriptRun::file_for_bash() const {
+  if (read_file(source_.file) == source_.text) return source_.file;
+  const fs::path dir = scratch_.path() / "converted";
+  fs::create_directory(dir);
+  std::error_code unreadable;
+  for (const fs::directory_entry& entry : fs::directory_iterator(source_.file.parent_path(), unreadable))
+    if (entry.path().filename() != source_.file.filename())
+      fs::create_symlink(entry.path(), dir / entry.path().filename());
+  write_file(dir / source_.file.filename(), source_.text);
+  return dir / source_.file.filename();
+}
+
+Process ScriptRun::start() const {
+  const fs::path& dir = options_.log_dir;
+  write_file(dir / kScriptName, source_.text);
+  std::set<int> and_lines;
+  for (const ScriptPipeline& pipeline : source_.syntax.pipelines)
+    for (int line = pipeline.first_line; pipeline.unchecked_and && line <= pipeline.last_line; ++line)
+      and_lines.insert(line);
+  return Process::start(
+      {.argv = {"bash", run_as_.native()},
+       .env = {{"BASH_ENV", (repository_root() / "lab/steps.bash").native()},
+               {"LANGUAGE", "C"},  // ArithmeticErrors reads the messages of bash
+               {"O2LAB", options_.program.native()},
+               {"O2LAB_ROOT", repository_root().native()},
+               {"O2LAB_LAB", options_.lab_id},
+               {"O2LAB_NODES", std::to_string(options_.nodes)},
+               {"O2LAB_TMP", scratch_.path().native()},
+               {"O2LAB_TRACE", (dir / kScriptTrace).native()},
+               {"O2LAB_NOTES", (dir / kScriptNotes).native()},
+               {"O2LAB_AND_LINES", line_list(and_lines)},
+               {"O2LAB_NON_LOOP_READ_LINES", line_list(source_.syntax.non_loop_read_lines)}},
+       .out = dir / kScriptLog});
+}
+
+bool ScriptRun::poll() {
+  status_ = process_.poll();
+  // The notes refer to the log, so its middle is released only as far as they have been read.
+  const uint64_t printed = log_.size();
+  notes_file_.release_middle(notes_file_.read_new_lines([this](std::string_view line) { notes_.add(line); }));
+  // As late as possible, because `>/dev/stderr` makes the log start again.
+  if (status_ || printed > CappedFile::kKeptBytes)
+    log_.read_new_lines([this](std::string_view line) { errors_.add(line); });
+  log_.release_middle(printed);
+  trace_.release_middle(trace_.read_new_lines([this](std::string_view line) { add_trace_line(line); }));
+  return status_.has_value();
+}
+
+/// A command of the script is traced as "+ NAME.sh:12: node1 sync". Lines with more + signs or another file
+/// belong to substitutions and to other files.
+void ScriptRun::add_trace_line(std::string_view line) {
+  const std::string mark = "+ " + source_.file.filename().native() + ":";
+  if (line == "+ end of the script") in_exit_trap_ = true;
+  if (!line.starts_with(mark)) return;
+  const std::string step = one_line(line.substr(mark.size()));
+  if (!in_exit_trap_) {
+    std::from_chars(step.data(), step.data() + step.size(), last_.line);
+    last_.text = step.substr(step.find(' ') + 1);
+  }
+  options_.on_step("line " + step);
+}
+
+std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const {
+  if (errors_.failure()) return errors_.failure();
+  const std::optional<ScriptFailure> failed = notes_.failure(status_->ok(), dead_nodes);
+  if (!failed && status_->ok()) return {};
+  ScriptEnd whole;
+  whole.last_output = whole.last_log_line = last_log_line(log_, log_.size());
+  Finding with_exit_trap =
+      failed ? describe_failure(source_, *failed, last_) : describe_exit(source_, *status_, last_, whole);
+  const std::optional<ScriptEnd>& end = notes_.end();
+  if (!end || end->code == 0 || status_->ok() || status_->signal != 0) return with_exit_trap;
+  // The script had failed before its EXIT trap. Known failures match the text that includes the trap.
+  const std::optional<ScriptFailure> earlier = notes_.failure(false, dead_nodes, false);
+  Finding out = earlier ? describe_failure(source_, *earlier, last_)
+                        : describe_exit(source_, {.code = end->code}, last_, *end);
+  out.legacy_text = with_exit_trap.legacy_text;
+  return out;
+}
+
+std::vector<Finding> ScriptRun::warnings() const {
+  std::vector<Finding> out;
+  // The line that has ended the script needs no warning. In `a && (b)`, the status of the subshell would even
+  // count as that of `a`.
+  const std::optional<ScriptFailure> failed = notes_.failure(status_->ok(), {}, false);
+  const int failed_line = failed && failed->ended_script ? failed->line : 0;
+  for (const ScriptPipeline* pipeline : notes_.unchecked_failures())
+    if (pipeline->last_line != failed_line) out.push_back(describe_unchecked(source_, *pipeline));
+  for (const ScriptFailure& silent : notes_.warnings())
+    if (silent.line != failed_line) out.push_back(describe_silent_failure(source_, silent));
+  for (const auto& [line, nodes] : notes_.partial_matches())
+    if (line != failed_line) out.push_back(describe_partial_match(source_, line, nodes));
+  for (const auto& [line, warning] : errors_.warnings())
+    if (line != failed_line) out.push_back(warning);
+  if (unix_text(read_file_or_empty(source_.file)) != source_.text)
+    out.push_back(
+        finding_at_line(source_.file, 0, "the file changed while bash was reading it: run it again"));
+  return out;
+}
+
+}  // namespace o2lab

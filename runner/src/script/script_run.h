@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/process.h"
+#include "base/temporary_dir.h"
+#include "script/capped_file.h"
+#include "script/script_errors.h"
+#include "script/script_failure.h"
+#include "script/script_notes.h"
+
+namespace o2lab {
+
+/// The name of a script's copy in the folder of its case, and of the script in the folder of a bug.
+inline constexpr const char* kScriptName = "steps.sh";
+
+/// The bash process of a script case, with the commands of lab/steps.bash.
+class ScriptRun {
+ public:
+  struct Options {
+    fs::path script;   ///< absolute
+    fs::path log_dir;  ///< gets a copy of the script, its output and its trace
+    fs::path program;  ///< the o2lab that the commands call
+    std::string lab_id;
+    int nodes = 0;
+    std::function<void(const std::string&)> on_step;  ///< called with "line 12: node1 sync" for each command
+  };
+
+  /// Starts the script.
+  explicit ScriptRun(Options options);
+  /// Stops the script and its background jobs.
+  ~ScriptRun();
+  ScriptRun(const ScriptRun&) = delete;
+  ScriptRun& operator=(const ScriptRun&) = delete;
+
+  /// Reads what the script has written since the last call. Returns true once it has ended.
+  bool poll();
+  const ScriptSource& source() const { return source_; }
+
+  // After the end of the script:
+  /// `dead_nodes`: see ScriptNotes::failure().
+  std::optional<Finding> failure(const std::set<int>& dead_nodes) const;
+  std::vector<Finding> warnings() const;
+
+ private:
+  Process start() const;
+  fs::path file_for_bash() const;
+  void add_trace_line(std::string_view line);
+
+  const Options options_;
+  const ScriptSource source_;
+  const TemporaryDir scratch_;
+  const fs::path run_as_;
+  CappedFile log_, trace_, notes_file_;
+  ArithmeticErrors errors_;
+  Process process_;
+  ScriptNotes notes_;
+  TracedCommand last_;  ///< before the EXIT trap
+  bool in_exit_trap_ = false;
+  std::optional<ExitStatus> status_;
+};
+
+}  // namespace o2lab

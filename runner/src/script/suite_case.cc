@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "script/suite_case.h"
+
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <fstream>
+
+#include "base/error.h"
+#include "base/paths.h"
+#include "base/pattern.h"
+#include "base/process.h"
+#include "base/valid_text.h"
+#include "script/script_case.h"
+#include "script/suite_nodes.h"
+#include "suite/suite_report.h"
+#include "worker/lab_record.h"
+#include "worker/node_exec.h"
+
+namespace o2lab {
+
+namespace {
+
+/// The program that this process runs as a case: a case body gets no arguments.
+SuiteProgram& program_of_case() {
+  static SuiteProgram program;
+  return program;
+}
+
+std::function<void(CaseResult&)>& judge_of_tests() {
+  static std::function<void(CaseResult&)> judge;
+  return judge;
+}
+
+std::string own_lab() {
+  for (const LabRecord& lab : running_labs())
+    if (lab.pid == ::getpid()) return lab.id;
+  fail(ErrorKind::infra, "this lab is not published");
+}
+
+/// The end of a text file that may be large and still grow.
+std::string last_printed(const fs::path& file) {
+  constexpr std::streamoff kEnough = 4096;
+  std::ifstream in(file, std::ios::binary | std::ios::ate);
+  if (!in) return {};
+  const std::streamoff size = in.tellg();
+  in.seekg(std::max<std::streamoff>(0, size - kEnough));
+  std::string text{std::istreambuf_iterator<char>(in), {}};
+  std::string line;
+  // What `o2lab exec` says about the end of the command is not the suite's.
+  do {
+    while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back())) != 0) text.pop_back();
+    const size_t begin = text.rfind('\n') + 1;
+    line = text.substr(begin);
+    text.resize(begin);
+  } while (line.starts_with("o2lab: "));
+  return one_line(line);
+}
+
+/// The command of the suite on one node.
+class Command {
+ public:
+  Command(const SuiteProgram& program, Lab& lab, Node& node)
+      : node_(node),
+        dir_(program.dir),
+        written_(lab.cluster().plan().log_dir / ("suite-" + node.name())),
+        output_(fs::path(written_) += ".log"),
+        limit_(program.limit) {
+    std::error_code none;
+    fs::remove(output_, none);
+    process_ =
+        Process::start({.argv = {fs::read_symlink("/proc/self/exe").native(), "exec", "--lab", own_lab(),
+                                 "--timeout", fmt::format("{:.3f}", to_seconds(limit_)), node.name(), "--",
+                                 suite_command(program, lab.cluster().size(), node.number())},
+                        .env = {{"O2LAB_ROOT", repository_root().native()}},
+                        .out = output_});
+  }
+  Command(const Command&) = delete;
+  Command& operator=(const Command&) = delete;
+  ~Command() { process_->stop_group(2s); }
+
+  std::string last_line() const { return last_printed(output_); }
+  bool ended() {
+    if (!status_ && (status_ = process_->poll())) took_ = Clock::now() - begun_;
+    return status_.has_value();
+  }
+  TestReport report() const {
+    const std::string why = fetch_written(node_, written_);
+    TestReport out = read_suite({output_, written_, dir_});
+    if (!why.empty()) out.problems.push_back("the files that it has written are lost: " + why);
+    // `prove` names the programs as they were given.
+    for (TestResult& one : out.tests)
+      if (one.name.starts_with(dir_.native() + "/")) one.name.erase(0, dir_.native().size() + 1);
+    return out;
+  }
+  /// Fails the case if the command has timed out, or if it has failed and `tests_failed` does not explain
+  /// that.
+  void judge(CaseRecord& record, bool tests_failed) const {
+    if (!status_ || status_->ok()) return;
+    const std::string last = last_line();
+    const std::string said = last.empty() ? "it printed nothing" : "its last line: " + last;
+    if (status_->code == kTimedOut && took_ >= limit_)
+      record.fail(FailureClass::timeout,
+                  fmt::format("{}: the command had not ended after {:.0f} s (--timeout); {}", node_.name(),
+                              to_seconds(limit_), said));
+    else if (!tests_failed)
+      record.fail(FailureClass::expectation,
+                  fmt::format("{}: the command ended with {}; {}", node_.name(), status_->text(), said));
+  }
+  const Node& node() const { return node_; }
+
+ private:
+  Node& node_;
+  const fs::path dir_, written_, output_;
+  const Duration limit_;
+  const TimePoint begun_ = Clock::now();
+  std::optional<Process> process_;
+  std::optional<ExitStatus> status_;
+  Duration took_{};
+};
+
+using Commands = std::vector<std::unique_ptr<Command>>;
+
+/// "3 of 40 tests failed: a, b, c"; empty if none did.
+std::string failed_tests(const std::vector<TestResult>& tests) {
+  constexpr size_t kNamed = 5;
+  std::vector<std::string> names;
+  for (const TestResult& one : tests)
+    if (one.outcome == TestResult::Outcome::fail && one.known.empty()) names.push_back(one.name);
+  if (names.empty()) return {};
+  const size_t failed = names.size();
+  names.resize(std::min(failed, kNamed));
+  return fmt::format("{} of {} tests failed: {}{}", failed, tests.size(), fmt::join(names, ", "),
+                     failed > kNamed ? ", …" : "");
+}
+
+/// Reads the results of all commands.
+TestReport report_of(const Commands& commands, const CaseSpec& spec) {
+  TestReport out;
+  for (const auto& one : commands) {
+    const std::string of = commands.size() > 1 ? one->node().name() : "";
+    TestReport report = one->report();
+    for (TestResult& test : report.tests) {
+      if (!of.empty()) test.name = of + "/" + test.name;
+      if (judge_of_tests()) judge_test(test, spec.suite, spec.name, judge_of_tests());
+      out.tests.push_back(std::move(test));
+    }
+    for (const std::string& problem : report.problems)
+      out.problems.push_back(of.empty() ? problem : fmt::format("{}: {}", of, problem));
+  }
+  return out;
+}
+
+void run_suite(Lab& lab) {
+  constexpr Duration kToEnd = 60s;  // for the connection, and for a command that is told to end
+  const SuiteProgram& program = program_of_case();
+  const fs::path case_dir = lab.cluster().plan().log_dir;
+  bring_suite(lab, program.dir);
+  lab.step(one_line(program.command));
+  Commands commands;
+  for (Node* node : lab.nodes())
+    if (program.everywhere || node->number() == 1)
+      commands.push_back(std::make_unique<Command>(program, lab, *node));
+  try {
+    lab.wait_until("the suite to end", program.limit + kToEnd, [&] {
+      bool all = true;
+      for (const auto& one : commands) all = one->ended() && all;
+      // A failure during this wait is reported with the last line as its step.
+      const std::string last = commands.front()->last_line();
+      if (!last.empty()) lab.record().set_step(last);
+      return Seen{all, ""};
+    });
+  } catch (const Error& error) {
+    // The tests so far are results, too.
+    if (error.kind() != ErrorKind::infra) write_tests(report_of(commands, lab.spec()).tests, case_dir);
+    throw;
+  }
+  CaseRecord& record = lab.record();
+  record.set_step("");
+  const TestReport report = report_of(commands, lab.spec());
+  write_tests(report.tests, case_dir);
+  const std::string failed = failed_tests(report.tests);
+  for (const auto& one : commands) one->judge(record, !failed.empty());
+  if (!failed.empty()) record.fail(FailureClass::expectation, failed);
+  for (const std::string& problem : report.problems) record.fail(FailureClass::expectation, problem);
+}
+
+}  // namespace
+
+std::vector<CaseResult> without_count_of_tests(std::vector<CaseResult> results) {
+  static const Pattern count("^[0-9]+ of [0-9]+ tests failed: ");
+  const auto is_count = [](const Finding& finding) { return count.first(finding.text).has_value(); };
+  CaseResult& suite = results.front();
+  if (results.size() > 1 && std::erase_if(suite.messages, is_count) > 0 && suite.counts_as_failure() &&
+      std::ranges::all_of(suite.messages, [](const Finding& one) { return one.kind == FindingKind::note; })) {
+    suite.verdict = Verdict::pass;
+    suite.failure = FailureClass::none;
+  }
+  return results;
+}
+
+void judge_tests_by(std::function<void(CaseResult&)> judge) {
+  judge_of_tests() = std::move(judge);
+}
+
+std::string register_suite(SuiteProgram program, const fs::path& topology) {
+  const Topology nodes = load_topology(topology);
+  CaseSpec spec;
+  spec.suite = kSuiteOfUser;
+  spec.name = camel_case(program.dir.filename().native());
+  if (spec.name.empty()) spec.name = "Program";
+  spec.file = program.dir.native();
+  spec.line = 1;
+  spec.guards = one_line(program.command) + " succeeds";
+  spec.topology = topology.native();
+  spec.nodes = nodes.nodes;
+  spec.volumes = nodes.volumes;
+  spec.fence_method = nodes.fence_method;
+  spec.real_time = true;  // the program uses the host's clock
+  program_of_case() = std::move(program);
+  std::string full_name = spec.suite + "." + spec.name;
+  register_case(std::move(spec), run_suite, {});
+  return full_name;
+}
+
+}  // namespace o2lab

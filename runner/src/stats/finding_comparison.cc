@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stats/finding_comparison.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+namespace o2lab {
+
+bool FindingTally::only_on(size_t side) const {
+  const size_t other = 1 - side;
+  if (all.at(other).failed > 0) return false;
+  return all.at(side).failed > 0 || (discarded.at(side) > 0 && discarded.at(other) == 0);
+}
+
+std::string FindingTally::count_text(size_t side) const {
+  std::vector<std::string> parts;
+  if (const FailureRate& rate = all.at(side); rate.failed > 0)
+    parts.push_back(fmt::format("{} of {} run{}", rate.failed, rate.ran, rate.ran == 1 ? "" : "s"));
+  if (const int64_t count = discarded.at(side); count > 0)
+    parts.push_back(fmt::format("{} retried attempt{}", count, count == 1 ? "" : "s"));
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+nlohmann::json tally_json(const FindingTally& tally, const std::array<std::string, 2>& sides) {
+  nlohmann::json out{{"kind", name_of(tally.example.kind)},
+                     {"place", tally.id ? tally.id->place : ""},
+                     {"text", summary_of(tally.example)},
+                     {"confidence", tally.confidence}};
+  for (const size_t side : {0U, 1U})
+    out[sides.at(side)] = {{"ran", tally.all.at(side).ran},
+                           {"seen", tally.all.at(side).failed},
+                           {"seen_in_retried_attempts", tally.discarded.at(side)}};
+  return out;
+}
+
+void FindingComparison::add(size_t side, std::optional<int64_t> pair, const CaseResult& result) {
+  const auto ids_of = [&](const std::vector<Finding>& findings) {
+    std::set<FindingId> ids;
+    for (const Finding& finding : findings) {
+      const FindingId& id = *ids.insert(id_of(finding)).first;
+      Example& example =
+          examples_.try_emplace(id, Example{finding, pair.has_value(), examples_.size()}).first->second;
+      if (pair && !example.paired) example = {finding, true, example.number};
+    }
+    return ids;
+  };
+  Run run{side, pair, result.has_verdict(), result.counts_as_failure()};
+  run.findings = ids_of(failures_of(result));
+  run.discarded = ids_of(discarded_findings(result));
+  runs_.push_back(std::move(run));
+}
+
+KernelComparison FindingComparison::compare(const std::optional<FindingId>& id) const {
+  KernelComparison out(options_);
+  CaseResult outcome;
+  for (const Run& run : runs_) {
+    if (!run.pair) continue;
+    outcome.verdict = !run.has_verdict ? Verdict::error : run.shows(id) ? Verdict::fail : Verdict::pass;
+    out.add(*run.pair, run.side, outcome);
+  }
+  return out;
+}
+
+std::array<bool, 2> FindingComparison::matched(const std::optional<FindingId>& id) const {
+  constexpr int kMinPairs = 3;
+  std::map<int64_t, std::array<const Run*, 2>> pairs;
+  std::array<int, 2> unpaired{}, paired{};
+  for (const Run& run : runs_) {
+    if (run.pair && run.has_verdict) pairs[*run.pair].at(run.side) = &run;
+    if (!run.pair && run.shows(id)) ++unpaired.at(run.side);
+  }
+  std::array<bool, 2> out{};
+  int complete = 0;
+  for (const auto& [number, runs] : pairs) {
+    if (runs[0] == nullptr || runs[1] == nullptr) continue;
+    for (const size_t side : {0U, 1U}) paired.at(side) += runs.at(side)->shows(id) ? 1 : 0;
+    if (++complete < kMinPairs) continue;
+    for (const size_t side : {0U, 1U}) {
+      // The side's own unpaired run is left out: the case is repeated because of what that run showed.
+      const int other = paired.at(1 - side) + unpaired.at(1 - side);
+      const bool seen = paired.at(side) + unpaired.at(side) > 0;
+      out.at(side) = out.at(side) || (seen && other > 0 && other >= paired.at(side));
+    }
+  }
+  return out;
+}
+
+FindingTally FindingComparison::tally(const std::optional<FindingId>& id) const {
+  FindingTally out{id, id ? examples_.at(*id).finding : Finding()};
+  for (const Run& run : runs_) {
+    const bool shows = run.shows(id);
+    if (!shows && id && run.discarded.contains(*id)) ++out.discarded.at(run.side);
+    if (!run.has_verdict) continue;
+    const auto count = [&](FailureRate& rate) { rate = {rate.ran + 1, rate.failed + (shows ? 1 : 0)}; };
+    count(out.all.at(run.side));
+    if (run.pair) count(out.paired.at(run.side));
+  }
+  const KernelComparison comparison = compare(id);
+  out.confidence = comparison.confidence();
+  out.differs = comparison.differ();
+  out.matched = matched(id);
+  return out;
+}
+
+std::vector<FindingTally> FindingComparison::tallies() const {
+  std::vector<FindingId> ids;
+  ids.reserve(examples_.size());
+  for (const auto& [id, example] : examples_) ids.push_back(id);
+  std::ranges::sort(ids, {}, [&](const FindingId& id) {
+    return std::pair(-severity_of(id.kind), examples_.at(id).number);
+  });
+  std::vector<FindingTally> out{tally(std::nullopt)};
+  for (const FindingId& id : ids) out.push_back(tally(id));
+  return out;
+}
+
+std::vector<std::string> finding_lines(const std::map<std::string, FindingComparison>& comparisons,
+                                       const std::array<std::string, 2>& kernels) {
+  std::multimap<int, std::string, std::greater<>> lines;
+  for (const auto& [test, comparison] : comparisons)
+    for (const FindingTally& tally : comparison.tallies())
+      for (const size_t side : {0U, 1U})
+        if (tally.id && (tally.only_on(side) || tally.surely_more_on(side)))
+          lines.emplace(severity_of(tally.id->kind),
+                        fmt::format("{} {} on {} ({}): {}", test, tally.only_on(side) ? "only" : "more often",
+                                    kernels.at(side), tally.count_text(side), summary_of(tally.example)));
+  std::vector<std::string> out;
+  out.reserve(lines.size());
+  for (const auto& [severity, line] : lines) out.push_back(line);
+  return out;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,329 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/attempt.h"
+
+#include <algorithm>
+#include <cctype>
+#include <set>
+
+#include "base/installed.h"
+#include "caseapi/lab.h"
+#include "caseapi/servers.h"
+#include "judge/audit.h"
+#include "judge/clock_doubt.h"
+#include "judge/lock_state.h"
+#include "worker/artefacts.h"
+#include "worker/lab_control.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Returns each death of a program that served a disk to a running node. One may also abort when it answers a
+/// QEMU that is gone (see Cluster::power_on()), which changes no verdict.
+std::vector<Event> lost_disks(const EventLog& events, size_t begun) {
+  std::set<int> off;
+  return events.since(begun, [&](const Event& event) {
+    if (event.is("lab", "power_on")) off.erase(event.node);
+    if (event.is("lab", "power_off") || event.is("lab", "gone")) off.insert(event.node);
+    return event.is("disk", "disk_path_died") && off.count(event.node) == 0;
+  });
+}
+
+/// Returns the end of a program that the nodes depend on. They fail by it, but the lab is to blame.
+std::optional<Finding> trouble_of(LabContext& lab, size_t begun) {
+  Finding finding{"the connection to libvirt has ended, and with it the nodes: was its daemon restarted?"};
+  finding.kind = FindingKind::lab;
+  if (lab.services().hypervisor->was_disconnected()) return finding;
+  const std::vector<Event> died = lost_disks(lab.events(), begun);
+  if (died.empty()) return {};
+  finding.text = fmt::format("the program that serves node{} its disk has died: {}{}", died[0].node,
+                             died[0].fields.value("how", ""), died[0].fields.value("said", ""));
+  finding.nodes = {died[0].node};
+  finding.at = died[0].at;
+  return finding;
+}
+
+/// Returns the suite in snake_case, which is the name of its source file in cases/.
+std::string family_of(const CaseSpec& spec) {
+  std::string out;
+  for (const char c : spec.suite) {
+    const auto letter = static_cast<unsigned char>(c);
+    if (std::isupper(letter) != 0 && !out.empty()) out += '_';
+    out += static_cast<char>(std::tolower(letter));
+  }
+  return out;
+}
+
+Verdict verdict_of(const CaseRecord& record, FailureClass failure) {
+  if (record.was_interrupted()) return Verdict::skip;
+  if (failure == FailureClass::none) return Verdict::pass;
+  return failure == FailureClass::infra ? Verdict::error : Verdict::fail;
+}
+
+/// Why a case has no audits of its nodes and volumes; empty if it has.
+std::string why_no_audits(const CaseSpec& spec) {
+  if (spec.ready == Ready::booted) return "the case runs no cluster";
+  return spec.umount ? "" : "the case leaves its nodes as they are";
+}
+
+}  // namespace
+
+CaseAttempt::CaseAttempt(LabContext& lab, LiveCluster& live, CaseEvidence& evidence, CaseBundle& bundle,
+                         ClusterSource& source)
+    : lab_(lab), live_(live), evidence_(evidence), bundle_(bundle), source_(source) {
+  lab_.hub().on_letting_go([this] {
+    if (std::uncaught_exceptions() > 0 || evidence_.record.failed()) keep_state();
+  });
+}
+
+CaseAttempt::~CaseAttempt() {
+  lab_.hub().on_letting_go({});
+}
+
+void CaseAttempt::begin_evidence() {
+  evidence_.reset();
+  begun_ = lab_.events().position();
+  behind_ = o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu());
+}
+
+CaseResult CaseAttempt::begin(const RegisteredCase& wanted, uint64_t seed) {
+  const CaseSpec& spec = wanted.spec;
+  const RunOptions& options = lab_.options();
+  CaseResult result;
+  result.suite = spec.suite;
+  result.name = spec.name;
+  result.family = family_of(spec);
+  result.guards = spec.guards;
+  result.nodes = spec.nodes;
+  result.flavour = flavour_in(spec, options.flavour);
+  result.lab = options.lab;
+  result.seed = seed;
+  result.started = Clock::now();
+  lab_.events().add(0, "case", "started", {{"case", wanted.full_name()}});
+  return result;
+}
+
+Duration CaseAttempt::behind() const {
+  return o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu()) - behind_;
+}
+
+void CaseAttempt::recording_errors(const std::function<void()>& work) {
+  try {
+    work();
+  } catch (const Error& error) {
+    lab_.record(error, evidence_.record);
+  } catch (const std::exception& error) {
+    evidence_.record.fail(FailureClass::infra, error.what());
+  }
+}
+
+CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_dir, uint64_t seed,
+                            const Schedule* replayed) {
+  const CaseSpec& spec = wanted.spec;
+  begin_evidence();
+  const TimePoint asked = Clock::now();
+  const bool ready = source_.get_ready(spec);
+  if (ready) begin_evidence();
+  CaseResult result = begin(wanted, seed);
+  if (!ready) result.started = asked;
+  const Duration cpu_before = live_.qemu_cpu();
+  bool brought_up = false;
+  state_dir_ = case_dir;
+  recording_errors([&] {
+    const Topology topology = lab_.topology_for(spec);
+    result.cluster = cluster_settings(topology, spec.nodes);
+    result.kernels = kernels_in(spec, topology, lab_.options().flavour);
+    std::map<int, const KernelBuild*> others;
+    for (const auto& [node, name] : result.kernels) others[node] = &lab_.kernel(name);
+    result.kernel_description = describe(lab_.kernel(result.flavour), others);
+    if (!ready) return;
+    result.checkpoint = source_.bring_up(spec, case_dir, seed);
+    brought_up = true;
+    Lab lab(spec, live_.cluster(), live_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
+            evidence_.record, lab_.options().no_faults, seed, replayed);
+    evidence_.record.set_step("");
+    lab_.events().add(0, "case", "body");
+    wanted.body(lab);
+    evidence_.record.set_step("");
+  });
+  const std::map<int, HeartbeatRegion> regions = end(spec, case_dir, brought_up);
+  recording_errors([&] { source_.end(case_dir); });
+  if (brought_up) result.fact("node_cpu_seconds", to_seconds(live_.qemu_cpu() - cpu_before));
+  conclude(spec, case_dir, regions, result);
+  return result;
+}
+
+Scene CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
+  Topology topology;
+  try {
+    topology = lab_.topology_for(spec);
+  } catch (const Error&) {
+    // The attempt has failed by this already.
+  }
+  topology.nodes = spec.nodes;
+  topology.volumes = spec.volumes;
+  Cluster* cluster = live_.is_up() ? &live_.cluster() : nullptr;
+  return {evidence_.record, lab_.events(),      begun_,  &lab_.hub(), cluster,
+          topology,         lab_.runtime_dir(), case_dir};
+}
+
+void CaseAttempt::audit_passed(const CaseSpec& spec, Scene& scene, const std::function<void()>& release) {
+  scene.record.set_step("audit");
+  live_.cluster().heal();
+  if (const std::string why = why_no_audits(spec); !why.empty()) return skip_audits(scene, why);
+  run_audits(scene, Audit::When::mounted);
+  wait_for_gfs2_deletes(live_.cluster(), lab_.hub());
+  unmount_all(live_.cluster());
+  run_audits(scene, Audit::When::unmounted);
+  // The console line of kmemleak does not say whose memory leaked; the audit does.
+  scene.record.only_note_reports("kmemleak: ");
+  audit_leaks(live_.cluster(), lab_.hub());
+  release();
+  scene.record.set_step("audit");
+  run_audits(scene, Audit::When::released);
+  scene.record.set_step("");
+}
+
+bool CaseAttempt::audit_failed(const CaseSpec& spec, Scene& scene, bool brought_up) {
+  const auto nobody_to_ask = [&]() -> std::string {
+    if (lab_.interrupted()) return "the run was interrupted";
+    if (std::string why = why_no_audits(spec); !why.empty()) return why;
+    CaseResult so_far;
+    scene.record.into(so_far);
+    if (so_far.failure == FailureClass::infra) return "the lab itself had failed";
+    if (!brought_up || !live_.is_up()) return "the nodes were never brought up";
+    return lab_.options().keep ? "--keep left the nodes to whoever looked at them" : "";
+  };
+  if (const std::string why = nobody_to_ask(); !why.empty()) {
+    skip_audits(scene, why);
+    return false;
+  }
+  scene.record.set_step("audit after the failure");
+  recording_errors([&] { live_.cluster().heal(); });
+  // The lab's own hub would end every wait because the case has failed.
+  WaitHub hub;
+  const WaitHub::Guard stops = hub.add_interrupt([this]() -> std::optional<Error> {
+    if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
+    return std::nullopt;
+  });
+  Scene late = scene;
+  late.hub = &hub;
+  run_late_audits(late, Audit::When::mounted);
+  return true;
+}
+
+void CaseAttempt::note_regions() {
+  if (!live_.is_up()) return;
+  try {
+    for (int volume = 0; volume < live_.cluster().plan().volumes; ++volume)
+      lab_.events().add(0, "lab", "volume", {{"volume", volume}, {"region", live_.o2cb().uuid(volume)}});
+  } catch (const Error& error) {
+    lab_.events().add(0, "lab", "volumes_unknown", {{"error", error.what()}});
+  }
+}
+
+std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir,
+                                                bool brought_up) {
+  CaseRecord& record = evidence_.record;
+  Scene scene = scene_of(spec, case_dir);
+  bool released = false;
+  const auto release = [&] {
+    if (!std::exchange(released, true)) source_.release(spec);
+  };
+  if (!record.failed()) recording_errors([&] { audit_passed(spec, scene, release); });
+  // Check now, while the disks of the case still exist: they may be what fills the file system.
+  if (record.failed()) lab_.check_space();
+  const bool keeps_state = record.failed() && live_.is_up() && !lab_.interrupted();
+  if (keeps_state) keep_state();
+  state_dir_.clear();
+  if (record.failed() && lab_.options().keep && !lab_.interrupted() && live_.is_up()) wait_for_user(spec);
+  std::map<int, HeartbeatRegion> regions = live_.regions();
+  note_regions();
+  const bool fsck_follows = record.failed() && audit_failed(spec, scene, brought_up);
+  release();
+  if (keeps_state) bundle_.keep_volumes(live_.cluster());
+  if (fsck_follows) {
+    run_late_audits(scene, Audit::When::released);
+    record.set_step("");
+  }
+  return regions;
+}
+
+void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
+                           const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
+  CaseRecord& record = evidence_.record;
+  for (const Finding& wrong : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, wrong);
+  Scene scene = scene_of(spec, case_dir);
+  scene.regions = regions;
+  if (!record.was_interrupted()) recording_errors([&] { run_audits(scene, Audit::When::ended); });
+  for (const Finding& missing : record.missing()) record.fail(FailureClass::expectation, missing);
+  if (!record.failed())
+    for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);
+  result.ended = Clock::now();
+  record.into(result);
+  const std::optional<Finding> trouble = trouble_of(lab_, begun_);
+  if (result.failure != FailureClass::none) {
+    lab_.check_space();
+    // It explains no report that a lost disk or node cannot cause.
+    const bool lab_is_to_blame = (trouble || !lab_.broken().empty()) && !reports_kernel_fault(result);
+    if (trouble)
+      result.messages.insert(lab_is_to_blame ? result.messages.begin() : result.messages.end(), *trouble);
+    if (lab_is_to_blame) result.failure = FailureClass::infra;
+  }
+  result.verdict = verdict_of(record, result.failure);
+  lab_.events().add(0, "case", "ended",
+                    {{"case", spec.suite + "." + spec.name}, {"verdict", name_of(result.verdict)}});
+  try {
+    collect_artefacts(lab_.run_dir(), case_dir, spec.nodes > 0 ? spec.nodes : kServers, regions, result);
+  } catch (const std::exception& error) {
+    result.messages.push_back({fmt::format("artefacts: {}", error.what())});
+  }
+}
+
+void CaseAttempt::keep_state() noexcept {
+  try {
+    const std::lock_guard lock(state_mutex_);
+    const fs::path dir = std::exchange(state_dir_, {});
+    if (dir.empty() || !live_.is_up() || lab_.interrupted()) return;
+    Cluster& cluster = live_.cluster();
+    const TimePoint begun = Clock::now();
+    evidence_.oracle.tolerate_deaths(Duration::zero());
+    // Save the memory first: queries may crash a node, and a node with a hung disk soon fences itself.
+    const TimePoint stood = Clock::now();
+    bundle_.keep_memory(cluster);
+    evidence_.oracle.tolerate_deaths(Clock::now() - stood);
+    const std::map<std::string, std::string> lacking = save_lock_state(cluster, dir);
+    bundle_.lacks(cluster, lacking);
+    lab_.events().add(0, "case", "state_kept",
+                      {{"seconds", to_seconds(Clock::now() - begun)}, {"lacking", lacking}});
+  } catch (const std::exception& error) {
+    lab_.events().add(0, "case", "state_lost", {{"error", error.what()}});
+  }
+}
+
+void CaseAttempt::wait_for_user(const CaseSpec& spec) {
+  live_.publish(spec, true);
+  Lab lab(spec, live_.cluster(), live_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle, evidence_.record);
+  const LabControl control(lab_.runtime_dir(), lab);
+  std::string reach;
+  for (const Node* node : live_.cluster().running_nodes())
+    reach += fmt::format("  {} shell node{} --lab {}\n", typed_program(), node->number(), lab_.id());
+  CaseResult so_far;
+  evidence_.record.into(so_far);
+  fmt::print(stderr,
+             "\n{}.{} failed and --keep was given: {}\nNodes that still run:\n{}Ctrl-C ends the run.\n",
+             spec.suite, spec.name, so_far.reason(), reach.empty() ? "  none\n" : reach);
+  if (lab_.options().on_stay) lab_.options().on_stay();
+  try {
+    lab_.hub().wait(
+        "Ctrl-C", Deadline::in(24h * 7),
+        [this] {
+          return Seen{lab_.interrupted(), ""};
+        },
+        200ms);
+  } catch (const Error&) {
+    // The result is final, so a node that dies while the user inspects it changes nothing.
+  }
+}
+
+}  // namespace o2lab

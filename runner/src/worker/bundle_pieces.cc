@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Contents of a bundle: a folder that O2LAB_ROOT can point to, and case/ with the files of the case.
+#include <unistd.h>
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+
+#include "base/error.h"
+#include "base/paths.h"
+#include "base/process.h"
+#include "base/user_text.h"
+#include "base/valid_text.h"
+#include "bash/script_files.h"
+#include "caseapi/case_library.h"
+#include "caseapi/case_spec.h"
+#include "console/stack_lines.h"
+#include "disk/nbdkit_disk_path.h"
+#include "judge/lock_state.h"
+#include "vm/clock_library.h"
+#include "vm/memory_dump.h"
+#include "worker/case_bundle.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Returns the content of a program, stripped if strip(1) is installed. For the running program `file` is
+/// /proc/PID/exe, which works even if the program was replaced on disk.
+std::string stripped(const fs::path& file, const fs::path& staging) {
+  const fs::path to = staging / "stripped";
+  const bool can =
+      !find_program("strip").empty() &&
+      run_program({"strip", "-o", to.native(), file.native()}, Deadline::of_host(60s)).status.ok();
+  std::string out = read_file(can ? to : file);
+  std::error_code ignored;
+  fs::remove(to, ignored);
+  return out;
+}
+
+/// Returns the path of a patch by its name: as listed in the series file, otherwise beside that file.
+fs::path listed_in(const fs::path& series, const std::string& name) {
+  std::istringstream in(unix_text(read_file_or_empty(series)));
+  for (std::string line; std::getline(in, line);)
+    if (const fs::path patch = line.substr(0, line.find_first_of(" \t#")); patch.filename() == name)
+      return series.parent_path() / patch;
+  return series.parent_path() / name;
+}
+
+class Pieces {
+ public:
+  Pieces(const BundleSource& source, const fs::path& staging,
+         const std::map<std::string, std::string>& missing)
+      : source_(source), staging_(staging), missing_(missing) {}
+
+  std::vector<BundlePiece> all() {
+    text(
+        "repro.sh", [] { return repro_script(); }, 0755);
+    program();
+    script();
+    file("lab/" + source_.topology.filename().native(), source_.topology);
+    std::set<const KernelBuild*> kernels{source_.kernel};
+    for (const auto& [node, kernel] : source_.kernels) kernels.insert(kernel);
+    for (const KernelBuild* one : kernels) kernel(*one);
+    for (const KernelBuild* one : kernels) patches(*one);
+    for (const ImageBuild* image : source_.images)
+      for (const char* name : {"image.json", "root.erofs"})
+        file(fmt::format("build/image/{}/{}", image->flavour, name), image->dir / name);
+    story();
+    left_by_case();
+    kept();
+    return std::move(out_);
+  }
+
+ private:
+  void file(const std::string& name, const fs::path& from) { out_.push_back({name, from, {}, "", 0644}); }
+  void text(const std::string& name, std::function<std::string()> make, unsigned mode = 0644) {
+    out_.push_back({name, {}, std::move(make), "", mode});
+  }
+  /// Adds a file that several kernels may share, unless it was added already.
+  void once(const std::string& name, const fs::path& from) {
+    if (std::none_of(out_.begin(), out_.end(), [&](const BundlePiece& piece) { return piece.name == name; }))
+      file(name, from);
+  }
+  void gone(const std::string& name, const std::string& why) { out_.push_back({name, {}, {}, why, 0644}); }
+
+  void program() {
+    const fs::path staging = staging_;
+    text(
+        "bin/o2lab", [staging] { return stripped(fmt::format("/proc/{}/exe", ::getpid()), staging); }, 0755);
+    text(
+        "bin/nbdkit-o2lab-filter.so", [staging] { return stripped(filter_module(), staging); }, 0755);
+    text(
+        "bin/qemu-o2lab-clock.so", [staging] { return stripped(clock_library(), staging); }, 0755);
+    for (const fs::path& library : loaded_case_libraries())
+      file("bin/cases/" + library.filename().native(), library);
+  }
+
+  /// Adds the script of a script case where register_scripts_of() finds it under the same name, and the files
+  /// beside it that it uses.
+  void script() {
+    const fs::path ran = source_.case_dir / "steps.sh";
+    const RegisteredCase* known = find_case(source_.result->full_name());
+    std::error_code none;
+    if (known == nullptr || !fs::exists(ran, none)) return;
+    const fs::path from = known->spec.file;
+    const fs::path folder = source_.result->suite == "Bug" ? "bugs" / from.parent_path().filename() : "";
+    file(("cases" / folder / from.filename()).native(), ran);
+    std::string taken;
+    for (const ScriptFile& used : files_beside(from, read_file(ran))) {
+      const fs::path name = "cases" / folder / used.name, path = from.parent_path() / used.name;
+      if (used.missing.empty())
+        out_.push_back({name, path, {}, "", ::access(path.c_str(), X_OK) == 0 ? 0755U : 0644U});
+      else
+        gone(name, used.missing);
+      if (used.missing.empty()) taken += (taken.empty() ? "" : ", ") + used.name;
+    }
+    if (!taken.empty())
+      fmt::print(stderr, "o2lab: {}: the bundle includes these files beside the script: {}\n",
+                 source_.result->full_name(), taken);
+    file("lab/steps.bash", source_.repository / "lab/steps.bash");
+  }
+
+  void kernel(const KernelBuild& build) {
+    const std::string to = fmt::format("build/kernel/{}/", build.flavour);
+    const fs::path& dir = build.dir;
+    for (const char* name : {"build.json", "config", "release", "vmlinux", "bzImage", "initrd",
+                             "modules.erofs", "vmlinux.debug"}) {
+      const bool optional = std::string_view(name) == "bzImage" || std::string_view(name) == "initrd";
+      if (!optional || fs::exists(dir / name)) file(to + name, dir / name);
+    }
+    std::error_code error;
+    std::set<fs::path> modules;
+    for (const fs::directory_entry& entry : fs::recursive_directory_iterator(dir / "modules", error))
+      if (entry.is_regular_file()) modules.insert(entry.path());
+    for (const fs::path& module : modules) file(to + fs::relative(module, dir).native(), module);
+    if (modules.empty()) gone(to + "modules", "the build kept no modules with debug information");
+  }
+
+  /// Adds the patches of a kernel build, but only if they have not changed since the build. build.json has
+  /// only their names and checksums, so this searches all possible places: patches of bugs are in cases/bugs,
+  /// those of planted defects in kernel-config/planted.
+  void patches(const KernelBuild& build) {
+    const std::string series = build.info.value("series", "none");
+    bool of_series = false;
+    for (const nlohmann::json& patch : build.info.value("patches", nlohmann::json::array())) {
+      const std::string name = patch.value("name", "");
+      std::error_code error;
+      bool changed = false;
+      std::vector<PatchPlace> places = places_of(series, name);
+      // The build may have converted it (kernel-config/lib/input.sh).
+      places.push_back({cache_dir() / "kernel/input" / patch.value("sha256", "").substr(0, 12) / name,
+                        "kernel-config/patches/" + name, true});
+      const auto here = std::find_if(places.begin(), places.end(), [&](const PatchPlace& place) {
+        if (!fs::exists(place.file, error)) return false;
+        const bool same = digest_of(place.file).sha256 == patch.value("sha256", "");
+        changed = changed || !same;
+        return same;
+      });
+      if (here == places.end()) {
+        gone("kernel-config/patches/" + name,
+             fmt::format("{}: {}", (fs::path(series).parent_path() / name).native(),
+                         changed ? "has changed since the kernel was built" : "not there any more"));
+        continue;
+      }
+      of_series = of_series || here->of_series;
+      once(here->to, here->file);
+    }
+    if (of_series) once("kernel-config/patches/series", series);
+  }
+
+  struct PatchPlace {
+    fs::path file;
+    std::string to;  ///< path in the bundle
+    bool of_series = false;
+  };
+  /// Returns the places where a patch with this name may be, the folder of the series first.
+  std::vector<PatchPlace> places_of(const fs::path& series, const std::string& name) const {
+    std::vector<PatchPlace> out{{listed_in(series, name), "kernel-config/patches/" + name, true}};
+    // The build may come from another checkout that uses the same cache.
+    for (const fs::path& root : {source_.repository, series.parent_path().parent_path().parent_path()}) {
+      if (root.empty()) continue;
+      std::set<fs::path> dirs{"kernel-config/fixes", "kernel-config/patches", "kernel-config/planted"};
+      std::error_code none;
+      for (const fs::directory_entry& bug : fs::directory_iterator(root / "cases/bugs", none))
+        dirs.insert(fs::path("cases/bugs") / bug.path().filename());
+      // Some patches have a variant for older kernels: 6.12/NAME beside NAME.
+      for (const fs::path& dir : std::set<fs::path>(dirs))
+        for (const fs::directory_entry& entry : fs::directory_iterator(root / dir, none))
+          if (entry.is_directory()) dirs.insert(dir / entry.path().filename());
+      for (const fs::path& dir : dirs)
+        out.push_back(
+            {root / dir / name, (dir / name).native(), dir.native().starts_with("kernel-config/patches")});
+    }
+    return out;
+  }
+
+  void story() {
+    nlohmann::json run = *source_.run;
+    run.erase("cases");
+    text("case/run.json", [run] { return json_text(run, 1) + "\n"; });
+    const nlohmann::json result = *source_.result;
+    text("case/case.json", [result] { return json_text(result, 1) + "\n"; });
+    file("case/events.jsonl", staging_ / "events.jsonl");
+  }
+
+  void left_by_case() {
+    std::set<fs::path> files;
+    std::error_code error;
+    for (const fs::directory_entry& entry : fs::directory_iterator(source_.case_dir, error))
+      if (entry.is_regular_file()) files.insert(entry.path());
+    std::map<const KernelBuild*, std::shared_ptr<StackLines>> known;
+    const auto lines_of = [&](const std::string& name) {
+      const KernelBuild* build = source_.kernel;
+      for (const auto& [node, own] : source_.kernels)
+        if (name.starts_with(fmt::format("node{}.", node))) build = own;
+      std::shared_ptr<StackLines>& lines = known[build];
+      if (!lines) lines = std::make_shared<StackLines>(build->dir);
+      return lines;
+    };
+    for (const fs::path& path : files) {
+      const std::string name = path.filename();
+      if (name.starts_with("bundle") || path.extension() == ".img") continue;
+      file("case/" + name, path);
+      if (path.extension() == ".dmesg" || path.extension() == ".locks")
+        text("case/" + name + ".decoded",
+             [path, lines = lines_of(name)] { return lines->decode(read_file(path)); });
+    }
+  }
+
+  /// Adds volume images, memory dumps and lock states. They come last, as they may exceed the size limit.
+  void kept() {
+    std::vector<std::string> names{"shared0.o2image"};
+    std::error_code error;
+    for (const fs::directory_entry& entry : fs::directory_iterator(staging_, error))
+      if (entry.path().extension() == ".o2image" || entry.path().extension() == ".vmcore")
+        names.push_back(entry.path().filename());
+    for (int node = 1; node <= source_.result->nodes; ++node) {
+      names.push_back(memory_dump_name(node));
+      if (!fs::exists(source_.case_dir / lock_state_name(node))) names.push_back(lock_state_name(node));
+    }
+    for (const auto& [name, why] : missing_) names.push_back(name);
+    std::sort(names.begin(), names.end());
+    names.erase(std::unique(names.begin(), names.end()), names.end());
+    for (const std::string& name : names) {
+      const auto why = missing_.find(name);
+      if (why != missing_.end())
+        gone("case/" + name, why->second);
+      else if (fs::exists(staging_ / name))
+        file("case/" + name, staging_ / name);
+      else
+        gone("case/" + name, "the case was found to have failed when its nodes had ended");
+    }
+  }
+
+  const BundleSource& source_;
+  const fs::path& staging_;
+  const std::map<std::string, std::string>& missing_;
+  std::vector<BundlePiece> out_;
+};
+
+}  // namespace
+
+std::vector<BundlePiece> bundle_pieces(const BundleSource& source, const fs::path& staging,
+                                       const std::map<std::string, std::string>& missing) {
+  return Pieces(source, staging, missing).all();
+}
+
+}  // namespace o2lab

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/case_bundle.h"
+#include "worker/host_info.h"
+
+// Packages that a lab needs, as listed in the Makefile; empty in a build that was made without it.
+#ifndef O2LAB_PACKAGES
+#define O2LAB_PACKAGES ""
+#endif
+
+namespace o2lab {
+
+std::string host_checks(std::string_view script) {
+  return fmt::format(R"sh(if [ ! -e /proc/self/exe ] || [ ! -e /sys/devices ]; then
+  echo "{0}: /proc or /sys is not mounted: mount -t proc proc /proc; mount -t sysfs sysfs /sys" >&2
+  exit 3
+fi
+missing=
+for package in {1}; do
+  state=$(dpkg-query -W -f '${{db:Status-Status}}' "$package" 2>/dev/null) || state=
+  [ "$state" = installed ] || missing="$missing $package"
+done
+if [ -n "$missing" ] && command -v dpkg-query >/dev/null; then
+  echo "{0}: packages are missing, as {2} names them: apt-get install --no-install-recommends$missing" >&2
+  exit 3
+fi
+# As root libvirt 9.0 looks this user up before it reads its configuration.
+if [ "$(id -u)" = 0 ] && ! getent passwd libvirt-qemu >/dev/null; then
+  echo "{0}: a user is missing: useradd --system --user-group --no-create-home --shell /usr/sbin/nologin libvirt-qemu" >&2
+  exit 3
+fi
+)sh",
+                     script, O2LAB_PACKAGES, host_info().at("os"));
+}
+
+std::string repro_script() {
+  return R"sh(#!/bin/sh
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Runs the case that left this bundle again, with the kernel, image and program that are in it, and says whether it fails
+# in the same way: exit 0 it does, 1 it does not. Takes the options of `o2lab repro` (--accel, --repeat, --results).
+set -eu
+here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+)sh" + host_checks("repro.sh") +
+         R"sh(export O2LAB_ROOT="$here"
+exec "$here/bin/o2lab" repro "$here" "$@"
+)sh";
+}
+
+}  // namespace o2lab

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/lab_context.h"
+
+#include <unistd.h>
+
+#include <random>
+
+#include "base/paths.h"
+#include "caseapi/case_stacks.h"
+#include "cluster/o2cb_script.h"
+#include "vm/libvirt_hypervisor.h"
+#include "worker/host_info.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr uint64_t kNearlyFull = 4 << 20;
+
+void make_dir(const fs::path& dir) {
+  std::error_code error;
+  fs::create_directories(dir, error);
+  if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
+}
+
+FailureClass class_of(const Error& error) {
+  switch (error.kind()) {
+    case ErrorKind::kernel:
+    case ErrorKind::node_gone:
+      return FailureClass::kernel;
+    case ErrorKind::timeout:
+      return FailureClass::timeout;
+    case ErrorKind::check:
+    case ErrorKind::input:
+      return FailureClass::expectation;
+    case ErrorKind::environment:
+    case ErrorKind::infra:
+      return FailureClass::infra;
+  }
+  return FailureClass::infra;
+}
+
+}  // namespace
+
+std::string new_run_id() {
+  std::random_device random;
+  const std::string stamp = wall_time(Clock::now());  // 2026-11-22T15:50:03.123456Z
+  return fmt::format("{}{}{}T{}{}{}Z-{:04x}", stamp.substr(0, 4), stamp.substr(5, 2), stamp.substr(8, 2),
+                     stamp.substr(11, 2), stamp.substr(14, 2), stamp.substr(17, 2), random() & 0xffff);
+}
+
+LabContext::LabContext(const RunOptions& options, const StopFd& stop, const MakeHypervisor& make)
+    : options_(options), stop_(stop) {
+  result_.started = Clock::now();
+  result_.wall_offset = wall_offset_ns();
+  result_.id = options.run_id.empty() ? new_run_id() : options.run_id;
+  result_.command = options.command;
+  result_.seed = options.seed;
+  result_.topology = options.topology.empty() ? kTopologyPerCase : options.topology;
+  if (!options.topology.empty()) result_.topology_values = find_topology(options.topology);
+  // Find all errors in the input before anything is started or written.
+  const KernelBuild& build = kernel(options.flavour);
+  const bool has_default = options.topology.empty() || image_is_built(options.repository, "default");
+  const ImageBuild& first_image = image(has_default ? "default" : find_topology(options.topology).image);
+  const ResolvedAccel accel = resolve(options.accel);
+  accel_ = accel.accel;
+  if (!accel.notice.empty() && options.lab <= 1) fmt::print(stderr, "o2lab: {}\n", accel.notice);
+
+  run_dir_ = options.results / result_.id;
+  make_dir(run_dir_ / "cases");
+  if (options.lab <= 1) link_latest(options.results, result_.id);
+  runtime_dir_ = make_runtime_dir();
+  leftovers_ = std::make_unique<LeftoverRecord>(id(), runtime_dir_);
+  events_ = std::make_unique<EventLog>(events_file());
+  events_->add(0, "lab", "run_started", {{"id", result_.id}, {"command", options.command}});
+
+  keys_ = make_run_keys();
+  write_file(runtime_dir_ / "ssh_host_key", keys_.host_key, 0600);
+  write_file(runtime_dir_ / "authorized_keys", keys_.authorized_keys, 0600);
+  write_user_key(keys_, runtime_dir_ / "user_key");
+  std::string hosts = "127.0.0.1 localhost\n";
+  for (int node = 1; node <= 16; ++node)
+    hosts += fmt::format("{} node{}\n", o2cb_script::address(node), node);
+  write_file(runtime_dir_ / "hosts", hosts);
+
+  readers_ = std::make_unique<ReaderLoop>();
+  hypervisor_ = make ? make(runtime_dir_) : make_libvirt_hypervisor({options.connect, runtime_dir_, {}});
+  usual_pace_ = options.clock.value_or(default_pace(accel_, options.connect));
+  set_clock(usual_pace_);
+  hypervisor_->on_event([this](const DomainEvent& event) {
+    const std::lock_guard lock(listener_mutex_);
+    if (domain_listener_) domain_listener_(event);
+  });
+  result_.host = host_info();
+  result_.host["hypervisor"] = hypervisor_->version();
+  if (!usual_pace_.real()) result_.host["clock"] = text_of(usual_pace_);
+  result_.kernel = kernel_info(build);
+  result_.image_hash = first_image.info.value("hash", "");
+  result_.accel = name_of(accel_);
+}
+
+LabContext::~LabContext() {
+  hypervisor_.reset();
+  readers_.reset();
+  leftovers_.reset();
+  std::error_code ignored;
+  if (!runtime_dir_.empty()) fs::remove_all(runtime_dir_, ignored);
+}
+
+void LabContext::on_domain_event(Hypervisor::Listener listener) {
+  const std::lock_guard lock(listener_mutex_);
+  domain_listener_ = std::move(listener);
+}
+
+void LabContext::set_clock(const Pace& wanted) {
+  const Pace pace = fitted(wanted, accel_, load_per_cpu());
+  if (pace == std::exchange(pace_, pace)) return;
+  clock_.reset();
+  clock_ = make_lab_clock(runtime_dir_ / "clock", pace, accel_, options_.connect);
+}
+
+std::string LabContext::id() const {
+  return options_.lab == 0 ? result_.id : fmt::format("{}-{}", result_.id, options_.lab);
+}
+
+fs::path LabContext::events_file() const {
+  return run_dir_ / (options_.lab == 0 ? "events.jsonl" : fmt::format("events-{}.jsonl", options_.lab));
+}
+
+const KernelBuild& LabContext::kernel(const std::string& flavour) {
+  for (const auto& known : kernels_)
+    if (known->flavour == flavour) return *known;
+  kernels_.push_back(std::make_unique<KernelBuild>(load_kernel(options_.repository, flavour)));
+  return *kernels_.back();
+}
+
+const ImageBuild& LabContext::image(const std::string& flavour) {
+  for (const auto& known : images_)
+    if (known->flavour == flavour) return *known;
+  images_.push_back(std::make_unique<ImageBuild>(load_image(options_.repository, flavour)));
+  return *images_.back();
+}
+
+Topology LabContext::topology_for(const CaseSpec& spec) const {
+  return topology_of_case(spec, options_.topology);
+}
+
+ClusterPlan LabContext::plan_of(const CaseSpec& spec, const fs::path& log_dir, bool record) {
+  ClusterPlan plan;
+  plan.topology = topology_for(spec);
+  plan.nodes = spec.nodes;
+  plan.volumes = std::max(spec.volumes, 1);
+  plan.kernel = &kernel(flavour_in(spec, options_.flavour));
+  for (const auto& [node, flavour] : kernels_in(spec, plan.topology, options_.flavour))
+    plan.kernels[node] = &kernel(flavour);
+  plan.image = &image(plan.topology.image);
+  plan.accel = accel_;
+  plan.clock = node_clock(clock_.get(), accel_);
+  plan.run_id = result_.id.substr(result_.id.size() - 4) + fmt::format("{:x}", ::getpid());
+  plan.runtime_dir = runtime_dir_;
+  plan.disk_dir = log_dir;
+  plan.log_dir = log_dir;
+  plan.naive_disk = options_.naive_disk;
+  plan.extra_cmdline = spec.extra_cmdline;
+  plan.record = record;
+  return plan;
+}
+
+void LabContext::check_space() {
+  if (broken_.empty() && free_bytes(run_dir_) < kNearlyFull)
+    broken_ =
+        fmt::format("{}: no space is left for the results: free some, or choose another folder by --results",
+                    run_dir_.native());
+}
+
+void LabContext::record(const Error& error, CaseRecord& record) {
+  if (stop_.raised()) record.mark_interrupted();
+  // A kernel report or a death is already in the record; the error of the wait that it ended adds nothing.
+  if (error.kind() == ErrorKind::kernel && record.failed()) return;
+  record.fail(class_of(error), error.what());
+  if (error.kind() == ErrorKind::environment) broken_ = error.what();
+}
+
+}  // namespace o2lab

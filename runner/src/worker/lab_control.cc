@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/lab_control.h"
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include <array>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/valid_text.h"
+#include "worker/json_lines.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr const char* kName = "control";
+constexpr int kTickMs = 100;  ///< maximum delay in ending a fault with a time limit
+
+}  // namespace
+
+LabControl::LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before, bool mounts)
+    : faults_(lab, mounts),
+      before_(std::move(before)),
+      file_(runtime_dir / kName),
+      socket_(listen_unix(file_)) {
+  thread_ = std::thread([this] { serve(); });
+}
+
+LabControl::~LabControl() {
+  stop_.raise();
+  thread_.join();
+  std::error_code ignored;
+  fs::remove(file_, ignored);
+}
+
+void LabControl::serve() {
+  while (!stop_.raised()) {
+    std::array<pollfd, 2> wake{{{socket_.get(), POLLIN, 0}, {stop_.get(), POLLIN, 0}}};
+    ::poll(wake.data(), wake.size(), kTickMs);
+    try {
+      faults_.end_expired();
+    } catch (const std::exception&) {
+      // The error is on the timeline, and the next fault request will show the problem.
+    }
+    const UniqueFd peer(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    if (!peer) continue;
+    JsonLines lines(peer.get());
+    std::optional<nlohmann::json> request;
+    while (!request && lines.fill()) request = lines.next();
+    if (request) lines.send(answer(*request));
+  }
+}
+
+nlohmann::json LabControl::answer(const nlohmann::json& request) {
+  try {
+    if (before_) before_();
+    const Caller caller{request.value("program", "o2lab"), request.value("lab", "")};
+    if (request.contains("fault"))
+      return {{"lines", {faults_.begin(request["fault"].get<FaultRequest>(), caller)}}};
+    if (request.contains("heal")) return {{"lines", faults_.heal(request["heal"].get<int>(), caller)}};
+    return {{"lines", faults_.held(caller)}};
+  } catch (const Error& error) {
+    return {{"error", error.what()}, {"kind", error.kind()}};
+  } catch (const std::exception& error) {
+    return {{"error", error.what()}, {"kind", ErrorKind::infra}};
+  }
+}
+
+std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::json& request) {
+  std::error_code error;
+  if (!fs::exists(runtime_dir / kName, error))
+    fail(ErrorKind::input,
+         "this lab runs a case, whose faults are its own: use one of `{} up`, or that --keep has left",
+         typed_program());
+  const UniqueFd socket = connect_unix(runtime_dir / kName);
+  JsonLines lines(socket.get());
+  lines.send(request);
+  std::optional<nlohmann::json> answer;
+  while (!answer && lines.fill()) answer = lines.next();
+  if (!answer) fail(ErrorKind::infra, "the lab ended before it answered");
+  if (answer->contains("error"))
+    throw Error(answer->value("kind", ErrorKind::infra), answer->value("error", ""));
+  return answer->at("lines").get<std::vector<std::string>>();
+}
+
+}  // namespace o2lab

@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/lab_process.h"
+
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <array>
+
+#include "base/cpu_time.h"
+#include "base/every_second.h"
+#include "base/supervisor.h"
+#include "base/valid_text.h"
+#include "judge/clock_doubt.h"
+#include "judge/failure_signature.h"
+#include "worker/attempt.h"
+#include "worker/json_lines.h"
+#include "worker/smaller_schedule.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Adds failures of GoogleTest's EXPECT_… and ASSERT_… to the record of the running case.
+class Expectations : public testing::EmptyTestEventListener {
+ public:
+  explicit Expectations(CaseExecutor& lab) : lab_(lab) {
+    testing::UnitTest::GetInstance()->listeners().Append(this);
+  }
+  ~Expectations() override { testing::UnitTest::GetInstance()->listeners().Release(this); }
+  Expectations(const Expectations&) = delete;
+  Expectations& operator=(const Expectations&) = delete;
+
+  void OnTestPartResult(const testing::TestPartResult& part) override {
+    if (part.failed()) lab_.expectation_failed(part.summary(), part.file_name(), part.line_number());
+  }
+
+ private:
+  CaseExecutor& lab_;
+};
+
+std::optional<Trial> next_trial(JsonLines& lines, int fd, const StopFd& stop) {
+  for (;;) {
+    if (const auto message = lines.next()) return message->at("trial").get<Trial>();
+    std::array<pollfd, 2> wake{{{fd, POLLIN, 0}, {stop.get(), POLLIN, 0}}};
+    ::poll(wake.data(), wake.size(), -1);
+    if (stop.raised() || !lines.fill()) return std::nullopt;
+  }
+}
+
+int serve(const RunOptions& options, const StopFd& stop, int number, int fd) {
+  JsonLines lines(fd);
+  try {
+    // Discard GoogleTest's report of a case: the parent process prints it from the result.
+    const UniqueFd nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+    ::dup2(nowhere.get(), STDOUT_FILENO);
+    RunOptions chosen = options;
+    chosen.lab = number;
+    chosen.on_stay = [&] { lines.send({{"stays", true}}); };
+    CaseExecutor lab(chosen, stop);
+    const Expectations expectations(lab);
+    lines.send({{"ready", lab.lab().result()}});
+    while (const std::optional<Trial> trial = next_trial(lines, fd, stop)) {
+      CaseResult result;
+      {
+        const EverySecond doing([&] { lines.send({{"doing", lab.doing()}}); });
+        result = lab.run(*find_case(trial->test), *trial);
+      }
+      lines.send({{"result", result}, {"broken", lab.lab().broken()}});
+    }
+    lab.finish();
+    nlohmann::json totals = lab.lab().result().host;
+    if (const std::string why = lab.lab().events().write_error(); !why.empty()) totals["unwritten"] = why;
+    lines.send({{"totals", totals}});
+    return 0;
+  } catch (const Error& error) {
+    lines.send({{"error", error.what()}, {"kind", error.kind()}});
+  } catch (const std::exception& error) {
+    lines.send({{"error", error.what()}, {"kind", ErrorKind::infra}});
+  }
+  return 3;
+}
+
+}  // namespace
+
+RegisteredCase case_for(RegisteredCase one, const Trial& trial) {
+  if (!trial.kernel.empty()) {
+    one.spec.flavour = trial.kernel;
+    one.spec.also_on.clear();
+  }
+  one.spec.fresh = one.spec.fresh || trial.boots;
+  return one;
+}
+
+int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd) {
+  return run_under_supervisor([&] { return serve(options, stop, number, fd); });
+}
+
+CaseExecutor::CaseExecutor(const RunOptions& options, const StopFd& stop,
+                           const LabContext::MakeHypervisor& make)
+    : lab_(options, stop, make),
+      live_(lab_, evidence_),
+      fresh_(lab_, live_, evidence_),
+      swapped_(lab_, live_, evidence_),
+      bundle_(lab_.run_dir(), options.bundles, lab_.events()) {}
+
+void CaseExecutor::expectation_failed(const std::string& text, const char* file, int line) {
+  evidence_.record.fail(FailureClass::expectation, text, file == nullptr ? "" : file, line);
+}
+
+std::string CaseExecutor::doing() {
+  const std::string step = evidence_.record.step();
+  const std::string wait = lab_.hub().longest_wait();
+  return step + (step.empty() || wait.empty() ? "" : ", ") + (wait.empty() ? "" : "waits " + wait);
+}
+
+void CaseExecutor::finish() {
+  swapped_.power_off();
+  live_.drop();
+  RunResult& result = lab_.result();
+  result.duration = Clock::now() - result.started;
+  result.host["wall_s"] = fmt::format("{:.2f}", to_seconds(lab_.on_the_wall()));
+  result.host["runner_cpu_s"] = fmt::format("{:.2f}", to_seconds(own_cpu()));
+  result.host["qemu_cpu_s"] = fmt::format("{:.2f}", to_seconds(live_.qemu_cpu()));
+  lab_.events().add(0, "lab", "run_ended");
+}
+
+ClusterSource& CaseExecutor::source_for(const RegisteredCase& wanted) {
+  if (modules_) {
+    swapped_.choose(wanted, *modules_);
+    return swapped_;
+  }
+  swapped_.power_off();
+  return fresh_;
+}
+
+fs::path CaseExecutor::new_case_dir(const std::string& name) const {
+  const std::string dir = case_dir_name(name);
+  fs::path out = lab_.run_dir() / dir;
+  // Create the folder instead of checking for it: another lab of the run may run the same case.
+  for (int repeat = 2; !fs::create_directory(out); ++repeat)
+    out = lab_.run_dir() / fmt::format("{}.{}", dir, repeat);
+  return out;
+}
+
+CaseResult CaseExecutor::attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
+                                 const Schedule* replayed) {
+  ClusterSource& source = source_for(wanted);
+  if (!live_.is_up()) lab_.set_clock(pace_);
+  bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
+  CaseAttempt attempt(lab_, live_, evidence_, bundle_, source);
+  CaseResult result = attempt.run(wanted, case_dir, lab_.options().seed + trial.repetition, replayed);
+  begun_ = attempt.begun();
+  behind_ = attempt.behind();
+  if (!trial.as.empty()) result.name = trial.as;
+  if (modules_)
+    result.kernel_description = describe(read_kernel(modules_->dir, modules_->flavour, "build it again"));
+  result.dir = fs::relative(case_dir, lab_.run_dir()).native();
+  return result;
+}
+
+CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
+  const RunOptions& options = lab_.options();
+  const RegisteredCase wanted = case_for(asked, trial);
+  modules_.reset();
+  if (trial.prefix >= 0)
+    modules_ = load_prefixes(options.repository / "build/kernel" / trial.kernel, "run the command again")
+                   .at(static_cast<size_t>(trial.prefix));
+  if (trial.boots) swapped_.power_off();
+  CaseResult result;
+  std::vector<std::string> thrown_away;
+  std::vector<Finding> retried_findings;
+  std::vector<CaseKernelReport> retried_reports;
+  fs::path case_dir;
+  const AtWork at_work;
+  const HostClock::time_point began = HostClock::now();
+  pace_ = wanted.spec.real_time ? Pace() : lab_.usual_pace();
+  for (int number = 1;; ++number) {
+    case_dir = new_case_dir(trial.as.empty() ? wanted.full_name() : wanted.spec.suite + "." + trial.as);
+    result = attempt(wanted, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
+    result.attempts = number;
+    result.retry_reasons = thrown_away;
+    result.retried_findings = retried_findings;
+    result.retried_reports = retried_reports;
+    const std::string why = reason_to_retry(result, number == 1);
+    if (why.empty()) break;
+    thrown_away.push_back(why);
+    retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());
+    retried_reports.insert(retried_reports.end(), result.kernel_reports.begin(), result.kernel_reports.end());
+    swapped_.power_off();
+  }
+  result.host_time = HostClock::now() - began;
+  const size_t begun = begun_;
+  const size_t ended = lab_.events().position();
+  if (const auto schedule = evidence_.record.schedule())
+    keep_schedule(wanted, trial, case_dir, *schedule, result);
+  const bool known = trial.known_red || (options.as_expected && options.as_expected(result));
+  if (result.failed() && !lab_.interrupted() && !known)
+    leave_bundle(wanted, case_dir, begun, ended, result);
+  else
+    bundle_.drop();
+  return result;
+}
+
+std::string CaseExecutor::reason_to_retry(const CaseResult& result, bool first) {
+  if (!can_go_on()) return {};
+  const Pace pace = lab_.clock() != nullptr ? lab_.clock()->pace() : Pace();
+  std::string doubt = doubt_of_clock(result, pace, behind_);
+  if (!doubt.empty()) {
+    pace_ = slower(pace);
+    return doubt;
+  }
+  return first && result.failure == FailureClass::infra ? result.reason() : "";
+}
+
+void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
+                                 const Schedule& schedule, CaseResult& result) {
+  const RunOptions& options = lab_.options();
+  write_file(case_dir / "schedule.json", json_text(to_json(schedule), 2) + "\n");
+  result.artefacts.push_back({"faults", (fs::relative(case_dir, lab_.run_dir()) / "schedule.json").native()});
+  if (result.verdict != Verdict::fail || trial.known_red || lab_.interrupted()) return;
+  const FailureSignature first = signature_of(result);
+  int tries = 0;
+  const auto fails_again = [&](const Schedule& faults) {
+    if (!can_go_on()) return false;
+    const fs::path dir = fs::path(case_dir) += fmt::format(".smaller{}", ++tries);
+    fs::create_directory(dir);
+    const CaseResult again = attempt(wanted, trial, dir, &faults);
+    lab_.events().add(0, "case", "smaller_schedule",
+                      {{"schedule", to_json(faults)},
+                       {"verdict", name_of(again.verdict)},
+                       {"same", still_fails(again, first)},
+                       {"reason", again.reason()}});
+    return still_fails(again, first);
+  };
+  const Schedule smallest = shrink(schedule, options.shrink, fails_again);
+  if (tries == 0) return;
+  // Without a smaller schedule that fails, only the whole one can tell whether the failure can be repeated.
+  const bool repeatable = smallest != schedule || fails_again(schedule);
+  if (!repeatable && !can_go_on()) return;
+  const fs::path file = case_dir / "schedule-smallest.json";
+  write_file(file, json_text(to_json(smallest), 2) + "\n");
+  const std::string command =
+      command_of({wanted.full_name(), file, options.seed + trial.repetition, options.flavour,
+                  options.topology.empty() ? kShortTimeouts : options.topology});
+  result.messages.push_back({text_of_smallest(schedule, smallest, repeatable, tries, command)});
+}
+
+void CaseExecutor::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from,
+                                size_t to, CaseResult& result) {
+  const CaseSpec& spec = wanted.spec;
+  const RunOptions& options = lab_.options();
+  try {
+    const Topology topology = lab_.topology_for(spec);
+    BundleSource source;
+    source.run = &lab_.result();
+    source.result = &result;
+    source.kernel = &lab_.kernel(flavour_in(spec, options.flavour));
+    // The build that the swapped modules come from can boot with them, so no other kernel is needed.
+    std::optional<KernelBuild> of_modules;
+    if (modules_)
+      source.kernel = &of_modules.emplace(
+          read_kernel(modules_->dir, modules_->flavour + "@" + modules_->part, "build it again"));
+    for (const auto& [node, flavour] : result.kernels) source.kernels[node] = &lab_.kernel(flavour);
+    source.images.push_back(&lab_.image("default"));
+    if (topology.image != "default") source.images.push_back(&lab_.image(topology.image));
+    source.repository = options.repository;
+    source.topology = topology.file;
+    source.events = lab_.events().since(from, [](const Event&) { return true; });
+    source.events.resize(std::min(source.events.size(), to - from));
+    source.case_dir = case_dir;
+    source.repro = {{"case", wanted.full_name()},
+                    {"kernel", source.kernel->flavour},
+                    {"topology", topology.file.filename().native()},
+                    {"seed", result.seed},
+                    {"schedule", fs::exists(case_dir / "schedule.json") ? "case/schedule.json" : ""},
+                    {"no_faults", options.no_faults},
+                    {"naive_disk", options.naive_disk},
+                    {"accel", name_of(lab_.accel())},
+                    {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
+    bundle_.leave(source, result);
+  } catch (const std::exception& error) {
+    fmt::print(stderr, "o2lab: {}: no bundle: {}\n", wanted.full_name(), error.what());
+    bundle_.drop();
+  }
+}
+
+}  // namespace o2lab

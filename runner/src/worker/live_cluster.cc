@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/live_cluster.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "base/process.h"
+#include "cluster/stack.h"
+#include "judge/death.h"
+#include "report/setup_text.h"
+
+namespace o2lab {
+
+namespace {
+
+/// On the gcov kernel, saves the line counters of the cluster modules of each running node as
+/// coverage-nodeN.tar.gz in `case_dir` (kernel-config/coverage.sh adds them up). Does nothing on other
+/// kernels.
+void keep_coverage(Cluster& cluster, const fs::path& case_dir) {
+  if (cluster.plan().kernel->release.find("-gcov") == std::string::npos) return;
+  // Copy the files before tar reads them: debugfs reports a size of 0 until a file is read.
+  constexpr const char* kGather =
+      "set -e; to=$(mktemp -d); cd /sys/kernel/debug/gcov; find . -name '*.gcda' -path '*/fs/ocfs2/*' | while read -r one; do mkdir -p $to/${one%/*}; cat $one > $to/$one; done; tar -czf - -C $to .; rm -rf $to";
+  on_each(cluster.running_nodes(), [&](Node& node) {
+    write_file(case_dir / fmt::format("coverage-{}.tar.gz", node.name()), node.sh(kGather, 60s));
+  });
+}
+
+}  // namespace
+
+LiveCluster::LiveCluster(LabContext& lab, CaseEvidence& evidence) : lab_(lab), evidence_(evidence) {
+  lab_.on_domain_event([this](const DomainEvent& event) { domain_event(event); });
+  interrupts_.push_back(lab_.hub().add_interrupt([this]() -> std::optional<Error> {
+    if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
+    if (cluster_)
+      for (Node* node : cluster_->nodes()) node->flush_reports();
+    return evidence_.record.interrupt_error();
+  }));
+  interrupts_.push_back(lab_.hub().add_interrupt([this]() -> std::optional<Error> {
+    if (auto complaint = evidence_.oracle.complaint()) return Error(ErrorKind::check, *complaint);
+    return std::nullopt;
+  }));
+}
+
+LiveCluster::~LiveCluster() {
+  drop();
+  lab_.on_domain_event({});
+}
+
+void LiveCluster::make(const ClusterPlan& plan) {
+  drop();
+  if (const std::string why = stack_lacks(plan); !why.empty()) fail(ErrorKind::environment, "{}", why);
+  cluster_ = std::make_unique<Cluster>(lab_.services(), plan, lab_.leftovers());
+  o2cb_ = std::make_unique<O2cb>(*cluster_, lab_.hub());
+  if (plan.record) cluster_->network().start_capture(plan.log_dir / "network.pcapng");
+  std::function<std::vector<SbdMessage>()> messages;
+  // sbd runs only on nodes with a watchdog.
+  if (plan.record && plan.topology.watchdog)
+    messages = [this, dir = plan.log_dir, nodes = plan.nodes, volumes = plan.volumes] {
+      return sbd_messages_so_far(dir, nodes, volumes);
+    };
+  const std::lock_guard lock(domains_mutex_);
+  for (Node* node : cluster_->nodes()) {
+    node->on_gone(
+        [this, node, messages](const NodeGone& gone) { return node_gone(gone, node->asked_at(), messages); });
+    domains_.push_back(node);
+    node->on_report([this](int number, const KernelReport& report) {
+      evidence_.record.report(number, report);
+      lab_.hub().notify();
+    });
+  }
+}
+
+std::map<int, HeartbeatRegion> LiveCluster::regions() const {
+  return o2cb_ ? o2cb_->known_regions() : std::map<int, HeartbeatRegion>();
+}
+
+void LiveCluster::reset_o2cb() {
+  o2cb_ = std::make_unique<O2cb>(*cluster_, lab_.hub());
+}
+
+void LiveCluster::prepare(const CaseSpec& spec) {
+  CaseRecord& record = evidence_.record;
+  const std::vector<Node*> nodes = cluster_->nodes();
+  record.set_step("boot");
+  std::vector<Node*> off;
+  std::copy_if(nodes.begin(), nodes.end(), std::back_inserter(off),
+               [](const Node* node) { return !node->running(); });
+  cluster_->boot(off);
+  publish(spec);
+  stack_of(cluster_->topology())
+      .make({*cluster_, lab_.hub(), *o2cb_})
+      ->bring_up(spec.ready, [&](const std::string& step) { record.set_step(step); });
+}
+
+void LiveCluster::publish(const CaseSpec& spec, bool kept) {
+  LabRecord record;
+  record.id = lab_.id();
+  record.pid = ::getpid();
+  record.start_time = start_time_of(record.pid);
+  record.started = wall_time(Clock::now());
+  record.what = spec.suite == "up" ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
+  const ClusterPlan& plan = cluster_->plan();
+  record.kernel = kernel_label(plan.kernel->flavour, describe(*plan.kernel, plan.kernels));
+  record.cluster = cluster_settings(plan.topology, plan.nodes).setup();
+  record.by_hand = spec.suite == "up";
+  record.kept = kept;
+  record.repository = fs::absolute(lab_.options().repository);
+  record.events = lab_.events_file();
+  record.run_dir = lab_.run_dir();
+  record.user_key = lab_.runtime_dir() / "user_key";
+  record.host_public = lab_.keys().host_public;
+  for (const Node* node : cluster_->nodes()) record.nodes.push_back({node->number(), node->ssh_port()});
+  published_.reset();  // its destructor would delete the file of the new one
+  published_ = std::make_unique<PublishedLab>(record);
+}
+
+void LiveCluster::power_off() {
+  if (!cluster_) return;
+  try {
+    cluster_->heal();
+    keep_coverage(*cluster_, cluster_->plan().log_dir);
+  } catch (const Error& error) {
+    lab_.record(error, evidence_.record);
+  }
+  try {
+    const std::vector<Node*> running = cluster_->running_nodes();
+    for (const Node* node : running) {
+      if (evidence_.oracle.expects_death(node->number()))
+        evidence_.oracle.stop_expecting(node->number());
+      else
+        evidence_.oracle.expect(node->number(), Cause::host_power, within(30s), Clock::now());
+    }
+    on_each(running, [](Node& node) { node.power_off(); });
+    cluster_->network().stop_capture();
+  } catch (const Error& error) {
+    lab_.record(error, evidence_.record);
+  }
+}
+
+void LiveCluster::drop() {
+  published_.reset();
+  if (!cluster_) return;
+  {
+    const std::lock_guard lock(domains_mutex_);
+    domains_.clear();
+  }
+  qemu_cpu_ += cluster_->cpu_time();
+  o2cb_.reset();
+  cluster_.reset();
+}
+
+std::vector<SbdMessage> LiveCluster::sbd_messages_so_far(const fs::path& dir, int nodes, int volumes) {
+  try {
+    std::vector<std::string> gaps;
+    return sbd_messages(read_disk_record(dir, nodes, volumes, gaps));
+  } catch (const Error& error) {
+    // The cause of death then comes only from the node's own messages. The audits report the same error.
+    lab_.events().add(0, "judge", "record_unreadable", {{"error", error.what()}});
+    return {};
+  }
+}
+
+bool LiveCluster::node_gone(const NodeGone& gone, TimePoint since,
+                            const std::function<std::vector<SbdMessage>()>& messages) {
+  const Death death = messages ? death_of(gone, since, messages) : death_of(gone);
+  evidence_.oracle.death(death);
+  lab_.events().add(Event{
+      death.at, death.node, "judge", "death", {{"cause", name_of(death.cause)}, {"detail", death.detail}}});
+  lab_.hub().notify();
+  return evidence_.oracle.complaint().has_value();
+}
+
+void LiveCluster::domain_event(const DomainEvent& event) {
+  const std::lock_guard lock(domains_mutex_);
+  const auto found = std::find_if(domains_.begin(), domains_.end(),
+                                  [&](const Node* node) { return node->domain_name() == event.domain; });
+  const int number = found == domains_.end() ? 0 : (*found)->number();
+  lab_.events().add(
+      Event{event.at,
+            number,
+            "libvirt",
+            name_of(event.what),
+            {{"domain", event.domain}, {"reason", name_of(event.reason)}, {"detail", event.detail}}});
+  if (number != 0 && event.what == DomainEvent::What::shutdown) (*found)->guest_ended(event.at);
+  if (number != 0 && event.what == DomainEvent::What::watchdog) (*found)->watchdog_fired(event.at);
+  lab_.hub().notify();
+}
+
+}  // namespace o2lab

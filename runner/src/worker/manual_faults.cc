@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/manual_faults.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/error.h"
+#include "cluster/stack.h"
+#include "judge/audits.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr Duration kDies = 60s;  ///< time limit for a node to die when told to
+
+Cause cause_named(const std::string& name) {
+  for (const Cause cause :
+       {Cause::quorum, Cause::disk_timeout, Cause::own_link, Cause::panic, Cause::host_power, Cause::watchdog,
+        Cause::poison_pill, Cause::guest_reboot, Cause::guest_power_off})
+    if (name == name_of(cause)) return cause;
+  fail(
+      ErrorKind::input,
+      "--cause {}: use quorum, disk_timeout, own_link, panic, host_power, watchdog, poison_pill, guest_reboot or guest_power_off",
+      name);
+}
+
+void require_audit(const std::string& name) {
+  std::vector<std::string> names;
+  for (const Audit& audit : all_audits()) names.emplace_back(audit.name);
+  if (std::ranges::count(names, name) == 0)
+    fail(ErrorKind::input, "no audit \"{}\": use {}", name, fmt::join(names, ", "));
+}
+
+/// How nodes that are off come back.
+std::string back_of(const std::vector<int>& nodes, const Caller& caller) {
+  return "back: " + caller.command("fault " + text_of(FaultRequest{.what = "power-on", .nodes = nodes}));
+}
+
+}  // namespace
+
+void ManualFaults::strike(const FaultRequest& request, Node& node) {
+  const auto expecting = [&](Cause cause, void (Lab::*fault)(Node&)) {
+    [[maybe_unused]] const auto death = lab_.expect_fence(node, cause, within(kDies));
+    (lab_.*fault)(node);
+  };
+  if (request.what == "kill") {
+    lab_.kill(node);
+  } else if (request.what == "reset") {
+    lab_.reset(node);
+  } else if (request.what == "panic") {
+    expecting(Cause::panic, &Lab::crash);
+  } else if (request.what == "reboot") {
+    expecting(Cause::guest_reboot, &Lab::reboot);
+  } else if (request.what == "power-down") {
+    expecting(Cause::guest_power_off, &Lab::power_down);
+  } else if (request.what == "expect-death") {
+    [[maybe_unused]] const auto death =
+        lab_.expect_fence(node, cause_named(request.cause), within(*request.by));
+  }
+}
+
+std::vector<Undo> ManualFaults::set(const FaultRequest& request, const FaultKind& kind) {
+  std::vector<Undo> out;
+  if (kind.hits == FaultKind::Hits::disk) {
+    out.push_back(lab_.fault_disk(lab_.nodes(NodeSet(request.nodes.begin(), request.nodes.end())),
+                                  disk_fault_of(request)));
+    return out;
+  }
+  if (kind.hits == FaultKind::Hits::link) {
+    const int node = request.nodes.front();
+    NodeSet peers(request.nodes.begin() + 1, request.nodes.end());
+    if (peers.empty()) peers = numbers_of(lab_.nodes());
+    peers.erase(node);
+    const LinkPolicy policy = link_policy_of(request);
+    out.push_back(request.one_way ? lab_.degrade({node}, peers, policy)
+                                  : lab_.degrade_both_ways({node}, peers, policy));
+    return out;
+  }
+  for (const int number : request.nodes) {
+    Node& node = lab_.node(number);
+    if (request.what == "pause") out.push_back(lab_.pause(node));
+    if (request.what == "cpu") out.push_back(lab_.slow_cpu(node, static_cast<int>(*request.percent)));
+    if (request.what == "memory") out.push_back(lab_.take_memory(node, *request.left_mib));
+    if (request.what == "clock")
+      out.push_back(lab_.step_clock(node, std::chrono::duration_cast<std::chrono::seconds>(*request.by)));
+    if (request.what == "clock-drift")
+      out.push_back(lab_.drift_clock(node, static_cast<int>(*request.percent)));
+  }
+  return out;
+}
+
+std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
+  const CaseSpec& spec = lab_.spec();
+  if (spec.ready == Ready::booted || spec.ready == Ready::o2cb) return "";
+  if (!stack_of(lab_.topology()).runs_any_case)
+    return fmt::format("; {} has not joined: in user mode you or the cluster manager decide that",
+                       node.name());
+  if (spec.ready == Ready::heartbeat) {
+    if (!stack_of(lab_.topology()).o2cb) return "";
+    lab_.o2cb().start_heartbeat(node);
+    return fmt::format("; {} heartbeats", node.name());
+  }
+  std::string mounts;
+  for (int volume = 0; volume < spec.volumes; ++volume)
+    mounts += (mounts.empty() ? "" : " && ") + lab_.stack().mount_script(volume);
+  const std::string by_hand = caller.command("exec " + node.name()) + " -- " + shell_quoted(mounts);
+  // A mount would wait for a member that it cannot reach, and fail.
+  for (const Held& one : held_)
+    if (check(one.request).hits == FaultKind::Hits::link || one.request.what == "pause")
+      return fmt::format("; {} has not mounted, as fault {} holds: {} && {}", node.name(), one.number,
+                         caller.command("heal"), by_hand);
+  try {
+    node.sh(mounts, lab_.topology().dead_latest() + 120s);
+  } catch (const Error& error) {
+    fail(error.kind(), "{} is on, but has not mounted: {}; try again: {}", node.name(), error.what(),
+         by_hand);
+  }
+  return fmt::format("; {} has mounted again", node.name());
+}
+
+std::string ManualFaults::begin(const FaultRequest& request, const Caller& caller) {
+  const std::lock_guard lock(mutex_);
+  const FaultKind& kind = check(request);
+  if (request.what == "power-cut") {
+    const NodeSet on = numbers_of(lab_.survivors());
+    lab_.cut_power(request.percent.value_or(100) / 100);
+    return text_of(request) + "; " + back_of({on.begin(), on.end()}, caller);
+  }
+  if (request.what == "expect-report") {
+    lab_.record().expect_report(std::nullopt, request.text);
+    return text_of(request);
+  }
+  if (request.what == "expect-audit") {
+    require_audit(request.audit);
+    lab_.record().expect_audit(request.audit,
+                               request.text.empty() ? std::nullopt : std::optional(request.text));
+    return text_of(request);
+  }
+  const bool boots = request.what == "power-on";
+  for (const int number : request.nodes) {
+    const Node& node = lab_.node(number);
+    if (kind.hits != FaultKind::Hits::link && node.running() == boots)
+      fail(ErrorKind::input, "node{} is {}: {}", number, boots ? "on" : "off",
+           boots ? "nothing to do" : caller.command("fault power-on " + node.name()));
+  }
+  if (request.one_of) {
+    lab_.expect_fence_of_one({request.nodes.begin(), request.nodes.end()}, cause_named(request.cause),
+                             within(*request.by));
+    return text_of(request);
+  }
+  if (!kind.lasts) {
+    for (const int number : request.nodes) {
+      if (boots)
+        lab_.restart(lab_.node(number));
+      else
+        strike(request, lab_.node(number));
+    }
+    std::string out = text_of(request);
+    if (request.what == "expect-death") return out;
+    if (!boots && request.what != "reset") return out + "; " + back_of(request.nodes, caller);
+    if (mounts_ && !request.no_mount)
+      for (const int number : request.nodes) out += rejoin(lab_.node(number), caller);
+    return out;
+  }
+  std::vector<Undo> undo = set(request, kind);
+  held_.push_back({++last_, request, std::move(undo), {}});
+  if (request.lasts) held_.back().until = Clock::now() + *request.lasts;
+  return line_of(held_.back(), caller);
+}
+
+std::string ManualFaults::line_of(const Held& one, const Caller& caller) {
+  const std::string ends =
+      one.until
+          ? fmt::format("ends in {}", human(std::max<Duration>(Duration::zero(), *one.until - Clock::now())))
+          : "back: " + caller.command(fmt::format("heal {}", one.number));
+  return fmt::format("{}: {}; {}", one.number, text_of(one.request), ends);
+}
+
+std::vector<std::string> ManualFaults::held(const Caller& caller) {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> out;
+  for (const Held& one : held_) out.push_back(line_of(one, caller));
+  return out;
+}
+
+std::vector<std::string> ManualFaults::heal(int number, const Caller& caller) {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> out;
+  for (auto one = held_.begin(); one != held_.end();) {
+    if (number != 0 && one->number != number) {
+      ++one;
+      continue;
+    }
+    out.push_back(fmt::format("ended: {}", text_of(one->request)));
+    one = held_.erase(one);
+  }
+  if (out.empty() && number != 0)
+    fail(ErrorKind::input, "no fault {} holds: see {}", number, caller.command("faults"));
+  return out;
+}
+
+void ManualFaults::end_expired() {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(held_, [](const Held& one) { return one.until && *one.until <= Clock::now(); });
+}
+
+}  // namespace o2lab

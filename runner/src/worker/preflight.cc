@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/preflight.h"
+
+#include <cstdint>
+#include <string>
+
+#include "base/error.h"
+#include "base/paths.h"
+#include "base/process.h"
+#include "disk/nbdkit_disk_path.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr uint64_t kLeastSpace = 256ULL << 20;
+
+void require_programs() {
+  std::string missing;
+  for (const char* name : {"qemu-system-x86_64", "nbdkit", "fsck.ocfs2"})
+    if (find_program(name).empty()) missing += (missing.empty() ? "" : ", ") + std::string(name);
+  if (!missing.empty()) fail(ErrorKind::environment, "{}: not found in PATH: run `make deps`", missing);
+}
+
+/// A chroot without systemd has no /etc/mtab, and fsck.ocfs2 then reports a healthy volume as damaged.
+void require_mtab() {
+  if (!fs::exists("/etc/mtab"))
+    fail(ErrorKind::environment,
+         "/etc/mtab is missing, where fsck.ocfs2 looks for mounts: ln -s /proc/self/mounts /etc/mtab");
+}
+
+void require_space(const fs::path& dir) {
+  const uint64_t free = free_bytes(dir);
+  if (free < kLeastSpace)
+    fail(ErrorKind::environment,
+         "{}: no space: {} MiB free, {} MiB are needed: free some, or choose another folder by --results",
+         dir.native(), free >> 20, kLeastSpace >> 20);
+}
+
+}  // namespace
+
+void require_host(const fs::path& results) {
+  require_programs();
+  if (const std::string why = filter_problem(); !why.empty()) fail(ErrorKind::environment, "{}", why);
+  require_mtab();
+  require_space(results);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/smaller_schedule.h"
+
+#include <fmt/format.h>
+
+#include "base/installed.h"
+
+namespace o2lab {
+
+bool still_fails(const CaseResult& again, const FailureSignature& first) {
+  return again.verdict == Verdict::fail && shows_failure(signature_of(again), with_any_text(first));
+}
+
+std::string command_of(const ScheduleRun& run) {
+  std::string out = fmt::format("{} run {} --schedule {} --seed {} --kernel {}", typed_program(), run.name,
+                                run.schedule.native(), run.seed, run.flavour);
+  if (!run.topology.empty()) out += " --topology " + run.topology;
+  return out;
+}
+
+std::string text_of_smallest(const Schedule& whole, const Schedule& smallest, bool repeatable, int tries,
+                             const std::string& command) {
+  if (!repeatable)
+    return fmt::format(
+        "the failure did not come back in {} repetitions, the last with the same faults; again: {}", tries,
+        command);
+  std::string rounds;
+  for (const ScheduleRound& round : smallest.rounds) rounds += (rounds.empty() ? "" : "; ") + describe(round);
+  return fmt::format("of {} rounds of faults {} still fail in the same way after {} tries: {}; again: {}",
+                     whole.rounds.size(), smallest.rounds.size(), tries, rounds, command);
+}
+
+}  // namespace o2lab

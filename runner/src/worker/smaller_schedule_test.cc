@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "worker/smaller_schedule.h"
+
+#include <gtest/gtest.h>
+
+#include "base/installed.h"
+
+namespace o2lab {
+namespace smaller_schedule_test {
+
+CaseResult failed(const char* text, FailureClass failure = FailureClass::expectation) {
+  CaseResult out;
+  out.verdict = Verdict::fail;
+  out.failure = failure;
+  out.messages = {{text, "", 0}};
+  return out;
+}
+
+TEST(SmallerSchedule, OnlyTheSameFailureIsStillThere) {
+  const FailureSignature first = signature_of(failed("record 1234 of node2 is lost after 3.25 s"));
+  EXPECT_TRUE(still_fails(failed("record 777 of node2 is lost after 0.50 s"), first));
+  EXPECT_FALSE(still_fails(failed("node2 did not mount"), first));
+  CaseResult of_audit = failed("record 1234 of node2 is lost after 3.25 s", FailureClass::kernel);
+  of_audit.messages.front().kind = FindingKind::audit;
+  EXPECT_FALSE(still_fails(of_audit, first));
+  CaseResult passed = failed("record 1234 of node2 is lost after 3.25 s");
+  passed.verdict = Verdict::pass;
+  EXPECT_FALSE(still_fails(passed, first));
+  CaseResult report = failed("record 777 of node2 is lost after 0.50 s");
+  report.kernel_reports = {{1, {}, "oops", "NULL pointer", ""}};
+  EXPECT_TRUE(still_fails(report, first))
+      << "a report that did not fail the case was expected, or is only noted";
+}
+
+TEST(SmallerSchedule, TheCommandHasAllThatTheCourseDependsOn) {
+  ScheduleRun run{"Nemesis.RandomFaults", "/r/schedule-smallest.json", 42, "debug", ""};
+  EXPECT_EQ(command_of(run),
+            typed_program() +
+                " run Nemesis.RandomFaults --schedule /r/schedule-smallest.json --seed 42 --kernel debug");
+  run.topology = "five-node";
+  EXPECT_TRUE(command_of(run).ends_with(" --kernel debug --topology five-node"));
+}
+
+TEST(SmallerSchedule, SaysWhetherTheFailureCameBack) {
+  const Schedule whole = make_schedule(7, 3, 3);
+  Schedule smallest = whole;
+  smallest.rounds.resize(1);
+  EXPECT_EQ(text_of_smallest(whole, smallest, true, 4, "o2lab run X"),
+            "of 3 rounds of faults 1 still fail in the same way after 4 tries: " + describe(whole.rounds[0]) +
+                "; again: o2lab run X");
+  EXPECT_EQ(
+      text_of_smallest(whole, whole, false, 9, "o2lab run X"),
+      "the failure did not come back in 9 repetitions, the last with the same faults; again: o2lab run X");
+}
+
+}  // namespace smaller_schedule_test
+}  // namespace o2lab
