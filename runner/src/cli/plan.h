@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,10 @@ struct NightPlan {
   std::vector<PlannedLeg> legs;
 };
 
+/// Returns the contents of plan.json.
+nlohmann::ordered_json plan_json(const NightPlan& plan);
+/// Describes what has changed for this leg since the plan was made; empty if nothing has.
+std::string outdated_leg_error(const PlannedLeg& leg, RunOptions session);
 /// Throws an input error that names the file.
 NightPlan read_plan(const fs::path& file);
 const PlannedLeg& planned_leg(const NightPlan& plan, const std::string& name);

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab plan: assigns the cases of a nightly run to shards and writes plan.json.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <set>
+
+#include "base/error.h"
+#include "base/signals.h"
+#include "base/valid_text.h"
+#include "caseapi/case_spec.h"
+#include "cli/case_names.h"
+#include "cli/command.h"
+#include "cli/plan.h"
+#include "cli/selection.h"
+#include "cluster/kernel_name.h"
+#include "commands/nightly/balance.h"
+#include "report/json.h"
+#include "run/kernel_choice.h"
+#include "stats/statistics.h"
+#include "stats/stored_case.h"
+#include "worker/lab_context.h"
+
+namespace o2lab {
+
+namespace {
+
+struct PlanOptions : CaseChoice {
+  RunOptions run = default_run_options();
+  std::vector<std::string> legs;  ///< KERNEL:SELECTION
+  int shards = 1;
+  std::string out;   ///< empty: stdout
+  std::string plan;  ///< to check
+};
+
+/// Assumed duration of a case that was never measured.
+constexpr double kUnknownSeconds = 40;
+
+/// Converts "stock:all" to a leg without cases.
+PlannedLeg leg_from(const std::string& text) {
+  const size_t colon = text.find(':');
+  PlannedLeg out;
+  out.kernel = text.substr(0, colon);
+  out.selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
+  if (out.selection != "all" && out.selection != "lab-test" && out.selection != "nightly")
+    fail(ErrorKind::input, "--leg {}: no such selection: KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
+         text);
+  out.name = out.kernel + "-" + out.selection;
+  if (out.selection == "nightly") out.topology = "kernel-defaults";
+  return out;
+}
+
+/// Durations of cases: the median of their last runs on the same kernel and topology.
+class Known {
+ public:
+  double seconds(const std::string& name, const std::string& flavour, const std::string& topology) {
+    const std::string shown = topology.empty() ? kTopologyPerCase : topology;
+    auto& table = tables_[{flavour, shown}];
+    if (!table) table = history_.durations(flavour, shown);
+    const auto known = table->find(name);
+    return known == table->end() ? 0 : to_seconds(known->second);
+  }
+
+ private:
+  RunHistory history_;
+  std::map<std::pair<std::string, std::string>, std::optional<std::map<std::string, Duration>>> tables_;
+};
+
+/// A plan records the hash of each kernel, so one that a run would build on demand must exist now.
+void build_debian_kernels(const RunOptions& run, const std::vector<const RegisteredCase*>& cases) {
+  std::set<std::string> kernels{run.flavour};
+  for (const RegisteredCase* one : cases) kernels.merge(flavours_of(run, one->spec));
+  for (const std::string& kernel : kernels)
+    if (is_debian_name(kernel)) ensure_kernel_built(run.repository, kernel, SignalStop().stop(), stderr);
+}
+
+void add_cases(NightPlan& plan, const PlanOptions& options) {
+  Known known;
+  // Skip a case that an earlier leg runs on the same kernel and topology.
+  std::set<std::tuple<std::string, std::string, std::string>> taken;
+  for (PlannedLeg& leg : plan.legs) {
+    PlanOptions of_leg = options;
+    of_leg.selection = leg.selection;
+    of_leg.run.flavour = leg.kernel;
+    refuse_invalid_scripts(of_leg);
+    std::vector<const RegisteredCase*> cases;
+    for (const RegisteredCase& one : all_cases()) {
+      const std::string& flavour = flavour_in(one.spec, leg.kernel);
+      // Without nodes it is the same on any topology.
+      const std::string topology = one.spec.nodes == 0 ? "" : leg.topology;
+      if (!is_wanted(of_leg, one) || !taken.emplace(one.full_name(), flavour, topology).second) continue;
+      cases.push_back(&one);
+      leg.cases.push_back({one.full_name(), 0, known.seconds(one.full_name(), flavour, leg.topology)});
+    }
+    build_debian_kernels(of_leg.run, cases);
+    leg.inputs = run_inputs(of_leg.run, cases);
+  }
+}
+
+void deal(NightPlan& plan) {
+  std::vector<double> measured;
+  for (const PlannedLeg& leg : plan.legs)
+    for (const PlannedCase& one : leg.cases)
+      if (one.seconds > 0) measured.push_back(one.seconds);
+  const double unknown = measured.empty() ? kUnknownSeconds : median(measured);
+  std::vector<Duration> lengths;
+  for (PlannedLeg& leg : plan.legs)
+    for (PlannedCase& one : leg.cases) {
+      if (one.seconds <= 0) one.seconds = unknown;
+      lengths.push_back(one.length());
+    }
+  const std::vector<int> shards = balance(lengths, plan.shards);
+  size_t next = 0;
+  for (PlannedLeg& leg : plan.legs)
+    for (PlannedCase& one : leg.cases) one.shard = shards[next++];
+}
+
+int check_plan(const PlanOptions& options) {
+  for (const PlannedLeg& leg : read_plan(options.plan).legs)
+    if (const std::string what = outdated_leg_error(leg, options.run); !what.empty()) {
+      fmt::print("{}: leg {}: {}\n", options.plan, leg.name, what);
+      return 1;
+    }
+  return 0;
+}
+
+}  // namespace
+
+static int run_plan(const PlanOptions& options) {
+  if (!options.plan.empty()) return check_plan(options);
+  refuse_unknown(options.patterns);
+  NightPlan plan{new_run_id(), options.run.seed, options.shards, {}};
+  for (const std::string& text :
+       options.legs.empty() ? std::vector<std::string>{options.run.flavour + ":all"} : options.legs)
+    if (PlannedLeg leg = leg_from(text); std::none_of(
+            plan.legs.begin(), plan.legs.end(), [&](const PlannedLeg& one) { return one.name == leg.name; }))
+      plan.legs.push_back(std::move(leg));
+  add_cases(plan, options);
+  deal(plan);
+  std::vector<double> load(static_cast<size_t>(plan.shards));
+  std::vector<int> cases(load.size());
+  for (const PlannedLeg& leg : plan.legs)
+    for (const PlannedCase& one : leg.cases) {
+      load[static_cast<size_t>(one.shard)] += one.seconds;
+      ++cases[static_cast<size_t>(one.shard)];
+    }
+  const std::string text = json_text(plan_json(plan), 1) + "\n";
+  if (options.out.empty())
+    fmt::print("{}", text);
+  else
+    write_output(options.out, text);
+  for (size_t i = 0; i < load.size(); ++i)
+    fmt::print(stderr, "shard {}: {} cases, {:.0f} s\n", i, cases[i], load[i]);
+  return std::all_of(cases.begin(), cases.end(), [](int n) { return n == 0; }) ? 4 : 0;
+}
+
+int plan_command(Args& args) {
+  PlanOptions options;
+  args.add("PATTERN", options.patterns, "Names, * and ? allowed; default: the selection of each leg");
+  args.add("--leg", options.legs,
+           "KERNEL:SELECTION, one run of the night; may be repeated; default: stock:all")
+      .repeatable();
+  args.add("--shards", options.shards, "Hosts that share the night").from(1, 1000).shows_default();
+  args.add("--seed", options.run.seed, "Seed of all runs of the night; default: from the clock");
+  args.add("--out", options.out, "File to write; default: standard output");
+  args.add(
+          "--check", options.plan,
+          "Make none, but say whether this one still holds: exit 0, or 1 when kernels, image or cases are others by now, and its night cannot go on")
+      .existing_file();
+  args.footer(
+      "A plan names every case with its shard, so that all hosts go by one partition, a shard that starts\n"
+      "anew has what it had, and `o2lab merge --plan` knows what is lost. The longest cases are dealt first,\n"
+      "each to the shard with the least so far; a duration is the median of the last five on the same kernel\n"
+      "and topology in the history. A case that an earlier leg runs on the same kernel and topology is left\n"
+      "out of a later one.\n"
+      "\n"
+      "  o2lab plan --leg stock:all --leg debug:all --leg stock:nightly --shards 3 --out night.json\n"
+      "  GTEST_TOTAL_SHARDS=3 GTEST_SHARD_INDEX=0 o2lab run --plan night.json --leg stock-all\n"
+      "  o2lab merge --plan night.json shard-*/*/latest\n"
+      "\n"
+      "lab/nightly/ does this on one host and on a fleet.");
+  if (!args.parse()) return 0;
+  load_cases();
+  expand_suites(options.patterns);
+  settle(options.run, args.line());
+  return run_plan(options);
+}
+
+}  // namespace o2lab
