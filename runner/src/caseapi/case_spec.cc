@@ -7,6 +7,7 @@
 #include "caseapi/case_stacks.h"
 #include "cluster/kernel_name.h"
 #include "cluster/stack.h"
+#include "stack/topology_file.h"
 
 namespace o2lab {
 

@@ -268,3 +268,4 @@ class Lab {
 // What the cases of several families use.
 #include "caseapi/steps.h"    // IWYU pragma: export
 #include "caseapi/windows.h"  // IWYU pragma: export
+#include "stack/topology_file.h"

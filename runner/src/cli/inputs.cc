@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "stack/topology_file.h"
+
 namespace o2lab {
 
 std::set<std::string> flavours_of(const RunOptions& run_options, const CaseSpec& spec) {

@@ -13,6 +13,7 @@
 #include "cluster/kernel_name.h"
 #include "kernel/node_builds.h"
 #include "run/kernel_choice.h"
+#include "stack/topology_file.h"
 #include "worker/preflight.h"
 
 namespace o2lab {

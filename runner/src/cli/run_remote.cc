@@ -31,6 +31,7 @@
 #include "disk/nbdkit_disk_path.h"
 #include "run/ask.h"
 #include "run/kernel_choice.h"
+#include "stack/topology_file.h"
 #include "vm/clock_library.h"
 #include "worker/case_bundle.h"
 #include "worker/host_info.h"

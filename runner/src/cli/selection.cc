@@ -15,6 +15,7 @@
 #include "cluster/stack.h"
 #include "run/kernel_choice.h"
 #include "script/script_case.h"
+#include "stack/topology_file.h"
 #include "vm/accel.h"
 #include "vm/node_clock.h"
 

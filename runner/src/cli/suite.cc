@@ -8,6 +8,7 @@
 #include "cli/other_host.h"
 #include "cluster/builds.h"
 #include "script/suite_case.h"
+#include "stack/topology_file.h"
 #include "worker/remote_command.h"
 
 namespace o2lab {

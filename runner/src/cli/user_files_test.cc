@@ -18,6 +18,7 @@
 #include "cli/schedule_file.h"
 #include "cluster/topology.h"
 #include "script/script_case.h"
+#include "stack/topology_file.h"
 #include "suite/suite_image.h"
 #include "suite/suite_report.h"
 

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/temporary_dir.h"
 #include "cluster/stack.h"
+#include "stack/topology_file.h"
 
 namespace o2lab {
 namespace dlm_stack_test {

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/lab_clock.h"
 #include "cluster/line_probe_files.h"
-#include "cluster/o2cb_script.h"
+#include "cluster/topology.h"
 #include "console/trace_line.h"
 #include "vm/tsc.h"
 
@@ -75,7 +75,7 @@ NodeSpec spec_of(const NodePlan& plan) {
   // seconds, so that QEMU can be stopped with all of the memory.
   spec.cmdline = fmt::format(
       "console=ttyS0 loglevel=5 o2lab.loglevel=7 panic=3 unknown_nmi_panic random.trust_cpu=on root=/dev/vda rootfstype=erofs ro init=/sbin/o2lab-init o2lab.node={} o2lab.name={} o2lab.ip={}/24 {}",
-      plan.number, name, o2cb_script::address(plan.number), kQuickBoot);
+      plan.number, name, node_address(plan.number), kQuickBoot);
   if (plan.accel == Accel::tcg)
     spec.cmdline += fmt::format("{} possible_cpus={}{}", kQuickTcg, plan.vcpus, known_clock(1));
   // The guest derives all its time from this counter, so it runs faster by this rate.

@@ -41,7 +41,7 @@ constexpr const char* kHeader =
 }  // namespace
 
 std::string address(int node) {
-  return fmt::format("10.77.0.{}", node);
+  return node_address(node);
 }
 
 std::string cluster_dir(const Topology& topology) {

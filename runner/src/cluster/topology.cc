@@ -3,103 +3,10 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <optional>
 
-#include "base/error.h"
-#include "base/paths.h"
 #include "base/toml_reader.h"
-#include "base/user_text.h"
-#include "cluster/stack.h"
 
 namespace o2lab {
-namespace {
-
-std::vector<TomlSection> sections() {
-  return {
-      {"cluster", {"name", "nodes", "stack", "fence_method"}},
-      {"node", {"memory", "vcpus", "image", "kernels", "host_power", "watchdog"}},
-      {"disk", {"size", "volumes", "slots", "format", "file_system"}},
-      {"heartbeat", {"dead_threshold"}},
-      {"o2net", {"idle_timeout", "keepalive_delay", "reconnect_delay"}},
-      {"dlm", {"token", "protocol"}},
-  };
-}
-
-void read_strings(const TomlReader& in, Topology& out) {
-  if (const auto name = in.string("cluster.name")) {
-    const bool plain = std::all_of(name->begin(), name->end(), [](char c) {
-      return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    });
-    if (!plain || name->empty() || name->size() > 16)
-      in.refuse("cluster.name",
-                "\"{}\" is not 1 to 16 letters and digits, which is all the disk format holds", *name);
-    out.cluster = *name;
-  }
-  if (const auto method = in.string("cluster.fence_method")) {
-    if (*method != "reset" && *method != "panic")
-      in.refuse("cluster.fence_method", "\"{}\" is no fence method; use \"reset\" or \"panic\"", *method);
-    out.fence_method = *method == "panic" ? FenceMethod::panic : FenceMethod::reset;
-  }
-  if (const auto image = in.string("node.image")) {
-    const bool plain = std::all_of(image->begin(), image->end(), [](char c) {
-      return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '-';
-    });
-    if (!plain || image->empty())
-      in.refuse("node.image", "\"{}\" is no flavour of images/build.sh, say \"default\" or \"stack\"",
-                *image);
-    out.image = *image;
-  }
-}
-
-void read_stack(const TomlReader& in, Topology& out) {
-  out.stack = in.string("cluster.stack").value_or(out.stack);
-  if (const std::string wrong = stack_error(out.stack, "ocfs2"); !wrong.empty())
-    in.refuse("cluster.stack", "{}", wrong);
-  out.file_system = in.string("disk.file_system").value_or(out.file_system);
-  if (const std::string wrong = stack_error(out.stack, out.file_system); !wrong.empty())
-    in.refuse("disk.file_system", "{}", wrong);
-  in.duration("dlm.token", out.token, 1s, 120s);
-  out.dlm_protocol = in.string("dlm.protocol").value_or(out.dlm_protocol);
-  if (out.dlm_protocol != "tcp" && out.dlm_protocol != "sctp")
-    in.refuse("dlm.protocol", "\"{}\" is no protocol of the DLM; use \"tcp\" or \"sctp\"", out.dlm_protocol);
-}
-
-bool is_kernel_name(const std::string& name) {
-  const auto plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.';
-  };
-  return std::count(name.begin(), name.end(), '@') <= 1 && !name.ends_with('@') &&
-         std::all_of(name.begin(), name.end(), [&](char c) { return plain(c) || c == '@'; });
-}
-
-void read_kernels(const TomlReader& in, Topology& out) {
-  in.strings("node.kernels", out.kernels);
-  if (out.kernels.size() > static_cast<size_t>(out.nodes))
-    in.refuse("node.kernels", "{} kernels for {} nodes", out.kernels.size(), out.nodes);
-  for (const std::string& name : out.kernels)
-    if (!is_kernel_name(name))
-      in.refuse("node.kernels",
-                "\"{}\" is no kernel: use FLAVOUR, FLAVOUR@PART, @PART or \"\" for that of the run", name);
-}
-
-/// Checks that involve two keys.
-void check_together(const TomlReader& in, const Topology& out) {
-  if (out.keepalive_delay >= out.idle_timeout)
-    in.refuse("o2net.keepalive_delay",
-              "\"{}\" is not below o2net.idle_timeout (\"{}\"), which the kernel refuses",
-              spell(out.keepalive_delay), spell(out.idle_timeout));
-  if (out.slots < out.nodes)
-    in.refuse("disk.slots", "{} slots cannot hold {} nodes; use at least {}", out.slots, out.nodes,
-              out.nodes);
-  // OCFS2_MIN_JOURNAL_SIZE is 4 MiB per slot; the other 32 MiB are for the allocators and some data.
-  const uint64_t least = (32ULL << 20) + static_cast<uint64_t>(out.slots) * (4ULL << 20);
-  if (out.disk_size < least)
-    in.refuse("disk.size",
-              "\"{}\" cannot hold the journals of {} slots; use at least \"{} MiB\" or fewer slots",
-              spell_size(out.disk_size), out.slots, least >> 20);
-}
-
-}  // namespace
 
 const char* name_of(FenceMethod method) {
   return method == FenceMethod::panic ? "panic" : "reset";
@@ -128,77 +35,8 @@ Duration timer_slack(Duration timeout, unsigned hz) {
   return tick * ((int64_t{1} << (3 * level)) + 1);
 }
 
-Topology parse_topology(std::string_view text, const fs::path& shown) {
-  const TomlReader in(text, shown, sections(), "lab/three-node.toml");
-  in.refuse_unknown();
-  Topology out;
-  read_stack(in, out);
-  in.require("cluster.nodes");
-  // All time limits of the cases are computed from these, so the file must set each of them.
-  if (stack_of(out).o2cb)
-    for (const char* path :
-         {"heartbeat.dead_threshold", "o2net.idle_timeout", "o2net.keepalive_delay", "o2net.reconnect_delay"})
-      in.require(path);
-
-  out.name = shown.stem().native();
-  out.file = shown;
-  read_strings(in, out);
-  in.integer("cluster.nodes", out.nodes, 1, 16);
-  read_kernels(in, out);
-  in.size("node.memory", out.memory, 64ULL << 20, 64ULL << 30);
-  in.integer("node.vcpus", out.vcpus, 1, 16);
-  in.boolean("node.host_power", out.host_power);
-  in.boolean("node.watchdog", out.watchdog);
-  in.size("disk.size", out.disk_size, 64ULL << 20, 1ULL << 40);
-  in.integer("disk.volumes", out.volumes, 1, 4);
-  out.slots = std::max(out.slots, out.nodes);
-  in.integer("disk.slots", out.slots, 1, 255);
-  if (const auto format = in.string("disk.format")) {
-    if (const std::string wrong = format_error(*format); !wrong.empty())
-      in.refuse("disk.format", "\"{}\": {}", *format, wrong);
-    out.format = *format;
-  }
-  in.integer("heartbeat.dead_threshold", out.dead_threshold, 3, 254, " (samples of 2 s); use at least 4");
-  in.duration("o2net.idle_timeout", out.idle_timeout, 500ms, 600s);
-  in.duration("o2net.keepalive_delay", out.keepalive_delay, 50ms, 600s);
-  in.duration("o2net.reconnect_delay", out.reconnect_delay, 50ms, 600s);
-  check_together(in, out);
-  return out;
-}
-
-Topology load_topology(const fs::path& file) {
-  std::error_code error;
-  if (!fs::is_regular_file(file, error))
-    fail(ErrorKind::input, "{}: no such topology file{}", file.native(),
-         error ? fmt::format(" ({})", error.message()) : "");
-  return parse_topology(read_text(file), file);
-}
-
-std::vector<std::string> topology_names(const fs::path& lab_dir) {
-  std::vector<std::string> names;
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(lab_dir, error))
-    if (entry.path().extension() == ".toml" &&
-        unix_text(read_file_or_empty(entry.path())).find("[cluster]") != std::string::npos)
-      names.push_back(entry.path().stem().native());
-  std::sort(names.begin(), names.end());
-  return names;
-}
-
-bool has_topology(const std::string& name) {
-  std::error_code error;
-  return fs::exists(repository_root() / "lab" / (name + ".toml"), error);
-}
-
-Topology find_topology(const std::string& name_or_path) {
-  if (name_or_path.find('/') != std::string::npos || name_or_path.ends_with(".toml"))
-    return load_topology(name_or_path);
-  const fs::path lab = repository_root() / "lab";
-  const auto names = topology_names(lab);
-  if (std::find(names.begin(), names.end(), name_or_path) == names.end())
-    fail(ErrorKind::input, "topology \"{}\": there is no such file in {}; there are {}, or give a path",
-         name_or_path, lab.native(), fmt::join(names, ", "));
-  return load_topology(lab / (name_or_path + ".toml"));
+std::string node_address(int node) {
+  return fmt::format("10.77.0.{}", node);
 }
 
 void to_json(nlohmann::json& out, const Topology& t) {

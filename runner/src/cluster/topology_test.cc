@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/refusal_for_test.h"
+#include "stack/topology_file.h"
 
 namespace o2lab {
 namespace topology_test {

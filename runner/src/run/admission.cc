@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "caseapi/servers.h"
+#include "stack/topology_file.h"
 #include "worker/host_info.h"
 
 namespace o2lab {

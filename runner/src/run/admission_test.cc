@@ -5,6 +5,8 @@
 
 #include <thread>
 
+#include "stack/topology_file.h"
+
 namespace o2lab {
 namespace admission_test {
 

@@ -17,6 +17,7 @@
 #include "caseapi/case_stacks.h"
 #include "script/script_header.h"
 #include "script/script_run.h"
+#include "stack/topology_file.h"
 #include "worker/lab_control.h"
 #include "worker/lab_record.h"
 

@@ -16,6 +16,7 @@
 #include "cluster/stack.h"
 #include "cluster/topology.h"
 #include "script/script_failure.h"
+#include "stack/topology_file.h"
 
 namespace o2lab {
 

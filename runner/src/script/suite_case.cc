@@ -13,6 +13,7 @@
 #include "base/valid_text.h"
 #include "script/script_case.h"
 #include "script/suite_nodes.h"
+#include "stack/topology_file.h"
 #include "suite/suite_report.h"
 #include "worker/lab_record.h"
 #include "worker/node_exec.h"

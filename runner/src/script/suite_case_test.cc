@@ -7,6 +7,7 @@
 #include "base/refusal_for_test.h"
 #include "base/temporary_dir.h"
 #include "script/suite_nodes.h"
+#include "stack/topology_file.h"
 #include "suite/suite_image.h"
 
 namespace o2lab {

@@ -20,6 +20,7 @@
 #include "report/json.h"
 #include "run/ask.h"
 #include "run/kernel_choice.h"
+#include "stack/topology_file.h"
 
 namespace o2lab {
 

@@ -26,6 +26,7 @@
 #include "run/activity_line.h"
 #include "run/ask.h"
 #include "run/kernel_choice.h"
+#include "stack/topology_file.h"
 #include "worker/manual_lab.h"
 #include "worker/node_exec.h"
 #include "worker/remote_command.h"

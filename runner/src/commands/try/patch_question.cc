@@ -13,6 +13,7 @@
 #include "run/admission.h"
 #include "run/first_lines.h"
 #include "run/labs.h"
+#include "stack/topology_file.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
