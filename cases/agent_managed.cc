@@ -2,8 +2,8 @@
 // The resource agent ocf:o2lab:o2member, run by Pacemaker itself.
 #include <gtest/gtest.h>
 
-#include "cluster/o2cb_script.h"
 #include "pacemaker_case.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace agent_managed_cases {

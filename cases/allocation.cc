@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace allocation_cases {

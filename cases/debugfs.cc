@@ -7,7 +7,7 @@
 #include <sstream>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace debugfs_cases {

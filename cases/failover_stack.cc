@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
-#include "cluster/o2cb_script.h"
 #include "judge/fence_order_audit.h"
 #include "pacemaker_case.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace failover_stack_cases {

@@ -2,7 +2,7 @@
 // `o2member watch` as a systemd service, with the unit file and fstab line of images/agent.
 #include <gtest/gtest.h>
 
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 #include "watch_case.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace heartbeat_global_cases {

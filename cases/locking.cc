@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
-#include "cluster/operation_log.h"
+#include "workload/operation_log.h"
 
 namespace o2lab {
 namespace locking_cases {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace maps_cases {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
-#include "cluster/operation_log.h"
+#include "stack/o2cb_script.h"
+#include "workload/operation_log.h"
 
 namespace o2lab {
 namespace mixed_cases {

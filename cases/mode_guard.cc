@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
 #include "mode_guard_case.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace mode_guard_cases {

@@ -2,9 +2,9 @@
 // mount(8) and umount(8) of a volume that Pacemaker manages (o2member(8) in images/agent, MOUNTING BY HAND).
 #include <gtest/gtest.h>
 
-#include "cluster/o2cb_script.h"
 #include "judge/fence_order_audit.h"
 #include "pacemaker_case.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace mount_stack_cases {

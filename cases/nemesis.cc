@@ -5,9 +5,9 @@
 #include <map>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
-#include "cluster/operation_log.h"
 #include "power_case.h"
+#include "stack/o2cb_script.h"
+#include "workload/operation_log.h"
 
 namespace o2lab {
 namespace nemesis_cases {

@@ -2,8 +2,8 @@
 // Pacemaker on the nodes of a case.
 #pragma once
 
-#include "cluster/pacemaker.h"
 #include "failover_case.h"
+#include "stack/pacemaker.h"
 
 namespace o2lab {
 

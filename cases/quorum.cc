@@ -2,8 +2,8 @@
 // Quorum decisions with disk heartbeat, row by row of the table of o2quo_make_decision()
 // (fs/ocfs2/cluster/quorum.c). Simple splits are in fencing.cc.
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
 #include "quorum_row.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace quorum_cases {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 

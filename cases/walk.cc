@@ -6,7 +6,7 @@
 #include <map>
 
 #include "caseapi/lab.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 namespace walk_cases {

@@ -2,8 +2,8 @@
 // `o2member watch` on the nodes of a case.
 #pragma once
 
-#include "cluster/member_watch.h"
 #include "failover_case.h"
+#include "stack/member_watch.h"
 
 namespace o2lab {
 

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
-#include "cluster/operation_log.h"
 #include "power_case.h"
+#include "workload/operation_log.h"
 
 namespace o2lab {
 namespace workload_cases {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cluster/kernel_name.h"
+#include "kernel/kernel_name.h"
 
 namespace o2lab {
 

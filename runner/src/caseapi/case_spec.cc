@@ -5,8 +5,8 @@
 #include <mutex>
 
 #include "caseapi/case_stacks.h"
-#include "cluster/kernel_name.h"
-#include "cluster/stack.h"
+#include "kernel/kernel_name.h"
+#include "stack/stack.h"
 #include "stack/topology_file.h"
 
 namespace o2lab {

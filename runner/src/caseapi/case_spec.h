@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "cluster/ready.h"
 #include "cluster/topology.h"
 #include "judge/result.h"
+#include "stack/ready.h"
 
 namespace o2lab {
 

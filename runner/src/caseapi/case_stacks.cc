@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/pattern.h"
-#include "cluster/stack.h"
+#include "stack/stack.h"
 #include "stack/topology_file.h"
 
 namespace o2lab {

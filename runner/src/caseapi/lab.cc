@@ -4,9 +4,9 @@
 #include <algorithm>
 
 #include "base/pass_time.h"
-#include "cluster/o2cb_script.h"
 #include "disk/disk_log.h"
 #include "judge/disk_record.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 

@@ -11,18 +11,18 @@
 #include "base/wait.h"
 #include "caseapi/case_spec.h"
 #include "cluster/cluster.h"
-#include "cluster/config_calls.h"
 #include "cluster/heartbeat_block.h"
-#include "cluster/o2cb.h"
-#include "cluster/probe.h"
-#include "cluster/stack.h"
-#include "cluster/user_region.h"
-#include "cluster/workload.h"
 #include "fault/disk_fault.h"
 #include "fault/link_faults.h"
 #include "judge/case_record.h"
 #include "judge/fence_oracle.h"
 #include "judge/heartbeat_record.h"
+#include "stack/config_calls.h"
+#include "stack/o2cb.h"
+#include "stack/probe.h"
+#include "stack/stack.h"
+#include "stack/user_region.h"
+#include "workload/workload.h"
 
 namespace o2lab {
 
@@ -236,7 +236,7 @@ class Lab {
   Duration usual_pause() const;
 
   /// Starts threads on these nodes that write to a volume in several ways. The host records every operation
-  /// (cluster/operation_log.h). They run until stop() or until the object is destroyed.
+  /// (workload/operation_log.h). They run until stop() or until the object is destroyed.
   std::unique_ptr<History> history(const NodeSet& nodes, const HistoryPlan& plan);
   /// Fails the case for each violation in the operations that `history` recorded and in what `readers` read
   /// now.

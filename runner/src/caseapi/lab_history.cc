@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "caseapi/lab.h"
-#include "cluster/operation_log.h"
+#include "workload/operation_log.h"
 
 namespace o2lab {
 

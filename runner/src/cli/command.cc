@@ -10,7 +10,7 @@
 #include "caseapi/case_library.h"
 #include "cli/other_host.h"
 #include "cli/resume.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 #include "run/ask.h"
 #include "script/script_case.h"
 

@@ -10,8 +10,8 @@
 #include "base/process.h"
 #include "base/valid_text.h"
 #include "cli/command.h"
-#include "cluster/builds.h"
 #include "disk/nbdkit_disk_path.h"
+#include "kernel/builds.h"
 #include "vm/accel.h"
 
 namespace o2lab {

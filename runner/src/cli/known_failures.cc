@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/error.h"
-#include "cluster/kernel_name.h"
+#include "kernel/kernel_name.h"
 
 namespace o2lab {
 

@@ -4,7 +4,7 @@
 
 #include "bugs/expected_failures.h"
 #include "cli/run.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "cli/other_host.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 #include "script/suite_case.h"
 #include "stack/topology_file.h"
 #include "worker/remote_command.h"

@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "caseapi/case_spec.h"
-#include "cluster/kernel_name.h"
+#include "kernel/kernel_name.h"
 
 namespace o2lab {
 

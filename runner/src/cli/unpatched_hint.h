@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "bugs/bug.h"
-#include "cluster/builds.h"
 #include "judge/result.h"
+#include "kernel/builds.h"
 #include "worker/run_options.h"
 
 namespace o2lab {

@@ -8,7 +8,7 @@
 
 #include "base/temporary_dir.h"
 #include "base/wait.h"
-#include "cluster/checkpoint_key.h"
+#include "stack/checkpoint_key.h"
 
 namespace o2lab {
 namespace checkpoint_test {

@@ -10,9 +10,9 @@
 #include "base/clock.h"
 #include "base/fd.h"
 #include "cluster/cluster.h"
-#include "cluster/o2cb.h"
-#include "cluster/workload.h"
 #include "judge/audit_result.h"
+#include "stack/o2cb.h"
+#include "workload/workload.h"
 
 namespace o2lab {
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-#include "cluster/o2cb.h"
+#include "stack/o2cb.h"
 
 namespace o2lab {
 

@@ -6,9 +6,9 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "cluster/stack.h"
 #include "judge/audit.h"
 #include "judge/audit_compare.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

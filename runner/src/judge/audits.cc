@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "cluster/stack.h"
 #include "judge/audit.h"
 #include "judge/dlm_audit.h"
 #include "judge/fence_audit.h"
@@ -15,6 +14,7 @@
 #include "judge/sbd_record.h"
 #include "judge/silence_audit.h"
 #include "judge/timeline.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

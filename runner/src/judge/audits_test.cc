@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "base/temporary_dir.h"
-#include "cluster/stack.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 namespace audits_test {

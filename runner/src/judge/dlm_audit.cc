@@ -7,10 +7,10 @@
 #include <map>
 #include <set>
 
-#include "cluster/dlm_line.h"
 #include "console/kernel_report.h"
 #include "judge/sbd_record.h"
 #include "judge/unjudged_deaths.h"
+#include "stack/dlm_line.h"
 
 namespace o2lab {
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "cluster/stack.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

@@ -8,7 +8,7 @@
 #include <cmath>
 #include <ctime>
 
-#include "cluster/stack.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

@@ -8,9 +8,9 @@
 #include <map>
 
 #include "base/valid_text.h"
-#include "cluster/dlm_line.h"
 #include "console/guest_clock.h"
 #include "judge/dlm_audit.h"
+#include "stack/dlm_line.h"
 
 namespace o2lab {
 

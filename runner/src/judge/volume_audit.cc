@@ -2,10 +2,10 @@
 // The audits fsck_clean and deleted_files_gone, which read the volumes from the host.
 #include <fmt/ranges.h>
 
-#include "cluster/dlm_line.h"
 #include "judge/audit.h"
 #include "judge/audits.h"
 #include "judge/sbd_record.h"
+#include "stack/dlm_line.h"
 
 namespace o2lab {
 

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/process.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 
 namespace o2lab {
 

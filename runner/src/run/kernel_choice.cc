@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "run/kernel_choice.h"
 
-#include "cluster/kernel_name.h"
+#include "kernel/kernel_name.h"
 #include "kernel/node_builds.h"
 
 namespace o2lab {

@@ -6,7 +6,7 @@
 
 #include "base/fd.h"
 #include "caseapi/case_spec.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 
 namespace o2lab {
 

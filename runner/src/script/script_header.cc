@@ -13,9 +13,9 @@
 #include "base/pattern.h"
 #include "base/trimmed.h"
 #include "caseapi/case_spec.h"
-#include "cluster/stack.h"
 #include "cluster/topology.h"
 #include "script/script_failure.h"
+#include "stack/stack.h"
 #include "stack/topology_file.h"
 
 namespace o2lab {

@@ -4,7 +4,7 @@
 #include "base/archive.h"
 #include "base/error.h"
 #include "base/temporary_dir.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 
 namespace o2lab {
 

@@ -8,7 +8,7 @@
 #include "base/paths.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
-#include "cluster/stack.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/pass_time.h"
 #include "base/paths.h"
 #include "base/valid_text.h"
-#include "cluster/checkpoint_key.h"
-#include "cluster/stack.h"
+#include "stack/checkpoint_key.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

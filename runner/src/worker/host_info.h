@@ -4,8 +4,8 @@
 #include <map>
 #include <string>
 
-#include "cluster/builds.h"
 #include "judge/result.h"
+#include "kernel/builds.h"
 
 namespace o2lab {
 

@@ -7,7 +7,7 @@
 
 #include "base/paths.h"
 #include "caseapi/case_stacks.h"
-#include "cluster/o2cb_script.h"
+#include "stack/o2cb_script.h"
 #include "stack/topology_file.h"
 #include "vm/libvirt_hypervisor.h"
 #include "worker/host_info.h"

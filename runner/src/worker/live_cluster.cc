@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "base/process.h"
-#include "cluster/stack.h"
 #include "judge/death.h"
 #include "report/setup_text.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

@@ -5,8 +5,8 @@
 #include <mutex>
 #include <vector>
 
-#include "cluster/o2cb.h"
 #include "judge/sbd_record.h"
+#include "stack/o2cb.h"
 #include "worker/lab_context.h"
 #include "worker/lab_record.h"
 

@@ -7,8 +7,8 @@
 #include <array>
 
 #include "base/error.h"
-#include "cluster/stack.h"
 #include "judge/audits.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

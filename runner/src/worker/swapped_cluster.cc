@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "cluster/o2cb_script.h"
-#include "cluster/stack.h"
 #include "judge/audit.h"
+#include "stack/o2cb_script.h"
+#include "stack/stack.h"
 
 namespace o2lab {
 

@@ -6,7 +6,7 @@
 
 #include "base/cpu_time.h"
 #include "base/error.h"
-#include "cluster/workload.h"
+#include "workload/workload.h"
 
 namespace o2lab {
 

@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/process.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 
 namespace o2lab {
 

@@ -9,7 +9,7 @@
 #include "base/shell_words.h"
 #include "base/trimmed.h"
 #include "base/valid_text.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 #include "run/admission.h"
 #include "run/first_lines.h"
 #include "run/labs.h"

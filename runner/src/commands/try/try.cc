@@ -13,9 +13,9 @@
 #include "cli/run.h"
 #include "cli/selection.h"
 #include "cli/suite.h"
-#include "cluster/builds.h"
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
+#include "kernel/builds.h"
 #include "run/ask.h"
 #include "run/kernel_choice.h"
 

@@ -11,7 +11,7 @@
 
 #include "base/installed.h"
 #include "base/shell_words.h"
-#include "cluster/builds.h"
+#include "kernel/builds.h"
 #include "run/ask.h"
 
 namespace o2lab {

@@ -1,0 +1,202 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "kernel/builds.h"
+
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdio>
+#include <cstdlib>
+#include <sstream>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/shell_words.h"
+#include "kernel/kernel_name.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr std::array kFlavours{"stock", "lab", "debug", "kasan", "gcov"};
+
+[[noreturn]] void refuse_closed(const fs::path& path) {
+  fail(
+      ErrorKind::environment,
+      "{}: Permission denied: another user built it, in a cache that is closed to you: build in a checkout of your own, or both with one XDG_CACHE_HOME",
+      path.native());
+}
+
+/// A path that this user may not read counts as existing; loading it reports the problem.
+bool is_there(const fs::path& path) {
+  std::error_code error;
+  return fs::exists(path, error) || error == std::errc::permission_denied;
+}
+
+void refuse_unknown(const fs::path& repository, const std::string& flavour) {
+  if (const std::string wrong = flavour_problem(repository, flavour); !wrong.empty())
+    fail(ErrorKind::input, "--kernel {}: {}", flavour, wrong);
+}
+
+/// The Linux versions in kernel-config/versions.
+std::vector<std::string> debian_versions(const fs::path& repository) {
+  std::vector<std::string> out;
+  std::istringstream lines(read_file_or_empty(repository / "kernel-config/versions"));
+  for (std::string line; std::getline(lines, line);) {
+    const std::string version = line.substr(0, line.find(' '));
+    if (!version.empty() && version[0] != '#' && std::ranges::count(out, version) == 0)
+      out.push_back(version);
+  }
+  return out;
+}
+
+std::string debian_name_problem(const fs::path& repository, const std::string& name,
+                                const std::string& base) {
+  if (name != base)
+    return fmt::format("Debian's unpatched kernel has no variants: use {} or stock{}", base,
+                       name.substr(base.size()));
+  const std::vector<std::string> versions = debian_versions(repository);
+  if (std::ranges::count(versions, debian_version_of(name)) > 0) return "";
+  return fmt::format("no such version of Debian's kernel: use debian-{}", fmt::join(versions, ", debian-"));
+}
+
+fs::path readable(const fs::path& file, const std::string& remedy) {
+  if (::access(file.c_str(), R_OK) == 0) return file;
+  if (errno == EACCES) refuse_closed(file);
+  fail(ErrorKind::environment, "{}: cannot be read: {}", file.native(), remedy);
+}
+
+fs::path resolved(const fs::path& link, const std::string& remedy) {
+  std::error_code error;
+  fs::path dir = fs::canonical(link, error);
+  if (error == std::errc::permission_denied) refuse_closed(link);
+  if (error) fail(ErrorKind::environment, "{}: not built: {}", link.native(), remedy);
+  return dir;
+}
+
+nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
+  try {
+    return nlohmann::json::parse(read_file(readable(file, remedy)));
+  } catch (const nlohmann::json::exception& error) {
+    fail(ErrorKind::environment, "{}: {}: {}", file.native(), error.what(), remedy);
+  }
+}
+
+}  // namespace
+
+std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
+  const bool is_path = flavour.find('/') != std::string::npos;
+  // KERNEL_LINK of kernel-config/build.sh gives builds names of their own.
+  if (is_there(repository / "build/kernel" / flavour / "vmlinux")) return "";
+  const std::string base = flavour.substr(0, flavour.find('@'));
+  if (std::find(kFlavours.begin(), kFlavours.end(), base) != kFlavours.end()) return "";
+  if (is_debian_name(base) || base.starts_with("debian-"))
+    return debian_name_problem(repository, flavour, base);
+  if (!is_path && base.find_first_of("0123456789") != (base.starts_with('v') ? 1U : 0U))
+    return fmt::format("no such flavour: use one of {}, or debian for Debian's unpatched kernel",
+                       fmt::join(kFlavours, ", "));
+  const std::string source = "KERNEL_SRC=" + shell_line({base});
+  const char* built = is_path ? "lab" : "stock";
+  return fmt::format(
+      "no such flavour, but a {}: {}{}", is_path ? "source" : "version",
+      is_installed()
+          ? fmt::format("put {} before the command instead", source)
+          : fmt::format("`make kernel KERNEL={0} {1}` builds the flavour {0} from it", built, source),
+      std::ranges::count(debian_versions(repository), base) > 0 ? "; the unpatched kernel is debian-" + base
+                                                                : "");
+}
+
+bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
+  refuse_unknown(repository, flavour);
+  return is_there(repository / "build/kernel" / flavour / "vmlinux");
+}
+
+std::string default_kernel(const fs::path& repository) {
+  if (is_installed()) {
+    // A source of one's own has no ready-made kernel.
+    const char* source = std::getenv("KERNEL_SRC");
+    std::error_code error;
+    return source != nullptr && fs::exists(source, error) ? "lab" : "stock";
+  }
+  const fs::path builds = repository / "build/kernel";
+  return !is_there(builds / "stock") && is_there(builds / "lab") ? "lab" : "stock";
+}
+
+std::string source_of(const KernelBuild& build) {
+  const nlohmann::json source = build.info.value("source", nlohmann::json::object());
+  return source.value(source.value("kind", "") == "debian" ? "base" : "path", "");
+}
+
+bool has_patches(const KernelBuild& build) {
+  return !build.info.value("patches", nlohmann::json::array()).empty();
+}
+
+bool image_is_built(const fs::path& repository, const std::string& flavour) {
+  return is_there(repository / "build/image" / flavour / "image.json");
+}
+
+bool is_since(const KernelBuild& build, const std::string& version) {
+  const auto number = [](const std::string& text) {
+    int major = 0, minor = 0;
+    std::sscanf(text.c_str(), "%d.%d", &major, &minor);
+    return std::pair(major, minor);
+  };
+  const nlohmann::json source = build.info.value("source", nlohmann::json::object());
+  return number(source.value("base", source.value("version", ""))) >= number(version);
+}
+
+std::string lacks_part(const KernelBuild& build, const std::string& part) {
+  using nlohmann::json;
+  if (part.empty()) return {};
+  const json& info = build.info;
+  const auto lists = [&](const char* parts) {
+    const json list = info.value(parts, json::array());
+    return std::find(list.begin(), list.end(), json(part)) != list.end();
+  };
+  if (lists("parts") || lists("found_parts")) return {};
+  const bool bare = info.value("patches", json::array()).empty();
+  const bool own_tree = info.value("source", json::object()).value("kind", "") != "debian";
+  if (bare ? own_tree : info.value("parts", json::array()).empty()) {
+    // Missing in older builds, and for a series without headings.
+    if (!info.contains("found_parts")) return {};
+    return fmt::format("needs part {} of the series, which the source of kernel {} does not have", part,
+                       build.flavour);
+  }
+  return fmt::format("needs part {} of the series; kernel {} was built without {}", part, build.flavour,
+                     bare ? "a patch" : "it");
+}
+
+KernelBuild load_kernel(const fs::path& repository, const std::string& flavour) {
+  refuse_unknown(repository, flavour);
+  return read_kernel(repository / "build/kernel" / flavour, flavour,
+                     fmt::format("run `{}`", command_for_kernel(flavour)));
+}
+
+KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const std::string& remedy) {
+  KernelBuild build;
+  build.flavour = flavour;
+  build.dir = resolved(dir, remedy);
+  build.boot = readable(build.dir / (fs::exists(build.dir / "bzImage") ? "bzImage" : "vmlinux"), remedy);
+  build.modules = readable(build.dir / "modules.erofs", remedy);
+  if (fs::exists(build.dir / "initrd")) build.initrd = readable(build.dir / "initrd", remedy);
+  build.info = load_json(build.dir / "build.json", remedy);
+  build.has_prefixes = fs::exists(build.dir / "prefixes.json");
+  build.least_memory_mib = build.info.value("memory_mib", 0U);
+  build.release = read_file(readable(build.dir / "release", remedy));
+  while (!build.release.empty() && build.release.back() == '\n') build.release.pop_back();
+  return build;
+}
+
+ImageBuild load_image(const fs::path& repository, const std::string& flavour) {
+  const std::string remedy = fmt::format("run `{}`", command_for_image(flavour));
+  ImageBuild build;
+  build.flavour = flavour;
+  build.dir = resolved(repository / "build/image" / flavour, remedy);
+  build.root = readable(build.dir / "root.erofs", remedy);
+  build.info = load_json(build.dir / "image.json", remedy);
+  return build;
+}
+
+}  // namespace o2lab

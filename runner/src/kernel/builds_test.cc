@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "kernel/builds.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "base/temporary_dir.h"
+
+namespace o2lab {
+namespace builds_test {
+
+using nlohmann::json;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+KernelBuild build(const char* kind, const json& patches, const json& parts = json::array()) {
+  KernelBuild out;
+  out.flavour = "mine";
+  out.info = {{"source", {{"kind", kind}}}, {"patches", patches}, {"parts", parts}};
+  return out;
+}
+
+TEST(Builds, AKernelWithoutThePartOfACaseSaysSo) {
+  const json patch = {{{"name", "0001-x.patch"}}};
+  EXPECT_THAT(lacks_part(build("debian", json::array()), "10"),
+              HasSubstr("needs part 10 of the series; kernel mine was built without a patch"));
+  EXPECT_THAT(lacks_part(build("debian", patch, {"00", "01"}), "10"), HasSubstr("was built without it"));
+  EXPECT_THAT(lacks_part(build("tree", patch, {"00", "01"}), "10"), HasSubstr("was built without it"));
+}
+
+TEST(Builds, AKernelThatHasThePartOrMayHaveItRunsTheCase) {
+  const json patch = {{{"name", "0001-x.patch"}}};
+  EXPECT_THAT(lacks_part(build("debian", patch, {"00", "10"}), "10"), IsEmpty());
+  EXPECT_THAT(lacks_part(build("debian", json::array()), ""), IsEmpty()) << "the case asks for none";
+  EXPECT_THAT(lacks_part(build("tree", json::array()), "10"), IsEmpty()) << "it may be in the tree";
+  EXPECT_THAT(lacks_part(build("debian", patch), "10"), IsEmpty()) << "a series without headings";
+  KernelBuild merged = build("tree", json::array());
+  merged.info["found_parts"] = {"00", "10"};
+  EXPECT_THAT(lacks_part(merged, "10"), IsEmpty()) << "a tree that has the series in it";
+  KernelBuild old;
+  old.info = json::object();
+  EXPECT_THAT(lacks_part(old, "10"), IsEmpty()) << "an older build";
+}
+
+TEST(Builds, ATreeOfOnesOwnTellsThatItHasNotThePart) {
+  for (const json& patches : {json::array(), json{{{"name", "0001-x.patch"}}}}) {
+    KernelBuild plain = build("tree", patches);
+    plain.info["found_parts"] = json::array();
+    EXPECT_EQ(lacks_part(plain, "10"),
+              "needs part 10 of the series, which the source of kernel mine does not have");
+    EXPECT_THAT(lacks_part(plain, ""), IsEmpty());
+  }
+}
+
+TEST(Builds, OneThatAnotherUserKeepsToThemselvesSaysSo) {
+  if (::geteuid() != 0) GTEST_SKIP() << "only root can become another user";
+  const TemporaryDir dir(testing::TempDir());
+  const fs::path closed = dir.path() / "closed";
+  fs::create_directories(closed / "kernel");
+  write_file(closed / "kernel/vmlinux", "x");
+  fs::create_directories(dir.path() / "build/kernel");
+  fs::create_directory_symlink(closed / "kernel", dir.path() / "build/kernel/stock");
+  fs::permissions(dir.path(), fs::perms(0755));
+  fs::permissions(closed, fs::perms::owner_all);
+  std::string said;
+  ASSERT_EQ(::seteuid(65534), 0);
+  try {
+    load_kernel(dir.path(), default_kernel(dir.path()));
+  } catch (const std::exception& error) {
+    said = error.what();
+  }
+  ASSERT_EQ(::seteuid(0), 0);
+  EXPECT_THAT(
+      said,
+      HasSubstr("kernel/stock: Permission denied: another user built it, in a cache that is closed to you"));
+}
+
+}  // namespace builds_test
+}  // namespace o2lab

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stack/checkpoint_key.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <fstream>
+
+#include "base/error.h"
+#include "base/paths.h"
+#include "base/sha256.h"
+#include "base/valid_text.h"
+#include "cluster/suite_disk.h"
+#include "stack/stack.h"
+#include "vm/domain_xml.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Version of the files of a checkpoint.
+constexpr int kFormat = 4;
+constexpr size_t kDigits = 16;
+
+/// The machine without what differs between runs: paths of files and sockets, port numbers.
+std::string machine(ClusterPlan plan) {
+  plan.runtime_dir = "/runtime";
+  // A checkpoint can be restored with any clock, unless it was saved with a clock rate of its own.
+  plan.clock = {plan.clock.rate == 1 ? "" : "/clock", "/clock-library", plan.clock.rate};
+  NodeSpec spec = spec_of(node_plan(plan, 1));
+  spec.name = "node1";
+  spec.kernel = "/kernel";
+  if (!spec.initrd.empty()) spec.initrd = "/initrd";
+  spec.root_image = "/root-image";
+  spec.modules_image = "/modules";
+  spec.ssh_port = 1;
+  spec.cluster_socket = "/switch";
+  for (int volume = 0; volume < plan.volumes; ++volume)
+    spec.disks.push_back({Disk::Kind::nbd, "/disk", fmt::format("shared{}", volume)});
+  // Its content may differ: all have the same size, and a node reads it only when a case begins.
+  if (suite_disk(plan.topology)) spec.disks.push_back({Disk::Kind::raw_file, "/suite", "suite"});
+  return domain_xml(spec);
+}
+
+/// Under KVM a node sees the CPU of its host, and a running kernel keeps using the features that it found at
+/// boot. The same host may have another CPU tomorrow: a cloud machine that was moved, a microcode update that
+/// removes TSX.
+std::string host_cpu() {
+  std::ifstream in("/proc/cpuinfo");
+  std::string out;
+  for (std::string line; std::getline(in, line) && !line.empty();)
+    for (const char* key : {"vendor_id", "cpu family", "model", "stepping", "flags"})
+      if (line.starts_with(key)) out += line + '\n';
+  return sha256_of(out);
+}
+
+}  // namespace
+
+nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std::string& hypervisor) {
+  const std::string kernel = plan.kernel->info.value("hash", "");
+  const std::string image = plan.image->info.value("hash", "");
+  if (kernel.empty() || image.empty()) return nullptr;
+  nlohmann::json steps = nlohmann::json::array();
+  for (const StackStep& step : steps_until(plan, ready)) steps.push_back(step.scripts);
+  nlohmann::json out = {{"format", kFormat},
+                        {"hypervisor", hypervisor},
+                        {"flavour", plan.kernel->flavour},
+                        {"kernel", kernel},
+                        {"image", image},
+                        {"nodes", plan.nodes},
+                        {"volumes", plan.volumes},
+                        {"disk_size", plan.topology.disk_size},
+                        {"machine", machine(plan)},
+                        {"steps", sha256_of(json_text(steps))}};
+  if (plan.accel == Accel::kvm) out["cpu"] = host_cpu();
+  for (const auto& [node, build] : plan.kernels) {
+    const std::string own = build->info.value("hash", "");
+    if (own.empty()) return nullptr;
+    out["kernels"][std::to_string(node)] = own;
+  }
+  return out;
+}
+
+fs::path checkpoint_dir() {
+  std::array<char, 65> host{};  // HOST_NAME_MAX
+  if (::gethostname(host.data(), host.size() - 1) != 0) fail_errno("gethostname");
+  return cache_dir() / "checkpoints" / host.data();
+}
+
+std::string checkpoint_key(const nlohmann::json& inputs) {
+  return sha256_of(json_text(inputs)).substr(0, kDigits);
+}
+
+}  // namespace o2lab

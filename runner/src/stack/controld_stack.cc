@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The stack dlm under Pacemaker, as distributions document it: a clone of ocf:pacemaker:controld starts
+// dlm_controld, which asks Pacemaker for its fences, and a clone of ocf:heartbeat:Filesystem mounts each
+// volume.
+#include "stack/dlm_stack.h"
+#include "stack/o2cb_script.h"
+#include "stack/pacemaker.h"
+
+namespace o2lab {
+
+namespace {
+
+stack_config::Clone interleaved(const std::string& id, const std::string& provider, const std::string& type) {
+  constexpr Duration kLimit = Corosync::kCommand;
+  return {
+      .id = id,
+      .provider = provider,
+      .type = type,
+      .meta = {{"interleave", "true"}},
+      .operations = {
+          {"start", 0s, kLimit}, {"stop", 0s, kLimit}, {"monitor", 0s, kLimit}, {"monitor", 60s, kLimit}}};
+}
+
+/// In one change, or a volume could be started before its constraints are there.
+std::string add_volumes(const ClusterPlan& plan) {
+  std::string resources, constraints;
+  for (int volume = 0; volume < plan.volumes; ++volume) {
+    const std::string id = fmt::format("volume{}", volume);
+    stack_config::Clone clone = interleaved(id, "heartbeat", "Filesystem");
+    clone.parameters = {{"device", o2cb_script::device(volume)},
+                        {"directory", o2cb_script::mount_point(volume)},
+                        {"fstype", plan.topology.file_system},
+                        {"options", "acl"}};
+    resources += xml_of(clone);
+    constraints += fmt::format(
+        R"(<rsc_order id="{0}-after-dlm" first="dlm-clone" then="{0}-clone"/>
+<rsc_colocation id="{0}-with-dlm" rsc="{0}-clone" with-rsc="dlm-clone" score="INFINITY"/>)",
+        id);
+  }
+  return stack_config::into(
+             "/run/volumes.xml",
+             fmt::format(
+                 "<configuration><resources>{}</resources><constraints>{}</constraints></configuration>",
+                 resources, constraints)) +
+         "cibadmin --modify --allow-create --scope configuration --xml-file /run/volumes.xml";
+}
+
+void wait_resource(const StackParts& parts, const std::string& resource) {
+  Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(resource);
+}
+
+/// The dlm_stonith of Debian 13 loads the library of Pacemaker 2 by name, and without it nobody is recovered.
+/// That of Pacemaker 3 has the same two functions.
+constexpr const char* kMendDlmStonith =
+    "cd /usr/lib/x86_64-linux-gnu\n"
+    "[ -e libstonithd.so.26 ] || ln -s libstonithd.so.56 libstonithd.so.26\n"
+    "cd /\n";
+
+std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
+  const std::vector<StackStep> of_dlm = dlm_stack().steps(plan);
+  std::vector<StackStep> steps{
+      of_dlm.front(),
+      {.name = "start Pacemaker",
+       .scripts = on_nodes(
+           1, plan.nodes,
+           stack_config::pacemaker_files(stack_config::power_switch(plan.nodes)) + "mkdir -p /etc/dlm\n" +
+               fmt::format("echo protocol={} >/etc/dlm/dlm.conf\n", plan.topology.dlm_protocol) +
+               kMendDlmStonith + stack_config::kStartPacemaker),
+       .after_every_boot = true,
+       .limit = Corosync::kCommand,
+       .settle =
+           [](const StackParts& parts, const std::vector<Node*>&) {
+             Pacemaker::running_on(parts.cluster, parts.hub)
+                 .wait_online(numbers_of(parts.cluster.running_nodes()), Pacemaker::kFormed);
+           }},
+      // dlm_controld asks for a reboot, and Pacemaker joins only requests of one kind. The node stays off all
+      // the same, until the case restarts it.
+      {.name = "the clone of controld",
+       .scripts = on_nodes(
+           1, 1,
+           "set -e\ncrm_attribute --name no-quorum-policy --update freeze\n"
+           "crm_attribute --name stonith-action --update reboot\n"
+           "crm_resource --resource power --set-parameter pcmk_reboot_action --parameter-value off\n" +
+               stack_config::add_resource(xml_of(interleaved("dlm", "pacemaker", "controld")))),
+       .limit = Corosync::kCommand,
+       .settle = [](const StackParts& parts, const std::vector<Node*>&) { wait_resource(parts, "dlm"); }}};
+  for (const StackStep& step : of_dlm)
+    if (step.leads_to == Ready::configured && !step.after_every_boot) steps.push_back(step);
+  steps.push_back({.name = "the clones of Filesystem",
+                   .leads_to = Ready::mounted,
+                   .scripts = on_nodes(1, 1, add_volumes(plan)),
+                   .limit = Corosync::kCommand,
+                   .settle = [](const StackParts& parts, const std::vector<Node*>&) {
+                     for (int volume = 0; volume < parts.cluster.plan().volumes; ++volume)
+                       wait_resource(parts, fmt::format("volume{}", volume));
+                   }});
+  return steps;
+}
+
+}  // namespace
+
+StackRow controld_stack() {
+  StackRow row = dlm_stack();
+  row.name = "controld";
+  row.runs_any_case = false;
+  row.steps = controld_steps;
+  row.make = [](const StackParts& parts) {
+    return make_dlm_stack(parts, Pacemaker::kElection + Pacemaker::kFencing);
+  };
+  return row;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stack/corosync.h"
+
+#include <fmt/format.h>
+
+#include "base/error.h"
+
+namespace o2lab {
+
+Corosync::Corosync(Cluster& cluster, WaitHub& hub) : cluster_(cluster), hub_(hub) {}
+
+void Corosync::start(const std::vector<Node*>& nodes) {
+  const std::string script = stack_config::start_corosync(cluster_.topology(), cluster_.size(), kToken);
+  on_each(nodes, [&](Node& node) { node.sh(script, kCommand); });
+  take_over(nodes);
+  wait_members(nodes, numbers_of(started()));
+}
+
+void Corosync::take_over(const std::vector<Node*>& nodes) {
+  started_.merge(numbers_of(nodes));
+}
+
+void Corosync::stop(Node& node) {
+  started_.erase(node.number());
+  node.sh("corosync-cfgtool -H", kCommand);
+  // The command only requests the shutdown, and a node can run only one corosync at a time.
+  wait_ended(hub_, node, "corosync", kCommand);
+}
+
+void Corosync::start_again(Node& node) {
+  node.sh("corosync", kCommand);
+}
+
+void Corosync::wait_members(const std::vector<Node*>& viewers, const NodeSet& expected, Duration token) {
+  hub_.wait(
+      fmt::format("corosync's members to be nodes {}", text_of(expected)),
+      Deadline::in(formed_latest(cluster_.size(), token)),
+      [&] {
+        Seen seen{true, ""};
+        for (Node* node : viewers) {
+          const NodeSet now = members_of(*node);
+          seen.done = seen.done && now == expected;
+          seen.last += fmt::format("{}{} sees {}", seen.last.empty() ? "" : ", ", node->name(), text_of(now));
+        }
+        return seen;
+      },
+      500ms, WaitHub::Ask::polled);
+}
+
+std::vector<Node*> Corosync::started() const {
+  std::vector<Node*> nodes;
+  for (Node* node : cluster_.running_nodes())
+    if (started_.count(node->number()) > 0) nodes.push_back(node);
+  return nodes;
+}
+
+Node& Corosync::any() const {
+  const std::vector<Node*> nodes = started();
+  if (nodes.empty()) fail(ErrorKind::input, "corosync runs on no node");
+  return *nodes.front();
+}
+
+void Corosync::keep_logs(const std::vector<std::string>& files) {
+  for (Node* node : cluster_.running_nodes())
+    for (const std::string& file : files) {
+      const CommandResult text = node->run("cat " + file, kCommand);
+      write_file(
+          cluster_.plan().log_dir / fmt::format("{}.{}", node->name(), fs::path(file).filename().native()),
+          text.out);
+    }
+}
+
+NodeSet Corosync::members_of(Node& node) {
+  return parse_nodes(
+      node.run(
+              "corosync-cmapctl -b runtime.members. | sed -n 's/^runtime[.]members[.]\\([0-9]*\\)[.]status .*= joined$/\\1/p' | tr '\\n' ' '",
+              kCommand)
+          .out);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stack/dlm_line.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+namespace o2lab {
+
+std::optional<DlmLine> dlm_line_of(const Event& event) {
+  if (!event.is("console", "line")) return std::nullopt;
+  const std::string text = event.fields.value("text", "");
+  constexpr std::string_view kPrefix = "] dlm: ";
+  const size_t at = text.find(kPrefix);
+  if (at == std::string::npos) return std::nullopt;
+  const size_t name = at + kPrefix.size();
+  const size_t colon = text.find(": ", name);
+  if (colon == std::string::npos) return std::nullopt;
+  const std::string said = text.substr(colon + 2);
+  const auto line = [&](DlmLine::Says says, int member = 0) {
+    return DlmLine{says, text.substr(name, colon - name), member};
+  };
+  // More may follow the number: "remove member 2 comm_seq 2 3".
+  for (const auto& [words, says] : {std::pair{std::string_view("add member "), DlmLine::Says::added},
+                                    std::pair{std::string_view("remove member "), DlmLine::Says::removed}})
+    if (said.starts_with(words)) return line(says, std::atoi(said.c_str() + words.size()));
+  if (said.starts_with("joining the lockspace group")) return line(DlmLine::Says::joining);
+  if (said.starts_with("leaving the lockspace group")) return line(DlmLine::Says::leaving);
+  if (said.starts_with("dlm_recover ") && said.find(" done: ") != std::string::npos)
+    return line(DlmLine::Says::recovered);
+  return std::nullopt;
+}
+
+std::string gfs2_name(int volume) {
+  return fmt::format("volume{}", volume);
+}
+
+}  // namespace o2lab

@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Corosync, dlm_controld and the kernel's fs/dlm, under OCFS2 (which calls this stack pcmk) or GFS2.
+// dlm_controld has lost nodes fenced by the lab's power switch.
+#include "stack/dlm_stack.h"
+
+#include <algorithm>
+#include <sstream>
+
+#include "base/toml_reader.h"
+#include "stack/corosync.h"
+#include "stack/dlm_line.h"
+#include "stack/o2cb_script.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Nobody is fenced for so long after a node has joined (dlm.conf(5)).
+constexpr Duration kPostJoinDelay = 3s;
+/// dlm_controld looks once a second at what it waits for, and the fence agent takes seconds without KVM.
+constexpr Duration kDlmFencing = 8s;
+constexpr uint16_t kDlmPort = 21064;
+/// Protected from the OOM killer, as by Debian's dlm.service.
+constexpr const char* kStartDlmControld = "(echo -1000 >/proc/self/oom_score_adj && exec dlm_controld)\n";
+
+bool is_gfs2(const Topology& topology) {
+  return topology.file_system == "gfs2";
+}
+
+std::string dlm_mount(const Topology& topology, int volume) {
+  if (!is_gfs2(topology)) return o2cb_script::mount(volume);
+  // OCFS2 has ACLs unasked.
+  return fmt::format("mkdir -p {1} && mount -t gfs2 -o acl {0} {1}", o2cb_script::device(volume),
+                     o2cb_script::mount_point(volume));
+}
+
+/// The answer of `dlm_tool status`.
+struct DaemonStatus {
+  bool quorate = false;
+  bool starting = false;  ///< it does not know yet whether the others still fence somebody
+  NodeSet members, to_fence;
+};
+
+/// Empty where dlm_controld does not answer.
+std::optional<DaemonStatus> daemon_status(Node& node) {
+  if (!node.running() || node.suspended()) return std::nullopt;
+  const CommandResult answer = node.run("timeout 20 dlm_tool status", Corosync::kCommand);
+  if (!answer.ok() || !answer.out.starts_with("cluster ")) return std::nullopt;
+  DaemonStatus status;
+  status.quorate = answer.out.find(" quorate 1 ") != std::string::npos;
+  status.starting = answer.out.find("fence_init") != std::string::npos;
+  std::istringstream lines(answer.out);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string what, state;
+    int number = 0;
+    if (!(words >> what >> number >> state)) continue;
+    if (what == "node" && state == "M") status.members.insert(number);
+    if (what == "fence") status.to_fence.insert(number);
+  }
+  return status;
+}
+
+class DlmStack : public ClusterStack {
+ public:
+  DlmStack(const StackParts& parts, Duration fencing) : ClusterStack(parts), fencing_(fencing) {}
+
+  void wait_may_boot(const Node& dead) override {
+    parts_.hub.wait(
+        fmt::format("the others to fence {} before it boots", dead.name()),
+        Deadline::in(bounds().dead_latest + 60s),
+        [&] {
+          for (Node* node : parts_.cluster.running_nodes()) {
+            const std::optional<DaemonStatus> status = daemon_status(*node);
+            if (!status) continue;
+            if (status->members.contains(dead.number()))
+              return Seen{false, node->name() + " has not missed it"};
+            // Without quorum nobody is fenced: the node is needed for it.
+            if (status->quorate && status->to_fence.contains(dead.number()))
+              return Seen{false, node->name() + " waits for its fence"};
+          }
+          return Seen{true, ""};
+        },
+        2s, WaitHub::Ask::polled);
+  }
+
+  std::string mount_script(int volume) const override { return dlm_mount(topology(), volume); }
+
+  NodeSet members(Node& node, int volume) override {
+    const std::string name = is_gfs2(topology()) ? gfs2_name(volume) : parts_.o2cb.uuid(volume);
+    return parse_nodes(node.sh(
+        fmt::format("cd /sys/kernel/config/dlm/cluster/spaces/{}/nodes 2>/dev/null && echo *; :", name)));
+  }
+
+  std::optional<int> dropped_in(const Event& event) const override {
+    return member_in(event, DlmLine::Says::removed);
+  }
+  std::optional<int> joined_in(const Event& event) const override {
+    return member_in(event, DlmLine::Says::added);
+  }
+
+  StackBounds bounds() const override {
+    const Duration token = topology().token;
+    const Duration fenced = Corosync::detected_latest(parts_.cluster.size(), token) + fencing_;
+    return {.dead_earliest = token,
+            .dead_latest = fenced,
+            .cut_off_earliest = token,
+            .cut_off_latest = fenced,
+            .fences_itself = false,
+            .harmless_pause = token / 4};
+  }
+
+ private:
+  const Topology& topology() const { return parts_.cluster.topology(); }
+  static std::optional<int> member_in(const Event& event, DlmLine::Says says) {
+    const std::optional<DlmLine> line = dlm_line_of(event);
+    return line && line->says == says ? std::optional(line->member) : std::nullopt;
+  }
+
+  const Duration fencing_;
+};
+
+/// Nodes that boot later than post_join_delay would be fenced at the start; ocf:pacemaker:controld turns that
+/// off as well.
+std::string dlm_conf(const ClusterPlan& plan) {
+  std::string text = fmt::format(
+      "enable_startup_fencing=0\npost_join_delay={}\nprotocol={}\n\ndevice power /usr/sbin/fence_o2lab action=off\n",
+      kPostJoinDelay / 1s, plan.topology.dlm_protocol);
+  for (int node = 1; node <= plan.nodes; ++node)
+    text += fmt::format("connect power node={0} port=node{0}\n", node);
+  return text;
+}
+
+/// `nodes`, and the others on which this program runs.
+NodeSet with_those_running(const StackParts& parts, const std::vector<Node*>& nodes, const char* program) {
+  NodeSet out = numbers_of(nodes);
+  for (Node* node : parts.cluster.running_nodes())
+    if (!out.contains(node->number()) && !node->suspended() &&
+        node->run(fmt::format("pidof {}", program)).ok())
+      out.insert(node->number());
+  return out;
+}
+
+void wait_corosync(const StackParts& parts, const std::vector<Node*>& nodes) {
+  Corosync(parts.cluster, parts.hub)
+      .wait_members(nodes, with_those_running(parts, nodes, "corosync"), parts.cluster.topology().token);
+}
+
+/// dlm_controld goes into the background before it is ready.
+void wait_dlm_controld(const StackParts& parts, const std::vector<Node*>& nodes) {
+  const NodeSet expected = with_those_running(parts, nodes, "dlm_controld");
+  parts.hub.wait(
+      fmt::format("dlm_controld to have the members {}", text_of(expected)),
+      Deadline::in(Corosync::formed_latest(parts.cluster.size(), parts.cluster.topology().token)),
+      [&] {
+        for (Node* node : nodes) {
+          const std::optional<DaemonStatus> status = daemon_status(*node);
+          if (!status) return Seen{false, "it does not answer on " + node->name()};
+          if (status->members != expected || (status->quorate && status->starting))
+            return Seen{false, fmt::format("{} has {}", node->name(), text_of(status->members))};
+        }
+        return Seen{true, ""};
+      },
+      1s, WaitHub::Ask::polled);
+}
+
+std::string dlm_mkfs(const Topology& topology, int volume) {
+  if (!is_gfs2(topology)) return o2cb_script::mkfs(topology, volume);
+  // Small journals keep formatting and replay short. Of a repeated option the last one counts.
+  return fmt::format("mkfs.gfs2 -q -O -K -p lock_dlm -t {}:{} -j {} -J 8 {} {} </dev/null", topology.cluster,
+                     gfs2_name(volume), topology.slots, topology.format, o2cb_script::device(volume));
+}
+
+std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
+  const Topology& topology = plan.topology;
+  // The programs of the DLM look for its devices in /dev/misc, and sleep for a second if one is not there
+  // yet. With this link they need not wait for init to link each device.
+  std::string modules = "set -e\n[ -e /dev/misc ] || ln -s . /dev/misc\n";
+  modules += is_gfs2(topology)
+                 ? "modprobe -a dlm gfs2\n"
+                 : "modprobe -a dlm ocfs2 ocfs2_stack_user\necho pcmk >/sys/fs/ocfs2/cluster_stack\n";
+  if (topology.dlm_protocol == "sctp") modules += "modprobe sctp\n";
+  std::vector<StackStep> steps{
+      {.name = "start corosync",
+       .scripts = on_nodes(1, plan.nodes,
+                           modules + stack_config::start_corosync(topology, plan.nodes, topology.token)),
+       .after_every_boot = true,
+       .limit = Corosync::kCommand,
+       .settle = wait_corosync},
+      {.name = "start dlm_controld",
+       .scripts = on_nodes(1, plan.nodes,
+                           "set -e\nmkdir -p /etc/dlm\n" +
+                               stack_config::into("/etc/dlm/dlm.conf", dlm_conf(plan)) + kStartDlmControld),
+       .after_every_boot = true,
+       .limit = Corosync::kCommand,
+       .settle = wait_dlm_controld}};
+  for (int volume = 0; volume < plan.volumes; ++volume)
+    steps.push_back({.name = "format",
+                     .scripts = on_nodes(1, 1, dlm_mkfs(topology, volume)),
+                     .limit = Corosync::kCommand,
+                     .refusal = o2cb_script::mkfs_refusal(topology)});
+  for (StackStep& step : mount_steps(plan, [&](int volume) { return dlm_mount(topology, volume); }))
+    steps.push_back(std::move(step));
+  return steps;
+}
+
+/// An option of mkfs that would make the volume one of another stack or cluster; empty if there is none.
+std::string foreign_option(const Topology& topology) {
+  std::istringstream words(topology.format);
+  for (std::string word; words >> word;)
+    if (is_gfs2(topology) ? word.starts_with("-p") || word.starts_with("-t")
+                          : word.starts_with("--cluster-") || word.starts_with("--global-heartbeat"))
+      return word;
+  return "";
+}
+
+std::string dlm_lacks(const ClusterPlan& plan) {
+  const Topology& topology = plan.topology;
+  const nlohmann::json packages = plan.image->info.value("packages", nlohmann::json::object());
+  for (const char* package : {"dlm-controld", is_gfs2(topology) ? "gfs2-utils" : "ocfs2-tools"})
+    if (!packages.contains(package))
+      return fmt::format("the image {} has no {}, which the stack dlm needs: {}", plan.image->flavour,
+                         package,
+                         plan.image->flavour == "stack" ? "make image IMAGE=stack"
+                                                        : "use a topology with node.image = \"stack\"");
+  if (!topology.host_power)
+    return fmt::format(
+        "topology {}: the stack dlm fences by the lab's power switch: set node.host_power = true",
+        topology.name);
+  for (int node = 1; node <= plan.nodes; ++node) {
+    const KernelBuild& kernel = kernel_of(plan, node);
+    const std::string config = read_file_or_empty(kernel.dir / "config");
+    const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
+    if (config.find(fmt::format("\nCONFIG_{}=", option)) == std::string::npos)
+      return fmt::format(
+          "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: use --kernel stock, or add it to kernel-config/fragments/base.config",
+          kernel.flavour, option, topology.file_system);
+  }
+  if (const std::string option = foreign_option(topology); !option.empty())
+    return fmt::format(
+        "format \"{}\": with {} the volume would not belong to the cluster {} on the stack dlm: leave it out",
+        topology.format, option, topology.cluster);
+  return "";
+}
+
+/// dlm_controld tells the kernel the nodes of corosync in comms, and those of a lockspace in its nodes.
+constexpr const char* kDlmViews =
+    "while read -r d m t o r; do case $t,$o in ocfs2,*cluster_stack=*|gfs2,*) echo mounted $d; esac; "
+    "done < /proc/mounts; "
+    "cd /sys/kernel/config/dlm/cluster/comms 2>/dev/null || exit 0; echo live *; "
+    "c=; for n in *; do read -r s 2>/dev/null < /sys/kernel/debug/dlm/comms/$n/state && "
+    "[ $s = ESTABLISHED ] && c=\"$c $n\"; done; echo connected $c; "
+    "cd ../spaces; for d in *; do [ -e $d ] && (cd $d/nodes && echo domain $d *); done; :";
+
+}  // namespace
+
+std::unique_ptr<ClusterStack> make_dlm_stack(const StackParts& parts, Duration fencing) {
+  return std::make_unique<DlmStack>(parts, fencing);
+}
+
+StackRow dlm_stack() {
+  return {
+      .name = "dlm",
+      .image = "stack",
+      .file_systems = {"ocfs2", "gfs2"},
+      .runs_any_case = true,
+      .port = kDlmPort,
+      .steps = dlm_steps,
+      .make = [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFencing); },
+      .lacks = dlm_lacks,
+      .settings =
+          [](const Topology& topology) {
+            return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,
+                               spell(topology.token), topology.dlm_protocol);
+          },
+      .views_script = kDlmViews,
+      .lockspaces_script =
+          "cd /sys/kernel/dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^Resource /sys/kernel/debug/dlm/$d); done",
+      .state_script =
+          "ask dlm_tool status -v; ask dlm_tool ls -n; ask corosync-quorumtool -s; ask dlm_tool dump\n"
+          "for d in /sys/kernel/dlm/*; do [ ! -e $d ] || ask dlm_tool plocks ${d##*/}; done\n"
+          "files dlm/*_locks dlm/*_waiters dlm/comms/*/state ocfs2/*/locking_state gfs2/*/glocks /var/log/corosync/corosync.log"};
+}
+
+}  // namespace o2lab

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stack/member_watch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "stack/o2cb_script.h"
+
+namespace o2lab {
+
+namespace {
+
+constexpr const char* kLog = "/var/log/o2member.log";
+constexpr const char* kPid = "/run/o2member.pid";
+
+}  // namespace
+
+MemberWatch::MemberWatch(Cluster& cluster, WaitHub& hub, const Patience& patience)
+    : cluster_(cluster), hub_(hub), patience_(patience), corosync_(cluster, hub) {}
+
+MemberWatch::~MemberWatch() {
+  try {
+    corosync_.keep_logs({kLog, "/var/log/corosync/corosync.log"});
+  } catch (const std::exception&) {
+    // The nodes are about to end anyway, so missing logs are no failure.
+  }
+}
+
+Duration MemberWatch::fenced_latest() const {
+  return Corosync::detected_latest(cluster_.size()) + patience_.lost + fencing_takes_;
+}
+
+void MemberWatch::set_fencing(std::string command, Duration takes) {
+  fencing_ = std::move(command);
+  fencing_takes_ = takes;
+}
+
+void MemberWatch::start(const std::vector<Node*>& nodes) {
+  corosync_.start(nodes);
+  on_each(nodes, [&](Node& node) { start_again(node); });
+}
+
+std::string MemberWatch::options(const Node& node) const {
+  std::string fence = fencing_;  // empty: the default of the watch
+  if (const auto delay = delays_.find(node.number()); delay != delays_.end())
+    fence = fmt::format("echo \"{}\" >/dev/kmsg; sleep {}; {}", kDelayed, delay->second / 1s, fence);
+  std::string text =
+      fmt::format("--patience {} --startup-patience {}", patience_.lost / 1ms, patience_.startup / 1ms);
+  if (patience_.stall > 0s) text += fmt::format(" --stall-timeout {}", patience_.stall / 1ms);
+  if (!fence.empty()) text += fmt::format(" --fence '{}'", fence);
+  const auto of_node = volumes_.find(node.number());
+  for (int volume = 0; volume < cluster_.plan().volumes; ++volume)
+    if (of_node == volumes_.end() ||
+        std::find(of_node->second.begin(), of_node->second.end(), volume) != of_node->second.end())
+      text += " --volume " + o2cb_script::device(volume);
+  return text;
+}
+
+void MemberWatch::start_again(Node& node) {
+  node.sh(
+      fmt::format("setsid o2member watch {} </dev/null >>{} 2>&1 & echo $! >{}", options(node), kLog, kPid));
+}
+
+void MemberWatch::leave(Node& node) {
+  node.sh(fmt::format("kill $(cat {})", kPid));
+  hub_.wait(
+      fmt::format("the watch on {} to end", node.name()), Deadline::in(Corosync::kCommand),
+      [&] {
+        const bool runs = node.run(fmt::format("kill -0 $(cat {})", kPid)).ok();
+        return Seen{!runs, runs ? "it runs" : ""};
+      },
+      500ms, WaitHub::Ask::polled);
+}
+
+void MemberWatch::kill(Node& node) {
+  node.sh(fmt::format("kill -9 $(cat {})", kPid));
+}
+
+void MemberWatch::wait_watching(Node& node, int times, int volumes) {
+  wait_said(node, fmt::format("o2member: watching {} volumes", volumes), times,
+            Corosync::formed_latest(cluster_.size()));
+}
+
+void MemberWatch::wait_said(Node& node, const std::string& said, int times, Duration limit) {
+  hub_.wait(
+      fmt::format("the watch on {} to say {} times \"{}\"", node.name(), times, said), Deadline::in(limit),
+      [&] {
+        const CommandResult log = node.run(fmt::format("cat {}", kLog));
+        int seen = 0;
+        for (size_t at = log.out.find(said); at != std::string::npos; at = log.out.find(said, at + 1)) ++seen;
+        return Seen{seen >= times, fmt::format("{} times; it says:\n{}", seen, log.out)};
+      },
+      500ms, WaitHub::Ask::polled);
+}
+
+}  // namespace o2lab

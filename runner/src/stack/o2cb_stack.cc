@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The stack of OCFS2 itself: o2hb, o2net and o2dlm. Its members come from disk heartbeat, or in user mode
+// from links in configfs.
+#include <cstdio>
+
+#include "stack/o2cb_script.h"
+#include "stack/stack.h"
+
+namespace o2lab {
+
+namespace {
+
+class O2cbStack : public ClusterStack {
+ public:
+  using ClusterStack::ClusterStack;
+
+  std::string mount_script(int volume) const override { return o2cb_script::mount(volume); }
+  NodeSet members(Node& node, int volume) override { return parts_.o2cb.domain_nodes(node, volume); }
+
+  std::optional<int> dropped_in(const Event& event) const override {
+    if (!event.is("trace", "o2hb_node_event") || event.fields.value("class", "") != "global" ||
+        event.fields.value("event", "") != "down")
+      return std::nullopt;
+    return std::atoi(event.fields.value("node", "").c_str());
+  }
+
+  std::optional<int> joined_in(const Event& event) const override {
+    if (!event.is("console", "line")) return std::nullopt;
+    const std::string text = event.fields.value("text", "");
+    constexpr std::string_view kBegin = "o2dlm: Node ";
+    const size_t at = text.find(kBegin);
+    if (at == std::string::npos || text.find(" joins domain ", at) == std::string::npos) return std::nullopt;
+    return std::atoi(text.c_str() + at + kBegin.size());
+  }
+
+  StackBounds bounds() const override {
+    const Topology& topology = parts_.cluster.topology();
+    return {.dead_earliest = topology.dead_earliest(),
+            .dead_latest = topology.dead_latest(),
+            .cut_off_earliest = topology.quorum_decision_earliest(),
+            .cut_off_latest = topology.quorum_decision_latest(),
+            .fences_itself = topology.heartbeat_mode == HeartbeatMode::disk,
+            .harmless_pause = topology.idle_timeout / 2};
+  }
+};
+
+/// Reads them now, as a case may overwrite a disk.
+void note_uuids(const StackParts& parts, const std::vector<Node*>&) {
+  for (int volume = 0; volume < parts.cluster.plan().volumes; ++volume) parts.o2cb.uuid(volume);
+}
+
+std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
+  const Topology& topology = plan.topology;
+  const bool user = topology.heartbeat_mode == HeartbeatMode::user;
+  StackStep configure{.name = "configure o2cb", .after_every_boot = true};
+  for (int node = 1; node <= plan.nodes; ++node)
+    configure.scripts[node] = o2cb_script::configure(topology, plan.nodes, node, plan.record);
+  std::vector<StackStep> steps{configure};
+  for (int volume = 0; volume < plan.volumes; ++volume)
+    steps.push_back({.name = "format",
+                     .scripts = on_nodes(1, 1, o2cb_script::mkfs(topology, volume)),
+                     .refusal = o2cb_script::mkfs_refusal(topology)});
+  steps.back().settle = note_uuids;
+
+  for (int volume = 0; volume < plan.volumes; ++volume) {
+    StackStep start{.name = "start heartbeat", .leads_to = Ready::heartbeat};
+    for (int node = 1; node <= plan.nodes; ++node)
+      start.scripts[node] =
+          user ? o2cb_script::make_region(topology, fmt::format("$UUID{}", volume), plan.nodes, node)
+               : o2cb_script::start_heartbeat(volume);
+    steps.push_back(std::move(start));
+  }
+  steps.back().settle = [](const StackParts& parts, const std::vector<Node*>& nodes) {
+    parts.o2cb.wait_heartbeat_everywhere(nodes);
+  };
+
+  for (StackStep& step : mount_steps(plan, o2cb_script::mount)) steps.push_back(std::move(step));
+  // The mount has its own reference. Without this one umount ends the heartbeat, as it does for users.
+  for (int volume = 0; volume < plan.volumes && !user; ++volume)
+    steps.push_back({.name = "mount everywhere",
+                     .leads_to = Ready::mounted,
+                     .scripts = on_nodes(1, plan.nodes, o2cb_script::stop_heartbeat(volume))});
+  return steps;
+}
+
+/// Uses shell builtins only, because under TCG each program started here costs 10 to 50 ms of host time.
+constexpr const char* kO2cbViews =
+    "while read -r d m t o r; do case $t,$o in ocfs2,*heartbeat=[lg]*) echo mounted $d; esac; "
+    "done < /proc/mounts; "
+    "cd /sys/kernel/debug 2>/dev/null || exit 0; "
+    "{ read -r l < o2hb/livenodes; read -r c < o2net/connected_nodes; } 2>/dev/null; "
+    "echo live $l; echo connected $c; "
+    "for d in o2dlm/*/dlm_state; do [ -e $d ] || continue; n=${d#o2dlm/}; "
+    "while read -r a b m; do [ \"$a $b\" != 'Domain Map:' ] || echo domain ${n%/dlm_state} $m; done < $d; "
+    "done; :";
+
+}  // namespace
+
+StackRow o2cb_stack() {
+  return {
+      .name = "o2cb",
+      .o2cb = HeartbeatMode::disk,
+      .runs_any_case = true,
+      .port = o2cb_script::kPort,
+      .steps = o2cb_steps,
+      .make = [](const StackParts& parts) -> std::unique_ptr<ClusterStack> {
+        return std::make_unique<O2cbStack>(parts);
+      },
+      .views_script = kO2cbViews,
+      .lockspaces_script =
+          "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^NAME: $d/locking_state); done",
+      // Not fs_state: while an unmount hangs, kernels without fixes/0046 hit a NULL pointer in it.
+      .state_script = "files o2dlm/*/* ocfs2/*/locking_state o2net/* o2hb/livenodes"};
+}
+
+StackRow o2cb_user_stack() {
+  StackRow row = o2cb_stack();
+  row.name = "o2cb-user";
+  row.o2cb = HeartbeatMode::user;
+  row.runs_any_case = false;
+  return row;
+}
+
+}  // namespace o2lab

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// o2cb in user mode, with corosync and Pacemaker deciding who is a member and the agent o2member telling it.
+#include "stack/pacemaker.h"
+#include "stack/stack.h"
+
+namespace o2lab {
+
+namespace {
+
+std::vector<StackStep> pacemaker_steps(const ClusterPlan& plan) {
+  std::vector<StackStep> steps = o2cb_user_stack().steps(plan);
+  std::erase_if(steps, [](const StackStep& step) { return step.leads_to != Ready::configured; });
+  const auto add = [&](const char* name, Ready leads_to, int nodes, const std::string& script,
+                       decltype(StackStep::settle) settle) {
+    steps.push_back({.name = name,
+                     .leads_to = leads_to,
+                     .scripts = on_nodes(1, nodes, script),
+                     .limit = Corosync::kCommand,
+                     .settle = settle});
+  };
+  // Corosync must have all members first: Pacemaker fences nodes that it does not see at its start.
+  add("corosync and Pacemaker", Ready::pacemaker, plan.nodes,
+      stack_config::pacemaker_files(stack_config::power_switch(plan.nodes)) +
+          stack_config::start_corosync(plan.topology, plan.nodes, Corosync::kToken),
+      [](const StackParts& parts, const std::vector<Node*>& nodes) {
+        Corosync(parts.cluster, parts.hub).wait_members(nodes, numbers_of(nodes));
+      });
+  add("corosync and Pacemaker", Ready::pacemaker, plan.nodes, stack_config::kStartPacemaker,
+      [](const StackParts& parts, const std::vector<Node*>&) {
+        Pacemaker::running_on(parts.cluster, parts.hub).wait_all_online();
+      });
+  add("the clone", Ready::managed, 1,
+      stack_config::add_resource(stack_config::membership_clone(plan.topology, Pacemaker::kVolume)),
+      [](const StackParts& parts, const std::vector<Node*>&) {
+        Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(Pacemaker::kVolume);
+      });
+  return steps;
+}
+
+}  // namespace
+
+StackRow pacemaker_stack() {
+  StackRow row = o2cb_user_stack();
+  row.name = "pacemaker";
+  row.image = "stack";
+  row.mounted = Ready::managed;
+  row.steps = pacemaker_steps;
+  return row;
+}
+
+}  // namespace o2lab

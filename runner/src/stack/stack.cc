@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "stack/stack.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "base/error.h"
+
+namespace o2lab {
+
+StackRow pacemaker_stack();
+StackRow dlm_stack();
+StackRow controld_stack();
+
+const std::vector<StackRow>& stacks() {
+  static const std::vector<StackRow> rows{
+      o2cb_stack(), o2cb_user_stack(), pacemaker_stack(), dlm_stack(), controld_stack(),
+  };
+  return rows;
+}
+
+const char* name_of(Ready ready) {
+  switch (ready) {
+    case Ready::booted:
+      return "booted";
+    case Ready::o2cb:
+      return "o2cb";
+    case Ready::heartbeat:
+      return "heartbeat";
+    case Ready::mounted:
+      return "mounted";
+    case Ready::pacemaker:
+      return "pacemaker";
+    case Ready::managed:
+      return "managed";
+  }
+  return "?";
+}
+
+std::optional<Ready> ready_named(std::string_view name) {
+  if (name == "configured") return Ready::configured;
+  for (const Ready ready :
+       {Ready::booted, Ready::o2cb, Ready::heartbeat, Ready::mounted, Ready::pacemaker, Ready::managed})
+    if (name == name_of(ready)) return ready;
+  return std::nullopt;
+}
+
+std::string stack_error(const std::string& stack, const std::string& file_system) {
+  std::vector<std::string> names, carriers;
+  std::set<std::string> file_systems;
+  for (const StackRow& row : stacks()) {
+    names.emplace_back(row.name);
+    file_systems.insert(row.file_systems.begin(), row.file_systems.end());
+    if (std::count(row.file_systems.begin(), row.file_systems.end(), file_system) > 0)
+      carriers.emplace_back(row.name);
+  }
+  if (std::count(names.begin(), names.end(), stack) == 0)
+    return fmt::format("\"{}\" is no cluster stack: use {}", stack, fmt::join(names, ", "));
+  if (carriers.empty())
+    return fmt::format("\"{}\" is no file system of the lab: use {}", file_system,
+                       fmt::join(file_systems, ", "));
+  if (std::count(carriers.begin(), carriers.end(), stack) == 0)
+    return fmt::format("{} does not run on the stack {}: use {}", file_system, stack,
+                       fmt::join(carriers, ", "));
+  return "";
+}
+
+const StackRow& stack_named(const std::string& name) {
+  for (const StackRow& row : stacks())
+    if (name == row.name) return row;
+  fail(ErrorKind::input, "{}", stack_error(name, ""));
+}
+
+std::string stack_lacks(const ClusterPlan& plan) {
+  const StackRow& row = stack_of(plan.topology);
+  return row.lacks == nullptr ? "" : row.lacks(plan);
+}
+
+std::vector<StackStep> steps_until(const ClusterPlan& plan, Ready until) {
+  std::vector<StackStep> steps = stack_of(plan.topology).steps(plan);
+  std::erase_if(steps, [&](const StackStep& step) { return step.leads_to > until; });
+  return steps;
+}
+
+std::map<int, std::string> on_nodes(int first, int last, const std::string& script) {
+  std::map<int, std::string> out;
+  for (int node = first; node <= last; ++node) out[node] = script;
+  return out;
+}
+
+std::vector<StackStep> mount_steps(const ClusterPlan& plan, const std::function<std::string(int)>& script) {
+  std::vector<StackStep> steps;
+  // The first mount looks at all journals. After it the other nodes do not compete for locks for long.
+  for (int volume = 0; volume < plan.volumes; ++volume)
+    for (const auto& [first, last] : {std::pair{1, 1}, std::pair{2, plan.nodes}})
+      steps.push_back({.name = "mount everywhere",
+                       .leads_to = Ready::mounted,
+                       .scripts = on_nodes(first, last, script(volume)),
+                       .limit = 120s});
+  return steps;
+}
+
+void ClusterStack::run(const StackStep& step, const std::vector<Node*>& nodes) {
+  std::vector<Node*> its = nodes;
+  std::erase_if(its, [&](const Node* node) { return !step.scripts.contains(node->number()); });
+  on_each(its, [&](Node& node) {
+    std::string script = step.scripts.at(node.number());
+    for (int volume = 0; volume < parts_.cluster.plan().volumes; ++volume)
+      if (script.find(fmt::format("$UUID{}", volume)) != std::string::npos)
+        script.insert(0, fmt::format("UUID{}={}\n", volume, parts_.o2cb.uuid(volume)));
+    if (step.refusal.empty()) {
+      node.sh(script, step.limit);
+    } else if (const CommandResult made = node.run(script, step.limit); !made.ok()) {
+      fail(ErrorKind::check, "{}: {}: {}", node.name(), step.refusal,
+           made.err.empty() ? made.status_text() : made.err.substr(0, made.err.find('\n')));
+    }
+  });
+  if (step.settle != nullptr) step.settle(parts_, nodes);
+}
+
+void ClusterStack::bring_up(Ready until, const std::function<void(const std::string&)>& begins) {
+  for (const StackStep& step : steps_until(parts_.cluster.plan(), until)) {
+    begins(step.name);
+    run(step, parts_.cluster.nodes());
+  }
+}
+
+void ClusterStack::configure(const std::vector<Node*>& nodes) {
+  for (const StackStep& step : steps_until(parts_.cluster.plan(), Ready::configured))
+    if (step.after_every_boot) run(step, nodes);
+}
+
+void ClusterStack::wait_members(const std::vector<Node*>& viewers, const NodeSet& expected, Deadline deadline,
+                                int volume) {
+  wait_view(
+      parts_.hub, fmt::format("DLM domain of volume {} to be nodes {}", volume, text_of(expected)), viewers,
+      deadline, [&](Node& node) { return members(node, volume); }, [&](const Node&) { return expected; });
+}
+
+}  // namespace o2lab

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include <fmt/format.h>
+
+#include "stack/o2cb_script.h"
+#include "stack/pacemaker.h"
+
+namespace o2lab::stack_config {
+
+std::string into(const std::string& file, const std::string& text) {
+  return fmt::format("cat > {} <<'END-OF-FILE'\n{}\nEND-OF-FILE\n", file, text);
+}
+
+std::string corosync(const Topology& topology, int nodes, Duration token) {
+  // Sockets are cheaper to connect to: see kStartPacemaker.
+  std::string text = fmt::format(
+      "totem {{\n  version: 2\n  cluster_name: {}\n  transport: knet\n  token: {}\n}}\n"
+      "quorum {{\n  provider: corosync_votequorum\n{}}}\n"
+      "qb {{\n  ipc_type: socket\n}}\n"
+      "logging {{\n  to_stderr: no\n  to_syslog: no\n  to_logfile: yes\n"
+      "  logfile: /var/log/corosync/corosync.log\n}}\n"
+      "nodelist {{\n",
+      topology.cluster, token / 1ms, nodes == 2 ? "  two_node: 1\n" : "");
+  for (int node = 1; node <= nodes; ++node)
+    text += fmt::format("  node {{\n    name: node{0}\n    nodeid: {0}\n    ring0_addr: {1}\n  }}\n", node,
+                        o2cb_script::address(node));
+  return text + "}\n";
+}
+
+std::string start_corosync(const Topology& topology, int nodes, Duration token) {
+  return "set -e\nmkdir -p /etc/corosync /var/lib/corosync /var/log/corosync\n" +
+         into("/etc/corosync/corosync.conf", corosync(topology, nodes, token)) + "corosync\n";
+}
+
+std::string pacemaker_files(const std::string& fencing) {
+  // Pacemaker's directories must belong to the user that most of it runs as; those of the image belong to
+  // root.
+  return "set -e\n"
+         "mkdir -p /var/log/pacemaker\n"
+         "for d in cib pengine cores blackbox; do mkdir -p /var/lib/pacemaker/$d; done\n" +
+         into("/var/lib/pacemaker/cib/cib.xml", cib(fencing)) +
+         "chmod 0600 /var/lib/pacemaker/cib/cib.xml\n"
+         "chown -R hacluster:haclient /var/lib/pacemaker /var/log/pacemaker\n";
+}
+
+std::string add_resource(const std::string& xml) {
+  return into("/run/resource.xml", xml) + "cibadmin --create --scope resources --xml-file /run/resource.xml";
+}
+
+namespace {
+
+std::string stonith(const std::string& id, const std::string& type, int nodes, const std::string& more) {
+  std::string names;
+  for (int node = 1; node <= nodes; ++node) names += fmt::format("{}node{}", node > 1 ? " " : "", node);
+  return fmt::format(
+      R"(<primitive id="{0}" class="stonith" type="{1}"><instance_attributes id="{0}-attributes">
+    <nvpair id="{0}-host-check" name="pcmk_host_check" value="static-list"/>
+    <nvpair id="{0}-host-list" name="pcmk_host_list" value="{2}"/>
+{3}   </instance_attributes></primitive>)",
+      id, type, names, more);
+}
+
+}  // namespace
+
+std::string power_switch(int nodes, const std::string& delays) {
+  if (delays.empty()) return stonith("power", "fence_o2lab", nodes, "");
+  return stonith(
+      "power", "fence_o2lab", nodes,
+      fmt::format("    <nvpair id=\"power-delays\" name=\"pcmk_delay_base\" value=\"{}\"/>\n", delays));
+}
+
+std::string poison_pills(int nodes, const std::string& device) {
+  // A reset works at once, while an orderly power-off may hang on a broken node.
+  return stonith("pills", "fence_o2sbd", nodes,
+                 fmt::format(R"(    <nvpair id="pills-device" name="devices" value="{}"/>
+    <nvpair id="pills-off" name="pcmk_off_action" value="reboot"/>
+)",
+                             device));
+}
+
+std::string cib(const std::string& fencing) {
+  // load-threshold: on loaded nodes Pacemaker would do one thing at a time in the whole cluster, but a start
+  // waits for the peers that start with it. A fenced node stays off until the case restores it. An election
+  // need not wait for peers that are already members. Failed fencing is retried for as long as a case makes
+  // it fail.
+  return fmt::format(
+      R"(<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.9">
+ <configuration>
+  <crm_config><cluster_property_set id="options">
+   <nvpair id="options-stonith-enabled" name="stonith-enabled" value="true"/>
+   <nvpair id="options-stonith-action" name="stonith-action" value="off"/>
+   <nvpair id="options-stonith-max-attempts" name="stonith-max-attempts" value="1000"/>
+   <nvpair id="options-load-threshold" name="load-threshold" value="1000%"/>
+   <nvpair id="options-dc-deadtime" name="dc-deadtime" value="5s"/>
+   <nvpair id="options-election-timeout" name="election-timeout" value="{}s"/>
+   <nvpair id="options-stonith-timeout" name="stonith-timeout" value="{}s"/>
+  </cluster_property_set></crm_config>
+  <nodes/>
+  <resources>
+   {}
+  </resources>
+  <constraints/>
+ </configuration>
+ <status/>
+</cib>
+)",
+      Pacemaker::kElection / 1s, Pacemaker::kFencing / 1s, fencing);
+}
+
+std::string xml_of(const Clone& clone) {
+  const auto pairs = [&](const std::map<std::string, std::string>& values) {
+    std::string xml;
+    for (const auto& [name, value] : values)
+      xml += fmt::format(R"(<nvpair id="{0}-{1}" name="{1}" value="{2}"/>)", clone.id, name, value);
+    return xml;
+  };
+  std::string operations;
+  for (const Clone::Operation& operation : clone.operations)
+    operations += fmt::format(R"(<op id="{0}-{1}-{2}" name="{1}" interval="{2}s" timeout="{3}s"/>)", clone.id,
+                              operation.name, operation.interval / 1s, operation.timeout / 1s);
+  return fmt::format(R"(<clone id="{0}-clone"><meta_attributes id="{0}-meta">{1}</meta_attributes>
+<primitive id="{0}" class="ocf" provider="{2}" type="{3}">
+ <instance_attributes id="{0}-attributes">{4}</instance_attributes>
+ <operations>{5}</operations>
+</primitive></clone>)",
+                     clone.id, pairs(clone.meta), clone.provider, clone.type, pairs(clone.parameters),
+                     operations);
+}
+
+std::string membership_clone(const Topology& topology, const std::string& id, int volume) {
+  return xml_of(
+      {.id = id,
+       .provider = "o2lab",
+       .type = "o2member",
+       .meta = {{"notify", "true"}, {"interleave", "true"}, {"clone-max", std::to_string(topology.slots)}},
+       .parameters = {{"device", o2cb_script::device(volume)},
+                      {"directory", o2cb_script::mount_point(volume)},
+                      {"fstype", "ocfs2"},
+                      {"cluster", topology.cluster}},
+       .operations = {{"start", 0s, Pacemaker::kNotify},
+                      {"stop", 0s, Pacemaker::kNotify},
+                      {"notify", 0s, Pacemaker::kNotify},
+                      {"monitor", 30s, 120s}}});
+}
+
+}  // namespace o2lab::stack_config

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "workload/operation_log_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+#include "workload/operation_log_race.h"
+
+namespace o2lab {
+
+namespace {
+
+using Kind = HistoryViolation::Kind;
+using Violations = std::vector<HistoryViolation>;
+
+bool is_look(const HistoryOp& op) {
+  return op.kind == "look";
+}
+
+bool is_race(const HistoryOp& op) {
+  return op.kind.starts_with("race_");
+}
+
+/// What is known of an object that only one thread writes.
+struct Written {
+  int64_t acked = 0;  ///< must be there from now on, whatever happens to the writer
+  int64_t begun = 0;
+  const HistoryOp* last_acked = nullptr;  ///< who knows that: the writer, or another node that saw it
+  bool open = false;                      ///< its last write never ended
+  int64_t unheard = 0;                    ///< writes after that which may have gone unreported
+};
+
+/// "mode-3-1" is of node 3; 0 for a name of another form.
+int writer_of(const std::string& object) {
+  int node = 0;
+  const size_t dash = object.find('-');
+  return dash != std::string::npos && std::sscanf(object.c_str() + dash, "-%d-", &node) == 1 ? node : 0;
+}
+
+std::map<std::string, Written> written_by_one(const std::vector<HistoryOp>& ops,
+                                              const std::set<int>& broken_off) {
+  std::map<std::string, Written> out;
+  for (const HistoryOp& op : ops) {
+    if (op.version < 0 || op.kind == "count" || is_race(op)) continue;
+    Written& object = out[op.object];
+    object.begun = std::max(object.begun, op.version);
+    if (!op.ended) object.open = true;
+    if (broken_off.count(op.node) > 0) object.unheard = kUnheard;
+    // What was not synced may be lost with its node.
+    const bool safe = op.kind != "set" || broken_off.count(op.node) == 0;
+    if (!op.ok() || !safe || op.version < object.acked) continue;
+    object.acked = op.version;
+    object.last_acked = &op;
+  }
+  // A node writes out what it has changed before another may see it.
+  for (const HistoryOp& op : ops) {
+    const auto object = out.find(op.object);
+    if (!is_look(op) || !op.ok() || object == out.end() || op.node == writer_of(op.object) ||
+        op.seen <= object->second.acked)
+      continue;
+    object->second.acked = op.seen;
+    object->second.last_acked = &op;
+  }
+  return out;
+}
+
+/// "node1 thread 2 operation 17 (set mode-1-2) had made version 5 safe"
+std::string proof(const Written& object) {
+  return fmt::format("{} had {} version {}{}", object.last_acked->text(),
+                     is_look(*object.last_acked) ? "seen" : "made", object.acked,
+                     is_look(*object.last_acked) ? "" : " safe");
+}
+
+void check_states_of_one(const std::map<std::string, Written>& objects, int reader, const HistoryState& state,
+                         Violations& out) {
+  for (const auto& [name, object] : objects) {
+    if (object.last_acked == nullptr) continue;
+    const auto found = state.find(name);
+    if (found == state.end())
+      out.push_back({Kind::lost_write, fmt::format("{} is not there as node{} sees it, after {}", name,
+                                                   reader, object.last_acked->text())});
+    else if (found->second < 0 && !object.open && object.unheard == 0)
+      out.push_back({Kind::changed_data, fmt::format("{} is torn as node{} reads it, after {}", name, reader,
+                                                     object.last_acked->text())});
+    else if (found->second >= 0 && found->second < object.acked)
+      out.push_back({Kind::lost_write, fmt::format("{} has version {} as node{} reads it, but {}", name,
+                                                   found->second, reader, proof(object))});
+    else if (found->second > object.begun + object.unheard)
+      out.push_back(
+          {Kind::changed_data, fmt::format("{} has version {} as node{} reads it, which nobody wrote", name,
+                                           found->second, reader)});
+  }
+}
+
+/// A thread must read what it wrote last, as nothing else writes there.
+void check_own_reads(const std::vector<HistoryOp>& ops, Violations& out) {
+  std::map<std::string, int64_t> last;
+  for (const HistoryOp& op : ops) {
+    if (op.object == "counter" || is_look(op) || is_race(op)) continue;
+    if (op.version >= 0)
+      last[op.object] = op.version;
+    else if (op.ok() && op.seen != last[op.object])
+      out.push_back(
+          {op.seen < 0 ? Kind::changed_data : Kind::stale_read,
+           fmt::format("{} read version {} where it had written {}", op.text(), op.seen, last[op.object])});
+  }
+}
+
+/// What a thread has seen, or was told by the writer, is there for all nodes.
+void check_looks(const std::vector<HistoryOp>& ops, const std::map<std::string, Written>& objects,
+                 const std::set<int>& broken_off, Violations& out) {
+  std::map<std::pair<int, int>, HistoryState> seen;  // by node and thread
+  for (const HistoryOp& op : ops) {
+    if (!is_look(op) || !op.ok()) continue;
+    int64_t& last = seen[{op.node, op.thread}][op.object];
+    const int64_t known = std::max(last, op.board);
+    last = std::max(last, op.seen);
+    const auto object = objects.find(op.object);
+    const bool broken = broken_off.count(writer_of(op.object)) > 0;
+    const int64_t safe = object == objects.end() ? 0 : object->second.acked;
+    const int64_t wanted = broken ? std::min(known, safe) : known;
+    if (op.seen < 0 && !broken)
+      out.push_back({Kind::changed_data, fmt::format("{} found half a version", op.text())});
+    else if (op.seen < wanted)
+      out.push_back({Kind::stale_read,
+                     fmt::format("{} saw version {} when version {} was there", op.text(), op.seen, wanted)});
+    else if (object != objects.end() && op.seen > object->second.begun + object->second.unheard)
+      out.push_back(
+          {Kind::changed_data, fmt::format("{} saw version {}, which nobody wrote", op.text(), op.seen)});
+  }
+}
+
+/// The counter must go up by one from holder to holder. A node that died may have counted without a report.
+void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, HistoryState>& states,
+                  const std::set<int>& broken_off, Violations& out) {
+  std::map<int64_t, const HistoryOp*> by_value;
+  std::map<std::pair<int, int>, const HistoryOp*> last;  // by node and thread
+  // A count that failed may have taken effect. It is reported as a violation of its own.
+  int64_t unheard = std::count_if(ops.begin(), ops.end(),
+                                  [](const HistoryOp& op) { return op.kind == "count" && !op.ok(); });
+  std::set<std::pair<int, int>> broken_threads;
+  for (const HistoryOp& op : ops)
+    if (broken_off.count(op.node) > 0) broken_threads.emplace(op.node, op.thread);
+  unheard += kUnheard * static_cast<int64_t>(broken_threads.size());
+  const auto check_board = [&](const HistoryOp& op) {
+    // A node that died may have written the board, completely or in part.
+    if (op.board != op.seen && (unheard == 0 || (op.board != op.seen + 1 && op.board != -1)))
+      out.push_back(
+          {op.board < op.seen ? Kind::stale_read : Kind::changed_data,
+           fmt::format("{} found the counter at {} and the board at {}", op.text(), op.seen, op.board)});
+  };
+  for (const HistoryOp& op : ops) {
+    if (op.kind == "compare" && op.ok()) check_board(op);
+    if (op.kind != "count" || !op.ok()) continue;
+    const auto [other, added] = by_value.try_emplace(op.version, &op);
+    if (!added)
+      out.push_back(
+          {Kind::lock_twice,
+           fmt::format(
+               "{} and {} both counted to {}: both held the lock, or the work of the first was undone",
+               other->second->text(), op.text(), op.version)});
+    const HistoryOp*& before = last[{op.node, op.thread}];
+    if (before != nullptr && op.version < before->version)
+      out.push_back({Kind::lost_write, fmt::format("{} counted to {} after {} had counted to {}", op.text(),
+                                                   op.version, before->text(), before->version)});
+    before = &op;
+    check_board(op);
+  }
+  int64_t skipped = 0;
+  int64_t expected = 1;
+  for (const auto& [value, op] : by_value) {
+    skipped += value - expected;
+    expected = value + 1;
+  }
+  if (skipped > unheard)
+    out.push_back(
+        {Kind::changed_data,
+         fmt::format(
+             "the counter went up {} times without anybody counting, {} at most may have done so unheard",
+             skipped, unheard)});
+  if (by_value.empty()) return;
+  const HistoryOp& highest = *by_value.rbegin()->second;
+  for (const auto& [reader, state] : states) {
+    const auto found = state.find("counter");
+    const int64_t value = found == state.end() ? -1 : found->second;
+    if (value < highest.version && (value >= 0 || unheard == 0))
+      out.push_back(
+          {Kind::lost_write, fmt::format("the counter is at {} as node{} reads it, but {} had counted to {}",
+                                         value, reader, highest.text(), highest.version)});
+    if (value > highest.version + unheard)
+      out.push_back(
+          {Kind::changed_data,
+           fmt::format("the counter is at {} as node{} reads it, which nobody counted to", value, reader)});
+  }
+}
+
+}  // namespace
+
+std::string HistoryOp::text() const {
+  return fmt::format("node{} thread {} operation {} ({} {})", node, thread, number, kind, object);
+}
+
+const char* name_of(Kind kind) {
+  switch (kind) {
+    case Kind::lost_write:
+      return "lost acknowledged write";
+    case Kind::changed_data:
+      return "changed data";
+    case Kind::lock_twice:
+      return "lock held twice";
+    case Kind::stale_read:
+      return "stale read";
+    case Kind::failed:
+      break;
+  }
+  return "failed operation";
+}
+
+std::vector<HistoryViolation> check_history(const std::vector<HistoryOp>& ops,
+                                            const std::map<int, HistoryState>& states,
+                                            const std::set<int>& broken_off) {
+  Violations out;
+  for (const HistoryOp& op : ops)
+    if (op.ended && op.result != "ok")
+      out.push_back({Kind::failed, fmt::format("{} ended with {}", op.text(), op.result)});
+  const std::map<std::string, Written> objects = written_by_one(ops, broken_off);
+  for (const auto& [reader, state] : states) check_states_of_one(objects, reader, state, out);
+  check_own_reads(ops, out);
+  check_looks(ops, objects, broken_off, out);
+  check_races(ops, states, broken_off, out);
+  check_counts(ops, states, broken_off, out);
+  for (auto state = states.begin(); state != states.end(); ++state)
+    for (const auto& [object, version] : states.begin()->second) {
+      const auto other = state->second.find(object);
+      if (other != state->second.end() && other->second == version) continue;
+      out.push_back(
+          {Kind::stale_read,
+           fmt::format("{} has version {} on node{} and {} on node{}", object, version, states.begin()->first,
+                       other == state->second.end() ? "none" : std::to_string(other->second), state->first)});
+    }
+  return out;
+}
+
+}  // namespace o2lab
