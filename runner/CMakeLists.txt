@@ -131,7 +131,7 @@ target_link_libraries(o2lab_busy PRIVATE fmt::fmt nlohmann_json::nlohmann_json P
 
 include(forwarders.cmake)
 add_library(o2lab_core STATIC ${SOURCES} $<TARGET_OBJECTS:o2lab_busy>)
-target_include_directories(o2lab_core PUBLIC src ${CHECKOUT} ${FORWARDERS} ${FORWARDERS}/cases/bugs)
+target_include_directories(o2lab_core PUBLIC src ${CHECKOUT} ${CHECKOUT}/cases ${FORWARDERS} ${FORWARDERS}/cases/bugs)
 target_link_libraries(o2lab_core PUBLIC fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 PkgConfig::LIBS GTest::gtest
                                         Threads::Threads)
 

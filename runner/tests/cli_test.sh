@@ -56,7 +56,7 @@ refused 'one of two case patterns unknown' 2 'no case matches Nope' run "$any" N
 refused 'a letter is missing' 2 'did you mean Storage\.AdjacentSectorsOfAllNodesAreAllKept\?' run Storage.AdjacentSectrsOfAllNodesAreAllKept
 refused 'small letters' 2 'did you mean Fencing\?' run 'fencing.*'
 refused 'a case without its suite' 2 "did you mean $any" bisect "${any#*.}"
-refused 'a file of cases' 2 'its cases are in Storage' run "$repository/cases/storage.cc"
+refused 'a file of cases' 2 'its cases are in Storage' run "$repository/cases/selftest/storage.cc"
 echo 'node1 true' >"$tmp/steps.txt"
 refused 'a script with another ending' 2 'its name ends in \.sh' run "$tmp/steps.txt"
 check 'the name of a suite means its cases' test "$(lab list Fencing)" = "$(lab list 'Fencing.*')"

@@ -58,12 +58,20 @@ bool begins_with_disk_heartbeat(const CaseSpec& spec) {
          (spec.ready == Ready::heartbeat || spec.ready == Ready::mounted);
 }
 
+/// Returns "bugs/ID/case.cc" for the case of a bug, and the file name for any other.
+static std::string sort_key_of(const fs::path& file) {
+  const fs::path dir = file.parent_path();
+  return dir.parent_path().filename() == "bugs" ? "bugs" / dir.filename() / file.filename() : file.filename();
+}
+
 const std::vector<RegisteredCase>& all_cases() {
-  // Shards must agree on the order, however the files were grouped for the compiler.
+  // Shards must agree on the order, however the files were grouped for the compiler. The subject directory
+  // does not count, so moving a file does not change the order.
   [[maybe_unused]] static const bool sorted = [] {
-    std::stable_sort(
-        registry().begin(), registry().end(),
-        [](const RegisteredCase& a, const RegisteredCase& b) { return a.spec.file < b.spec.file; });
+    std::stable_sort(registry().begin(), registry().end(),
+                     [](const RegisteredCase& a, const RegisteredCase& b) {
+                       return sort_key_of(a.spec.file) < sort_key_of(b.spec.file);
+                     });
     return true;
   }();
   return registry();
