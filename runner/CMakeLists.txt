@@ -66,18 +66,10 @@ set_source_files_properties(src/cli/args.cc PROPERTIES COMPILE_DEFINITIONS O2LAB
 # The test looks up its own lines by libdw, which finds none in what clang writes by default.
 set_source_files_properties(src/console/stack_lines_test.cc PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:Clang>:-gdwarf-4;-gdwarf-aranges>")
 
-# Files that git shows as new or changed are compiled alone, unless they are many: an edit then costs seconds.
-execute_process(COMMAND git ls-files --modified --others --exclude-standard -- *.cc WORKING_DIRECTORY ${CHECKOUT}
-                OUTPUT_VARIABLE EDITED OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
-string(REPLACE "\n" ";" EDITED "${EDITED}")
-list(LENGTH EDITED count)
-if(count GREATER 6)
-  set(EDITED "")
-endif()
-
-# Each unit costs seconds before its first line, so a folder is one unit, or one for each 40 files. CMake's own UNITY_BUILD writes
-# absolute paths, which keep ccache from serving another checkout. A file with definitions or options of its own stays by itself.
-# Tests and cases have namespaces of their own names, so that one in an unnamed namespace, as people write them, meets nobody.
+# Every translation unit costs seconds for its headers, so each directory is compiled as one unit of up to 40 files, and small
+# directories share a unit. CMake's UNITY_BUILD writes absolute paths, which keep ccache from serving another checkout.
+# A file with its own definitions or options is compiled alone. So is a file at the top of cases/, where users write theirs.
+# Each test file and case file has a namespace of its own, so that its names do not collide with others in the unit.
 function(o2lab_together list)
   set(alone "")
   set(units "")
@@ -85,7 +77,7 @@ function(o2lab_together list)
     get_source_file_property(definitions ${source} COMPILE_DEFINITIONS)
     get_source_file_property(options ${source} COMPILE_OPTIONS)
     cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${CHECKOUT} OUTPUT_VARIABLE path)
-    if(NOT O2LAB_TOGETHER OR definitions OR options OR path IN_LIST EDITED)
+    if(NOT O2LAB_TOGETHER OR definitions OR options OR path MATCHES "^cases/[^/]+$")
       list(APPEND alone ${source})
       continue()
     endif()
