@@ -71,7 +71,7 @@ inline void wait_switch_idle(Lab& lab, size_t since) {
   lab.wait_until("the power switch to answer all requests", 30s, [&] {
     const size_t asked = lab.events().since(since, asked_for).size();
     const size_t done =
-        lab.events().since(since, [](const Event& event) { return event.is("power", "done"); }).size();
+        lab.events().since(since, [](const Event& event) { return event.is(event_type::kPowerDone); }).size();
     return Seen{done >= asked, fmt::format("{} of {}", done, asked)};
   });
 }

@@ -11,14 +11,14 @@ namespace o2lab {
 /// Matches an answer of the switch for `node` that begins with `answer`.
 inline std::function<bool(const Event&)> switched(int node, const std::string& answer) {
   return [node, answer](const Event& event) {
-    return event.node == node && event.is("power", "done") &&
+    return event.node == node && event.is(event_type::kPowerDone) &&
            event.fields.value("answer", "").starts_with(answer);
   };
 }
 
 /// Matches any request to the switch.
 inline bool asked_for(const Event& event) {
-  return event.is("power", "asked");
+  return event.is(event_type::kPowerRequested);
 }
 
 inline void expect_nobody_fenced(Lab& lab, size_t since) {

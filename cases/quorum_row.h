@@ -135,7 +135,8 @@ class Row {
  private:
   static bool is_idle(const Event& event, int peer) {
     const std::string text = event.fields.value("text", "");
-    return event.kind == "line" && text.find(fmt::format("(num {})", peer)) != std::string::npos &&
+    return event.kind == event_type::kConsoleLine.kind &&
+           text.find(fmt::format("(num {})", peer)) != std::string::npos &&
            text.find("has been idle for") != std::string::npos;
   }
 
@@ -179,7 +180,7 @@ class Row {
   void check_hold(int node) {
     double lost = 0, decision = 0;
     for (const Event& event : lab_.events().since(
-             since_, [&](const Event& e) { return e.node == node && e.is("console", "line"); })) {
+             since_, [&](const Event& e) { return e.node == node && e.is(event_type::kConsoleLine); })) {
       const std::string text = event.fields.value("text", "");
       if (lost == 0 && (text.find("has been idle for") != std::string::npos ||
                         text.find("No longer connected to") != std::string::npos))

@@ -47,7 +47,7 @@ class HeldReplay {
     EXPECT_TRUE(lab_.events().since(since_, line_of(by_, "End replay journal")).empty())
         << "node " << by_ << " died too late: it had replayed the journal";
     EXPECT_TRUE(lab_.events()
-                    .since(since_, [](const Event& event) { return event.kind == "disk_path_full"; })
+                    .since(since_, [](const Event& event) { return event.is(event_type::kDiskPathFull); })
                     .empty())
         << "heartbeat was held as well";
     for (const int dead : {3, by_}) wait_replayed(lab_, dead, since_, recovery_latest(lab_) + 30s, 3 - by_);

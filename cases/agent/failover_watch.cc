@@ -249,7 +249,7 @@ void expect_downs_after(Lab& lab, int dead, size_t since, TimePoint proven, size
   // The trace arrives on another channel: wait until it has caught up with this call.
   for (Node* node : lab.survivors()) EXPECT_EQ(lab.calls(*node).write("/dev/null", "."), "ok");
   const auto downs = lab.events().since(since, [dead](const Event& event) {
-    return event.is("trace", "o2hb_node_event") && event.fields.value("event", "") == "down" &&
+    return event.is(event_type::kMembershipChange) && event.fields.value("event", "") == "down" &&
            event.fields.value("class", "") == "region" &&
            event.fields.value("node", "") == std::to_string(dead);
   });

@@ -44,8 +44,9 @@ LAB_CASE(
   nobody_misses_anybody(lab, before);
   EXPECT_GE(writer->longest_stall(since), hang_for - 1s) << "the writer did not stall";
   EXPECT_EQ(slow_beats(lab, lab.node(2), since, hang_for / 2), 0) << "heartbeat hung as well";
-  EXPECT_TRUE(
-      lab.events().since(before, [](const Event& event) { return event.kind == "disk_path_full"; }).empty());
+  EXPECT_TRUE(lab.events()
+                  .since(before, [](const Event& event) { return event.is(event_type::kDiskPathFull); })
+                  .empty());
   lab.check_appended(lab.node(1), *writer);
 }
 

@@ -20,7 +20,7 @@ size_t count_lines(Lab& lab, size_t position, int node, const std::string& text)
   return lab.events()
       .since(position,
              [&](const Event& e) {
-               return (node == 0 || e.node == node) && e.is("console", "line") &&
+               return (node == 0 || e.node == node) && e.is(event_type::kConsoleLine) &&
                       e.fields.value("text", "").find(text) != std::string::npos;
              })
       .size();
@@ -30,7 +30,7 @@ void wait_recovered(Lab& lab, size_t position, const Links& pairs, Duration limi
   for (const auto& [observer, peer] : pairs)
     lab.wait_event(fmt::format("node {} to hear node {} again", observer, peer), position, limit,
                    [o = observer, p = peer](const Event& e) {
-                     return e.node == o && e.kind == "o2net_connection" &&
+                     return e.node == o && e.is(event_type::kConnection) &&
                             e.fields.value("event", "") == "recovered" &&
                             e.fields.value("node", "") == std::to_string(p);
                    });

@@ -38,7 +38,7 @@ LAB_CASE(Gfs2, WithdrawIsAReportOfTheKernel, OnStack("dlm"), OnFileSystem("gfs2"
   const size_t before = lab.events().position();
   const auto look = lab.node(2).start("stat /mnt/file");
   lab.wait_event("the report of node 2", before, 30s, [](const Event& event) {
-    return event.node == 2 && event.is("console", name_of(ReportKind::ocfs2_error));
+    return event.node == 2 && event.is(event_source::kConsole, name_of(ReportKind::ocfs2_error));
   });
 }
 

@@ -23,7 +23,7 @@ class DeletesAndDies {
 
   void die() {
     const size_t before = delete_and_die("");
-    const auto found = [](const Event& event) { return event.kind == "ocfs2_truncate_log_recovery_num"; };
+    const auto found = [](const Event& event) { return event.is(event_type::kTruncateLogRecovery); };
     wait_replayed(lab_, 2, before, recovery_latest(lab_) + 30s);
     lab_.wait_event("node 1 to find entries in the truncate log of node 2", before, 10s, found);
   }

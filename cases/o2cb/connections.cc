@@ -47,7 +47,7 @@ size_t count(Lab& lab, size_t position, int node, const std::string& name) {
   return lab.events()
       .since(position,
              [&](const Event& e) {
-               return (node == 0 || e.node == node) && e.kind == "o2net_connection" &&
+               return (node == 0 || e.node == node) && e.is(event_type::kConnection) &&
                       e.fields.value("event", "") == name;
              })
       .size();
@@ -58,7 +58,7 @@ void wait_all_heard(Lab& lab, size_t position) {
   lab.wait_until("all nodes to hear each other", 10s, [&] {
     std::map<std::pair<int, std::string>, std::string> last;
     for (const Event& event :
-         lab.events().since(position, [](const Event& e) { return e.kind == "o2net_connection"; })) {
+         lab.events().since(position, [](const Event& e) { return e.is(event_type::kConnection); })) {
       const std::string name = event.fields.value("event", "");
       if (name == "idle" || name == "recovered") last[{event.node, event.fields.value("node", "")}] = name;
     }
@@ -77,7 +77,7 @@ void wait_all_heard(Lab& lab, size_t position) {
 std::string decisions(Lab& lab, size_t position) {
   std::multimap<int, std::string> by_node;
   for (const Event& event :
-       lab.events().since(position, [](const Event& e) { return e.is("console", "quorum_decision"); }))
+       lab.events().since(position, [](const Event& e) { return e.is(event_type::kQuorumDecisionLine); }))
     by_node.emplace(event.node, event.fields.value("title", ""));
   std::string out;
   for (const auto& [node, title] : by_node) out += fmt::format("{}: {}; ", node, title);
@@ -123,7 +123,7 @@ LAB_CASE(
   for (const int node : {2, 3})
     lab.wait_event(fmt::format("node {} to decide with two of three nodes connected", node), last,
                    lab.topology().quorum_decision_latest() + 2s, [&](const Event& event) {
-                     return event.node == node && event.kind == "quorum_decision" &&
+                     return event.node == node && event.is(event_type::kQuorumDecisionLine) &&
                             event.fields.value("title", "")
                                     .rfind("not fencing this node, heartbeating: 3, connected: 2,", 0) == 0;
                    });
@@ -135,7 +135,7 @@ size_t times_idle(Lab& lab, size_t position, int observer, int peer) {
       .since(position,
              [&](const Event& e) {
                const std::string text = e.fields.value("text", "");
-               return e.node == observer && e.kind == "line" &&
+               return e.node == observer && e.kind == event_type::kConsoleLine.kind &&
                       text.find(fmt::format("(num {})", peer)) != std::string::npos &&
                       text.find("has been idle for") != std::string::npos;
              })

@@ -40,7 +40,7 @@ std::string wait_told(Lab& lab, Probe& probe, size_t calls) {
 }
 
 bool is_lost(const Event& event, int node) {
-  return event.node == node && event.kind == "o2net_connection" && event.fields.value("event", "") == "down";
+  return event.node == node && event.is(event_type::kConnection) && event.fields.value("event", "") == "down";
 }
 
 size_t connections_lost(Lab& lab, int node, size_t since) {

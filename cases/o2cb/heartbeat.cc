@@ -18,7 +18,8 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb)
   for (const Node* node : nodes)
     begun = std::max(begun, lab.wait_event(node->name() + "'s first beat", before, 1s,
                                            [&](const Event& event) {
-                                             return event.kind == "o2hb_beat" && event.node == node->number();
+                                             return event.is(event_type::kHeartbeat) &&
+                                                    event.node == node->number();
                                            })
                                 .at);
   TimePoint seen = begun;

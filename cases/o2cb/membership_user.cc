@@ -227,7 +227,7 @@ LAB_CASE(
   EXPECT_EQ(lab.events()
                 .since(before,
                        [](const Event& e) {
-                         return e.node == 1 && e.kind == "o2net_connection" &&
+                         return e.node == 1 && e.is(event_type::kConnection) &&
                                 e.fields.value("event", "") == "down";
                        })
                 .size(),

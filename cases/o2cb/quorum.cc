@@ -70,7 +70,7 @@ LAB_CASE(
     for (const auto& [observer, peer] : {std::pair(1, 3), std::pair(2, 3), std::pair(3, 1), std::pair(3, 2)})
       lab.wait_event(fmt::format("node {} to hear node {} again", observer, peer), row.since(), latest,
                      [o = observer, p = peer](const Event& e) {
-                       return e.node == o && e.kind == "o2net_connection" &&
+                       return e.node == o && e.is(event_type::kConnection) &&
                               e.fields.value("event", "") == "recovered" &&
                               e.fields.value("node", "") == std::to_string(p);
                      });

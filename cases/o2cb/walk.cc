@@ -22,12 +22,14 @@ void check_turns(Lab& lab, Node& node, size_t since) {
   size_t events = 0;
   std::string wrong;
   for (const Event& event : lab.events().since(since, [&](const Event& e) {
-         return e.node == node.number() && e.source == "trace" &&
-                (e.kind == "o2hb_node_event" ||
-                 (e.kind == "line" && e.fields.value("text", "").find("LOST") != std::string::npos));
+         return e.node == node.number() && e.source == event_source::kTrace &&
+                (e.is(event_type::kMembershipChange) ||
+                 (e.kind == event_type::kConsoleLine.kind &&
+                  e.fields.value("text", "").find("LOST") != std::string::npos));
        })) {
     // The trace buffer overflowed, so nothing can be concluded.
-    if (event.kind == "line") return lab.step("events were lost: " + event.fields.value("text", ""));
+    if (event.kind == event_type::kConsoleLine.kind)
+      return lab.step("events were lost: " + event.fields.value("text", ""));
     ++events;
     const std::string key = fmt::format("{} \"{}\" node {}", event.fields.value("class", ""),
                                         event.fields.value("region", ""), event.fields.value("node", ""));

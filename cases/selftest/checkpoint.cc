@@ -10,7 +10,7 @@ namespace checkpoint_cases {
 /// The latest ready line on the console of `node`.
 std::string ready_line(Lab& lab, const Node& node) {
   const std::vector<Event> said = lab.events().since(0, [&](const Event& event) {
-    return event.node == node.number() && event.is("console", "line") &&
+    return event.node == node.number() && event.is(event_type::kConsoleLine) &&
            event.fields.value("text", "").find("o2lab: ready node=") != std::string::npos;
   });
   return said.empty() ? "" : said.back().fields.value("text", "");
@@ -37,16 +37,17 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
   // Look from the resume on, as a node lost then may be back when the body begins. Freshly booted nodes still
   // connect until then. Events marked restored are older than the checkpoint.
   const std::vector<Event> begun = lab.events().since(0, [](const Event& event) {
-    return (event.source == "case" && (event.kind == "started" || event.kind == "body")) ||
-           event.is("lab", "restored");
+    return (event.source == event_source::kCase &&
+            (event.is(event_type::kCaseStarted) || event.is(event_type::kCaseBody))) ||
+           event.is(event_type::kCheckpointRestored);
   });
   const bool restored = begun.size() >= 3 && begun[begun.size() - 2].kind == "restored";
   const Event& from = restored ? begun[begun.size() - 3] : begun.back();
   const std::vector<Event> changes = lab.events().since(0, [&](const Event& event) {
     const std::string what = event.fields.value("event", "");
-    return event.at >= from.at && event.source == "trace" && what != "up" && what != "connecting" &&
-           !event.fields.value("restored", false) &&
-           (event.kind == "o2net_connection" || event.kind == "o2hb_node_event");
+    return event.at >= from.at && event.source == event_source::kTrace && what != "up" &&
+           what != "connecting" && !event.fields.value("restored", false) &&
+           (event.is(event_type::kConnection) || event.is(event_type::kMembershipChange));
   });
   for (const Event& event : changes)
     ADD_FAILURE() << "node" << event.node << ": " << event.kind << " " << event.fields.dump();

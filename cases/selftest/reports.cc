@@ -16,7 +16,7 @@ bool has(Node& node, const std::string& option) {
 void see(Lab& lab, size_t position, ReportKind kind, const std::string& title) {
   lab.wait_event(fmt::format("a {} report \"{}\"", name_of(kind), title), position, 120s,
                  [&](const Event& event) {
-                   return event.is("console", name_of(kind)) &&
+                   return event.is(event_source::kConsole, name_of(kind)) &&
                           event.fields.value("title", "").find(title) != std::string::npos;
                  });
 }

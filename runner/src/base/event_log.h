@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/event_types.h"
 #include "base/fd.h"
 
 namespace o2lab {
@@ -19,11 +20,13 @@ namespace o2lab {
 struct Event {
   TimePoint at;
   int node = 0;        ///< 1-based node number; 0 for the lab as a whole
-  std::string source;  ///< console, trace, libvirt, ssh, switch, disk, fault, case, judge, lab
-  std::string kind;    ///< what happened, in snake_case: panic, ready, domain_stopped, quorum_decision, …
+  std::string source;  ///< one of event_source
+  std::string kind;    ///< what happened; see event_type
   nlohmann::json fields = nlohmann::json::object();
   int lab = 0;  ///< 1-based lab number in a run with several labs; 0: the only lab
 
+  bool is(const EventType& type) const { return kind == type.kind && source == type.source; }
+  /// For kinds that have no constant, such as kernel reports and the events of a user's case.
   bool is(std::string_view from, std::string_view what) const { return source == from && kind == what; }
 };
 
@@ -36,6 +39,13 @@ class EventLog {
   explicit EventLog(const fs::path& file);
 
   void add(const Event& event);
+  void add(TimePoint at, int node, const EventType& type, nlohmann::json fields) {
+    add(Event{at, node, type.source, type.kind, std::move(fields)});
+  }
+  void add(int node, const EventType& type, nlohmann::json fields = nlohmann::json::object()) {
+    add(Clock::now(), node, type, std::move(fields));
+  }
+  /// For kinds that have no constant.
   void add(int node, std::string source, std::string kind, nlohmann::json fields = nlohmann::json::object()) {
     add(Event{Clock::now(), node, std::move(source), std::move(kind), std::move(fields)});
   }

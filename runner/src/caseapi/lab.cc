@@ -45,7 +45,7 @@ Undo Lab::undoing(std::function<void()> undo) {
   };
   return Undo(last_look_first, [this](const std::exception& error) {
     // heal() ends the remaining faults after the case; this only records the failure.
-    events_.add(0, "case", "undo_failed", {{"error", error.what()}});
+    events_.add(0, event_type::kUndoFailed, {{"error", error.what()}});
     const auto* known = dynamic_cast<const Error*>(&error);
     if (known != nullptr && known->kind() == ErrorKind::node_gone) return;
     record_.fail(FailureClass::infra, fmt::format("a fault could not be undone: {}", error.what()));
@@ -110,7 +110,7 @@ Schedule Lab::make_schedule(int rounds) {
     fail(ErrorKind::input, "the schedule is for {} nodes, {}.{} has {}", schedule.nodes, spec_.suite,
          spec_.name, spec_.nodes);
   record_.schedule(schedule);
-  events_.add(0, "case", "schedule", to_json(schedule));
+  events_.add(0, event_type::kCaseSchedule, to_json(schedule));
   return schedule;
 }
 
@@ -122,18 +122,18 @@ std::vector<Node*> Lab::nodes(const NodeSet& numbers) {
 
 void Lab::step(const std::string& text) {
   record_.set_step(text);
-  events_.add(0, "case", "step", {{"text", text}});
+  events_.add(0, event_type::kCaseStep, {{"text", text}});
 }
 
 ExpectedFence Lab::expect_fence(Node& node, Cause cause, Window window) {
-  events_.add(node.number(), "judge", "expected_death", expected(cause, window));
+  events_.add(node.number(), event_type::kExpectedDeath, expected(cause, window));
   return ExpectedFence(this, oracle_.expect(node.number(), cause, window, Clock::now()), node.name());
 }
 
 void Lab::expect_fence_of_one(const NodeSet& nodes, Cause cause, Window window) {
   nlohmann::json fields = expected(cause, window);
   fields["one_of"] = nodes;
-  for (const int number : nodes) events_.add(number, "judge", "expected_death", fields);
+  for (const int number : nodes) events_.add(number, event_type::kExpectedDeath, fields);
   oracle_.expect_one_of(nodes, cause, window, Clock::now());
 }
 
@@ -146,7 +146,7 @@ TimePoint Lab::kill(const std::vector<Node*>& nodes) {
   if (no_faults_) return at;
   for (const Node* node : nodes) {
     oracle_.expect(node->number(), Cause::host_power, within(30s), at);
-    events_.add(node->number(), "fault", "power_cut");
+    events_.add(node->number(), event_type::kPowerCut);
   }
   on_each(nodes, [](Node& node) { node.power_off(); });
   return at;
@@ -158,7 +158,7 @@ WriteCache::Loss Lab::cut_power(double share) {
   if (no_faults_) return sum;
   int disk = 0;
   for (const WriteCache::Loss& loss : cluster_.cut_disk_power(share, seed_)) {
-    events_.add(0, "fault", "disk_power_cut",
+    events_.add(0, event_type::kDiskPowerCut,
                 {{"disk", fmt::format("shared{}", disk++)},
                  {"unflushed", loss.writes},
                  {"lost", loss.lost},
@@ -228,10 +228,10 @@ Undo Lab::set_links(const std::vector<std::pair<int, int>>& links, const LinkPol
   std::string text = text_of(policy) + ":";
   for (const auto& [from, to] : links) text += fmt::format(" {}->{}", from, to);
   const nlohmann::json fields = {{"text", text}, {"links", links}, {"policy", policy}};
-  events_.add(0, "fault", "network_fault", fields);
+  events_.add(0, event_type::kNetworkFault, fields);
   return undoing([this, fault = link_faults_.begin(links, policy), fields] {
     link_faults_.end(fault);
-    events_.add(0, "fault", "network_fault_over", fields);
+    events_.add(0, event_type::kNetworkFaultOver, fields);
   });
 }
 
@@ -294,7 +294,7 @@ void Lab::let_pass(const std::string& why, Duration time) {
 void Lab::interval(const std::string& name, Duration measured, Window window) {
   const Interval interval = make_interval(name, measured, window.not_before, window.within);
   record_.interval(interval);
-  events_.add(0, "case", "interval",
+  events_.add(0, event_type::kCaseInterval,
               {{"name", name}, {"seconds", to_seconds(measured)}, {"ok", interval.ok}});
   if (interval.ok) return;
   Finding finding;
@@ -364,8 +364,8 @@ void Lab::fail_by_data(const std::string& text) {
 Event Lab::wait_node_event(int observer, int node, const std::string& what, size_t position, Duration limit) {
   return wait_event(fmt::format("node {} to see node {} {}", observer, node, what), position, limit,
                     [&](const Event& event) {
-                      return event.node == observer && event.source == "trace" &&
-                             event.kind == "o2hb_node_event" && event.fields.value("class", "") == "global" &&
+                      return event.node == observer && event.is(event_type::kMembershipChange) &&
+                             event.fields.value("class", "") == "global" &&
                              event.fields.value("event", "") == what &&
                              event.fields.value("node", "") == std::to_string(node);
                     });

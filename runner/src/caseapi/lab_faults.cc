@@ -17,10 +17,10 @@ Undo Lab::slow_cpu(Node& node, int percent) {
   const auto throttle = std::make_shared<std::unique_ptr<CpuThrottle>>(
       std::make_unique<CpuThrottle>(node.domain().pid(), percent));
   const nlohmann::json fields{{"percent", percent}};
-  events_.add(node.number(), "fault", "cpu_slow_on", fields);
+  events_.add(node.number(), event_type::kCpuSlowOn, fields);
   return undoing([this, throttle, fields, number = node.number()] {
     throttle->reset();
-    events_.add(number, "fault", "cpu_slow_off", fields);
+    events_.add(number, event_type::kCpuSlowOff, fields);
   });
 }
 

@@ -19,7 +19,7 @@ void Lab::check_history(History& history, const std::vector<Node*>& readers) {
   for (Node* reader : readers) states[reader->number()] = history.read(*reader);
   const std::vector<HistoryOp> ops = history.ops();
   const auto ended = std::count_if(ops.begin(), ops.end(), [](const HistoryOp& op) { return op.ok(); });
-  events_.add(0, "case", "history",
+  events_.add(0, event_type::kCaseHistory,
               {{"operations", ops.size()}, {"acknowledged", ended}, {"readers", readers.size()}});
   // What late nodes explain: an operation that failed, and more writes of a dead node than the host heard of.
   const auto may_be_late = [&](HistoryViolation::Kind kind) {

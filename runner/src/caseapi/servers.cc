@@ -105,7 +105,7 @@ class Servers {
             fs::rename(file, dir_ / file.filename());
       start({script("servers.sh"), "down"}).wait(Deadline::of_host(60s));
     } catch (const std::exception& error) {
-      lab_.events().add(0, "lab", "servers_left", {{"error", error.what()}});
+      lab_.events().add(0, event_type::kServersLeft, {{"error", error.what()}});
     }
   }
 

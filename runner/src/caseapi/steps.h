@@ -12,7 +12,7 @@ namespace o2lab {
 /// Matches console lines that contain `text`, of this node or, with 0, of any node.
 inline std::function<bool(const Event&)> line_of(int node, std::string text) {
   return [node, text = std::move(text)](const Event& event) {
-    return (node == 0 || event.node == node) && event.is("console", "line") &&
+    return (node == 0 || event.node == node) && event.is(event_type::kConsoleLine) &&
            event.fields.value("text", "").find(text) != std::string::npos;
   };
 }
@@ -110,7 +110,7 @@ inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
         EXPECT_TRUE(lab.stack().members(*node, 0).contains(member))
             << node->name() << " misses node " << member;
     for (const Event& event :
-         lab.events().since(position, [](const Event& e) { return e.is("power", "asked"); }))
+         lab.events().since(position, [](const Event& e) { return e.is(event_type::kPowerRequested); }))
       EXPECT_FALSE(living.contains(event.node)) << "a fence of node " << event.node << " was asked for";
     return;
   }
@@ -119,7 +119,7 @@ inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
   // events have arrived when it returns.
   for (Node* node : lab.survivors()) EXPECT_EQ(lab.calls(*node).write("/dev/null", "."), "ok");
   const auto downs = lab.events().since(position, [&](const Event& event) {
-    return event.is("trace", "o2hb_node_event") && event.fields.value("event", "") == "down" &&
+    return event.is(event_type::kMembershipChange) && event.fields.value("event", "") == "down" &&
            living.count(std::atoi(event.fields.value("node", "").c_str())) != 0;
   });
   EXPECT_TRUE(downs.empty()) << "node " << downs.front().node << " missed node "

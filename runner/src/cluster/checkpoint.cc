@@ -50,7 +50,9 @@ nlohmann::json events_to_replay(const std::vector<Event>& timeline) {
   nlohmann::json out = nlohmann::json::array();
   for (const Event& event : timeline) {
     // Leaves out the guest's clock: only that of the run that restores the node counts.
-    if (event.source != "trace" || !event.fields.contains("guest_s") || event.kind == "o2hb_beat") continue;
+    if (event.source != event_source::kTrace || !event.fields.contains("guest_s") ||
+        event.is(event_type::kHeartbeat))
+      continue;
     nlohmann::json fields = event.fields;
     fields.erase("guest_s");
     out.push_back({{"node", event.node}, {"kind", event.kind}, {"fields", fields}});
@@ -74,7 +76,7 @@ void replay_events(const Checkpoint& from, EventLog& log) {
   for (const nlohmann::json& event : from.info.value("events", nlohmann::json::array())) {
     nlohmann::json fields = event.at("fields");
     fields["restored"] = true;
-    log.add(event.at("node"), "trace", event.at("kind"), std::move(fields));
+    log.add(event.at("node"), event_source::kTrace, event.at("kind"), std::move(fields));
   }
 }
 

@@ -83,7 +83,7 @@ Cluster::~Cluster() {
     try {
       node.power_off();
     } catch (const std::exception& error) {
-      services_.events->add(node.number(), "lab", "power_off_failed", {{"error", error.what()}});
+      services_.events->add(node.number(), event_type::kPowerOffFailed, {{"error", error.what()}});
     }
   });
   nodes_.clear();
@@ -252,7 +252,7 @@ void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& del
 void Cluster::heal() {
   network_.clear_policies();
   for (Node* node : running_nodes())
-    if (node->let_run()) services_.events->add(node->number(), "fault", "node_resumed");
+    if (node->let_run()) services_.events->add(node->number(), event_type::kNodeResumed);
   for (int number = 1; number <= plan_.nodes && !plan_.naive_disk; ++number)
     for (int volume = 0; volume < plan_.volumes; ++volume) release_disk(number, volume);
 }

@@ -54,7 +54,7 @@ HostPower::~HostPower() {
 }
 
 void HostPower::set(Supply supply) {
-  events_.add(0, "power", "supply", {{"supply", name_of(supply)}});
+  events_.add(0, event_type::kPowerSupply, {{"supply", name_of(supply)}});
   {
     const std::lock_guard lock(mutex_);
     supply_ = supply;
@@ -80,7 +80,7 @@ void HostPower::take(int by, const std::string& line) {
   if (request.action == "status") return answer(request, actions_.is_on(request.target) ? "on" : "off");
   if (request.action != "off" && request.action != "on" && request.action != "reboot")
     return answer(request, "failed: no such action: " + request.action);
-  events_.add(request.target, "power", "asked",
+  events_.add(request.target, event_type::kPowerRequested,
               {{"by", request.by}, {"action", request.action}, {"id", request.id}});
   {
     const std::lock_guard lock(mutex_);
@@ -103,7 +103,7 @@ void HostPower::serve() {
     }
     const std::string text = carry_out(request, supply);
     // Recorded before the answer, so that the event precedes whatever the sender does next.
-    events_.add(request.target, "power", "done",
+    events_.add(request.target, event_type::kPowerDone,
                 {{"by", request.by}, {"action", request.action}, {"id", request.id}, {"answer", text}});
     answer(request, text);
   }

@@ -133,7 +133,7 @@ void swap_modules(Node& node, const ModulePrefix& prefix, EventLog& events) {
   if (!wrong.empty())
     fail(ErrorKind::infra, "{}: modules of prefix {} (part {}): {}", node.name(), prefix.number, prefix.part,
          wrong);
-  events.add(node.number(), "lab", "module_swap",
+  events.add(node.number(), event_type::kModuleSwap,
              {{"prefix", prefix.number},
               {"part", prefix.part},
               {"build_id", prefix.build_ids.at("ocfs2_nodemanager")},

@@ -145,7 +145,7 @@ void Node::power_on(const SavedNode& saved) {
     const std::lock_guard lock(mutex_);
     clock_ = std::make_shared<ClockPinger>([this](std::string_view text) { return trace_->send(text); });
   }
-  services_.events->add(number(), "lab", "power_on",
+  services_.events->add(number(), event_type::kPowerOn,
                         {{"incarnation", incarnation_}, {"restored", !saved.devices.empty()}});
   try {
     domain_ = services_.hypervisor->create(wanted);
@@ -186,7 +186,7 @@ void Node::wait_ready(Deadline deadline) {
   target.host_public_key = services_.keys->host_public;
   ssh_ = SshConnection::connect(target, deadline, gone(), services_.events);
   if (plan_.record) services_.readers->tick(this, [clock = clock_] { clock->tick(Clock::now()); });
-  services_.events->add(number(), "lab", "ssh_ready", {{"seconds", to_seconds(Clock::now() - asked_at_)}});
+  services_.events->add(number(), event_type::kSshReady, {{"seconds", to_seconds(Clock::now() - asked_at_)}});
   if (const std::string probes = read_file_or_empty(kernel().dir / kLineProbeScript); !probes.empty())
     note_line_probes(plan_, sh(probes, 10min));
 }
@@ -230,7 +230,7 @@ void Node::cut_power() {
     if (!running_) return;
     by_host_ = true;
   }
-  services_.events->add(number(), "lab", "power_off");
+  services_.events->add(number(), event_type::kPowerOff);
   if (domain_) domain_->destroy();
   // A separate hub, so that an interrupted or failed case does not abort the power-off.
   WaitHub().wait(
@@ -305,7 +305,7 @@ Duration Node::cpu_time() const {
 }
 
 void Node::console_line(const StampedLine& line) {
-  services_.events->add(Event{line.at, number(), "console", "line", {{"text", line.text}}});
+  services_.events->add(line.at, number(), event_type::kConsoleLine, {{"text", line.text}});
   {
     const std::lock_guard lock(mutex_);
     if (!line.text.empty()) last_line_ = line.text;
@@ -366,8 +366,8 @@ void Node::end(TimePoint at, pid_t qemu) {
     running_ = false;
   }
   end_clock();
-  services_.events->add(
-      Event{at, number(), "lab", "gone", {{"by_host", gone.by_host}, {"last_line", gone.last_line}}});
+  services_.events->add(at, number(), event_type::kNodeGone,
+                        {{"by_host", gone.by_host}, {"last_line", gone.last_line}});
   // The judge must know before any waiting thread, so that an unexpected death is the error that is reported.
   const bool wanted = gone_listener_ && gone_listener_(gone);
   if (qemu > 0) {
@@ -386,15 +386,15 @@ void Node::trace_line(const StampedLine& line) {
       return note_line_probes(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
     nlohmann::json fields = parsed->fields;
     fields["guest_s"] = parsed->guest_seconds;
-    services_.events->add(Event{line.at, number(), "trace", parsed->event, std::move(fields)});
+    services_.events->add(Event{line.at, number(), event_source::kTrace, parsed->event, std::move(fields)});
   } else {
-    services_.events->add(Event{line.at, number(), "trace", "line", {{"text", line.text}}});
+    services_.events->add(line.at, number(), event_type::kTraceLine, {{"text", line.text}});
   }
   services_.hub->notify();
 }
 
 bool Node::take_answer(const TraceLine& line) {
-  if (line.event != "tracing_mark_write" || !line.fields.contains("order")) return false;
+  if (line.event != event_type::kTraceMarker.kind || !line.fields.contains("order")) return false;
   const std::lock_guard lock(mutex_);
   if (line.fields.at("order") == std::to_string(orders_)) answer_ = line.fields;
   return true;
@@ -426,13 +426,13 @@ void Node::end_clock() {
   services_.readers->untick(this);
   const GuestClock clock = clock_->clock();
   if (!clock.stretches().empty())
-    services_.events->add(number(), "trace", "guest_clock",
+    services_.events->add(number(), event_type::kGuestClock,
                           {{"incarnation", incarnation()}, {"clock", clock}});
 }
 
 void Node::handle(const KernelReport& report) {
   services_.events->add(
-      Event{report.at, number(), "console", name_of(report.kind), {{"title", report.title}}});
+      Event{report.at, number(), event_source::kConsole, name_of(report.kind), {{"title", report.title}}});
   {
     const std::lock_guard lock(mutex_);
     reports_.push_back(report);

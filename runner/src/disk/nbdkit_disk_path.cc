@@ -126,7 +126,7 @@ void NbdkitDiskPath::keep(std::promise<void> started) noexcept {
   if (stop_.raised()) return;
   const std::lock_guard lock(mutex_);
   const auto status = process_->poll();
-  event("disk_path_died", {{"how", status ? status->text() : ""}, {"said", last_words()}});
+  event(event_type::kDiskPathDied, {{"how", status ? status->text() : ""}, {"said", last_words()}});
 }
 
 std::vector<std::string> NbdkitDiskPath::command() const {
@@ -211,7 +211,7 @@ int NbdkitDiskPath::set(const DiskRule& rule, const std::string& of) {
   const std::lock_guard lock(mutex_);
   const int number = set_rule(rule);
   rules_[number].fields = fields_of(rule, of, number);
-  event("disk_fault_on", rules_[number].fields);
+  event(event_type::kDiskFaultOn, rules_[number].fields);
   return number;
 }
 
@@ -221,11 +221,11 @@ void NbdkitDiskPath::clear(int number) {
   if (found == rules_.end()) return;
   nlohmann::json fields = found->second.fields;
   clear_rule(number);
-  event("disk_fault_off", std::move(fields));
+  event(event_type::kDiskFaultOff, std::move(fields));
 }
 
-void NbdkitDiskPath::turn(Standing what, bool on, const DiskRule& rule, const char* event_on,
-                          const char* event_off) {
+void NbdkitDiskPath::turn(Standing what, bool on, const DiskRule& rule, const EventType& event_on,
+                          const EventType& event_off) {
   const std::lock_guard lock(mutex_);
   const auto found = standing_.find(what);
   if (on == (found != standing_.end())) return;
@@ -239,11 +239,11 @@ void NbdkitDiskPath::turn(Standing what, bool on, const DiskRule& rule, const ch
 }
 
 void NbdkitDiskPath::hang() {
-  turn(Standing::hang, true, {}, "disk_hang", "disk_released");
+  turn(Standing::hang, true, {}, event_type::kDiskHang, event_type::kDiskReleased);
 }
 
 void NbdkitDiskPath::release() {
-  turn(Standing::hang, false, {}, "disk_hang", "disk_released");
+  turn(Standing::hang, false, {}, event_type::kDiskHang, event_type::kDiskReleased);
 }
 
 void NbdkitDiskPath::lose_writes() {
@@ -251,8 +251,8 @@ void NbdkitDiskPath::lose_writes() {
 }
 
 void NbdkitDiskPath::lose_writes(bool on) {
-  turn(Standing::lose_writes, on, {.action = DiskRule::Action::eio, .reads = false}, "lose_writes_on",
-       "lose_writes_off");
+  turn(Standing::lose_writes, on, {.action = DiskRule::Action::eio, .reads = false},
+       event_type::kLoseWritesOn, event_type::kLoseWritesOff);
 }
 
 void NbdkitDiskPath::clear_all_but_standing() {
@@ -303,13 +303,13 @@ void NbdkitDiskPath::note_if_full(const DiskRule& rule) {
   const size_t at = state.find("most=");
   const auto most = at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
   const bool for_all = rule.length == 0 && rule.reads && rule.writes;
-  if (!for_all && most >= kQemuRequests) event("disk_path_full", {{"held", most}});
+  if (!for_all && most >= kQemuRequests) event(event_type::kDiskPathFull, {{"held", most}});
 }
 
-void NbdkitDiskPath::event(const std::string& kind, nlohmann::json fields) {
+void NbdkitDiskPath::event(const EventType& type, nlohmann::json fields) {
   if (log_ == nullptr) return;
   fields["disk"] = fmt::format("shared{}", options_.disk);
-  log_->add(options_.node, "disk", kind, std::move(fields));
+  log_->add(options_.node, type, std::move(fields));
 }
 
 std::string NbdkitDiskPath::last_words() const {

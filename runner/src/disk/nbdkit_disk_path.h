@@ -108,9 +108,10 @@ class NbdkitDiskPath final : public DiskPath {
   std::string ask(const std::string& command);
   int set_rule(const DiskRule& rule);
   void clear_rule(int number);
-  void turn(Standing what, bool on, const DiskRule& rule, const char* event_on, const char* event_off);
+  void turn(Standing what, bool on, const DiskRule& rule, const EventType& event_on,
+            const EventType& event_off);
   void note_if_full(const DiskRule& rule);
-  void event(const std::string& kind, nlohmann::json fields = nlohmann::json::object());
+  void event(const EventType& type, nlohmann::json fields = nlohmann::json::object());
   std::string last_words() const;
 
   struct Rule {

@@ -25,31 +25,31 @@ void end_by(Node& node, const std::string& command) {
 
 void pause(Node& node, EventLog& events) {
   node.suspend();
-  events.add(node.number(), "fault", "node_paused");
+  events.add(node.number(), event_type::kNodePaused);
 }
 
 void resume(Node& node, EventLog& events) {
   if (node.running() && node.suspended()) node.resume();  // not if it was fenced and booted since
-  events.add(node.number(), "fault", "node_resumed");
+  events.add(node.number(), event_type::kNodeResumed);
 }
 
 void inject_nmi(Node& node, EventLog& events) {
-  events.add(node.number(), "fault", "nmi");
+  events.add(node.number(), event_type::kNmi);
   node.domain().inject_nmi();
 }
 
 void crash(Node& node, EventLog& events) {
-  events.add(node.number(), "fault", "sysrq_crash");
+  events.add(node.number(), event_type::kSysrqCrash);
   node.order("sysrq=c");
 }
 
 void power_down(Node& node, EventLog& events) {
-  events.add(node.number(), "fault", "power_down");
+  events.add(node.number(), event_type::kPowerDown);
   end_by(node, "poweroff");
 }
 
 void reboot(Node& node, EventLog& events) {
-  events.add(node.number(), "fault", "reboot");
+  events.add(node.number(), event_type::kReboot);
   end_by(node, "reboot");
 }
 
@@ -66,29 +66,29 @@ void take_memory(Node& node, int left_mib, EventLog& events) {
           "setsid sh -c 'echo $$ >{0}/pid; echo -1000 >/proc/self/oom_score_adj; while :; do (echo 0 >/proc/self/oom_score_adj; exec tail /dev/zero); done' </dev/null >/dev/null 2>&1 &",
           kTaken, left_mib),
       120s);
-  events.add(node.number(), "fault", "memory_taken", {{"left_mib", left_mib}});
+  events.add(node.number(), event_type::kMemoryTaken, {{"left_mib", left_mib}});
 }
 
 void give_memory(Node& node, int left_mib, EventLog& events) {
   if (node.running()) node.sh(fmt::format("kill -9 -$(cat {0}/pid) && umount -l {0}", kTaken), 120s);
-  events.add(node.number(), "fault", "memory_given", {{"left_mib", left_mib}});
+  events.add(node.number(), event_type::kMemoryReturned, {{"left_mib", left_mib}});
 }
 
 void signal(Node& node, const std::string& program, const std::string& signal, EventLog& events) {
-  events.add(node.number(), "fault", "program_signalled", {{"program", program}, {"signal", signal}});
+  events.add(node.number(), event_type::kProgramSignalled, {{"program", program}, {"signal", signal}});
   node.sh(fmt::format("kill -{} $(pidof {})", signal, program), 30s);
 }
 
 void step_clock(Node& node, std::chrono::seconds by, EventLog& events) {
   if (!node.running()) return;
   node.order(fmt::format("clock_step={}", by.count()));
-  events.add(node.number(), "fault", "clock_step", {{"seconds", by.count()}});
+  events.add(node.number(), event_type::kClockStep, {{"seconds", by.count()}});
 }
 
 void drift_clock(Node& node, int percent, EventLog& events) {
   constexpr int kTick = 10'000;  // microseconds of a tick of USER_HZ, adjtimex(2)
   if (node.running()) node.order(fmt::format("clock_tick={}", kTick + percent * kTick / 100));
-  events.add(node.number(), "fault", percent == 0 ? "clock_drift_off" : "clock_drift_on",
+  events.add(node.number(), percent == 0 ? event_type::kClockDriftOff : event_type::kClockDriftOn,
              {{"percent", percent}});
 }
 

@@ -66,7 +66,7 @@ void deaths_heard(Scene& scene, AuditResult& result) {
 }
 
 void journals_replayed(Scene& scene, AuditResult& result) {
-  scene.had_death = !scene.timeline([](const Event& event) { return event.is("judge", "death"); }).empty();
+  scene.had_death = !scene.timeline([](const Event& event) { return event.is(event_type::kDeath); }).empty();
   audit_journals(result, *scene.cluster, *scene.hub, scene.settled(), scene.recovered);
   // Where nobody has a volume mounted any more, a node that died may have left its journal.
   if (!scene.had_death)
@@ -98,7 +98,8 @@ void no_write_after_fence(Scene& scene, AuditResult& result) {
 }
 
 void down_was_silent(Scene& scene, AuditResult& result) {
-  const auto all = on_host_clock(scene.timeline([](const Event& event) { return event.source != "ssh"; }));
+  const auto all =
+      on_host_clock(scene.timeline([](const Event& event) { return event.source != event_source::kSsh; }));
   result = audit_silence(all, scene.disks, scene.regions);
 }
 
@@ -177,7 +178,7 @@ void keep_result(Scene& scene, const Audit& audit, AuditResult result, FailureCl
   nlohmann::json fields = {
       {"name", result.name}, {"looked_at", result.looked_at}, {"findings", result.findings}};
   for (const TimePoint since : result.wrong_since) fields["wrong_for_ns"].push_back((now - since).count());
-  scene.events.add(0, "judge", "audit", std::move(fields));
+  scene.events.add(0, event_type::kAudit, std::move(fields));
   scene.record.audit(std::move(result), as);
 }
 

@@ -47,7 +47,7 @@ int volume_of_minor(int minor) {
 }
 
 std::optional<int> volume_of_beat(const Event& event) {
-  if (!event.is("trace", "o2hb_beat")) return std::nullopt;
+  if (!event.is(event_type::kHeartbeat)) return std::nullopt;
   const std::string device = event.fields.value("dev", "");
   const size_t colon = device.find(':');
   if (colon == std::string::npos) return std::nullopt;

@@ -21,7 +21,7 @@ constexpr Duration kConsoleLag = 2s;
 
 int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& lockspace) {
   for (const Event& event : timeline) {
-    if (!event.is("lab", "volume")) continue;
+    if (!event.is(event_type::kVolumeUuid)) continue;
     const int volume = event.fields.value("volume", 0);
     if (lockspace == event.fields.value("region", "") || lockspace == gfs2_name(volume)) return volume;
   }
@@ -60,15 +60,16 @@ std::string wrong_with_eviction(const std::vector<Event>& timeline, const Evicti
   bool ended = false, proven = false;
   for (const Event& event : timeline) {
     if (event.node != eviction.lost || event.at < eviction.member_since || event.at > eviction.at) continue;
-    if (event.is("lab", "gone")) ended = true;
-    if (event.is("lab", "power_on") ||
-        (event.is("power", "done") && event.fields.value("action", "") != "on" &&
+    if (event.is(event_type::kNodeGone)) ended = true;
+    if (event.is(event_type::kPowerOn) ||
+        (event.is(event_type::kPowerDone) && event.fields.value("action", "") != "on" &&
          !event.fields.value("answer", "").starts_with("failed")))
       proven = ended;
   }
   for (const Event& event : timeline)
-    if (event.node == eviction.lost && event.is("sbd", "counts") && event.fields.value("kills", false) &&
-        event.at >= eviction.member_since && event.at <= eviction.at + kSbdClockGain)
+    if (event.node == eviction.lost && event.is(event_type::kSbdMessageEffective) &&
+        event.fields.value("kills", false) && event.at >= eviction.member_since &&
+        event.at <= eviction.at + kSbdClockGain)
       proven = ended;
   if (proven) return "";
   return fmt::format("node{} gave away the locks of node{} {}", eviction.survivor, eviction.lost,
@@ -82,7 +83,7 @@ bool omits_removal(const std::vector<Event>& timeline, const Event& recovery, co
   bool member = true;
   for (const Event& event : timeline) {
     if (event.node != recovery.node) continue;
-    if (event.is("console", name_of(ReportKind::lost_lines))) return false;
+    if (event.is(event_source::kConsole, name_of(ReportKind::lost_lines))) return false;
     const std::optional<DlmLine> line = dlm_line_of(event);
     if (!line || line->lockspace != lockspace) continue;
     if (line->says == DlmLine::Says::joining && event.at <= recovery.at) member = false;
@@ -143,7 +144,7 @@ AuditResult audit_fence_before_locks(const std::vector<Event>& timeline) {
   find_unlogged_evictions(timeline, result);
   std::set<std::string> fences;
   for (const Event& event : timeline)
-    if (event.is("power", "asked"))
+    if (event.is(event_type::kPowerRequested))
       fences.insert(fmt::format("; node{} asked to fence node{}", event.fields.value("by", 0), event.node));
   result.looked_at = fmt::format("{} evictions from lockspaces", evictions.size());
   for (const std::string& fence : fences) result.looked_at += fence;

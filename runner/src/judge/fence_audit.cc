@@ -31,8 +31,8 @@ struct PowerHistory {
 std::map<int, PowerHistory> power_histories(const std::vector<Event>& timeline) {
   std::map<int, PowerHistory> histories;
   for (const Event& event : timeline) {
-    if (event.is("lab", "power_on")) histories[event.node].on.push_back(event.at);
-    if (!event.is("lab", "gone")) continue;
+    if (event.is(event_type::kPowerOn)) histories[event.node].on.push_back(event.at);
+    if (!event.is(event_type::kNodeGone)) continue;
     PowerHistory& history = histories[event.node];
     // In a series run, nodes left running by an earlier prefix were powered on before this timeline starts.
     if (history.on.empty()) history.on.push_back(TimePoint::min());
@@ -48,7 +48,7 @@ struct Replay {
 };
 
 std::optional<Replay> replay_of(const Event& event) {
-  if (!event.is("console", "line")) return std::nullopt;
+  if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   const size_t at = text.find(" replay journal (node ");
   if (at == std::string::npos) return std::nullopt;
@@ -65,7 +65,7 @@ std::optional<Replay> replay_of(const Event& event) {
 
 /// If a console line reports a mount (true) or unmount (false): the volume and which of the two.
 std::optional<std::pair<int, bool>> mount_change(const Event& event) {
-  if (!event.is("console", "line")) return std::nullopt;
+  if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   for (const bool mounts : {true, false}) {
     const std::string_view what = mounts ? "ocfs2: Mounting device (" : "ocfs2: Unmounting device (";
@@ -83,7 +83,7 @@ std::optional<TimePoint> declared_down_at(const std::vector<Event>& timeline, in
                                           TimePoint by) {
   const Event* last = nullptr;
   for (const Event& event : timeline)
-    if (event.node == survivor && event.at <= by && event.is("trace", "o2hb_node_event") &&
+    if (event.node == survivor && event.at <= by && event.is(event_type::kMembershipChange) &&
         event.fields.value("class", "") == "global" && event.fields.value("node", "") == std::to_string(dead))
       last = &event;
   if (last == nullptr || last->fields.value("event", "") != "down") return std::nullopt;
@@ -132,7 +132,7 @@ std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
   std::map<std::pair<int, std::string>, std::vector<Event>> left;
   std::vector<Event> out;
   for (const Event& event : timeline) {
-    if (!event.is("trace", "o2hb_node_event")) continue;
+    if (!event.is(event_type::kMembershipChange)) continue;
     // A global event follows that of the region that causes it.
     const Event* before = std::exchange(previous[event.node], &event);
     const bool follows = before != nullptr && field(event, "class") == "global" &&

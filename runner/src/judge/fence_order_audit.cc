@@ -27,8 +27,8 @@ Incarnation incarnation_of(const std::vector<Event>& timeline, int node, int inc
   Incarnation out;
   for (const Event& event : timeline) {
     if (event.node != node) continue;
-    if (event.is("lab", "power_on") && --incarnation == 0) out.from = event.at;
-    if (event.is("lab", "gone") && incarnation == 0) {
+    if (event.is(event_type::kPowerOn) && --incarnation == 0) out.from = event.at;
+    if (event.is(event_type::kNodeGone) && incarnation == 0) {
       out.gone = event.at;
       break;
     }
@@ -37,8 +37,8 @@ Incarnation incarnation_of(const std::vector<Event>& timeline, int node, int inc
 }
 
 bool confirms_fence(const Event& event) {
-  if (event.is("sbd", "counts")) return event.fields.value("kills", false);
-  if (!event.is("power", "done") || event.fields.value("action", "") == "on") return false;
+  if (event.is(event_type::kSbdMessageEffective)) return event.fields.value("kills", false);
+  if (!event.is(event_type::kPowerDone) || event.fields.value("action", "") == "on") return false;
   const std::string answer = event.fields.value("answer", "");
   return answer == "ok" || answer.starts_with("off: ");
 }
@@ -50,8 +50,8 @@ std::optional<TimePoint> fence_confirmed_at(const std::vector<Event>& timeline, 
   std::optional<TimePoint> first;
   for (const Event& event : timeline) {
     if (event.node != node || event.at < life.from || !confirms_fence(event)) continue;
-    if (event.source == "power" && (!life.gone || event.at < *life.gone)) continue;
-    const TimePoint at = event.source == "sbd" ? event.at - kSbdClockGain : event.at;
+    if (event.source == event_source::kPower && (!life.gone || event.at < *life.gone)) continue;
+    const TimePoint at = event.source == event_source::kSbd ? event.at - kSbdClockGain : event.at;
     first = std::min(first.value_or(at), at);
   }
   return first;
@@ -65,7 +65,7 @@ std::map<int, const Event*> down_events_of(const std::vector<Event>& timeline, i
   std::map<int, const Event*> out;
   std::set<int> returned;
   for (const Event& event : timeline) {
-    if (event.node == dead || event.at < life.from || !event.is("trace", "o2hb_node_event") ||
+    if (event.node == dead || event.at < life.from || !event.is(event_type::kMembershipChange) ||
         event.fields.value("class", "") != "global" ||
         event.fields.value("node", "") != std::to_string(dead) || returned.contains(event.node))
       continue;
@@ -88,7 +88,7 @@ Duration error_of(const Event& event) {
 std::map<std::string, int> regions_in(const std::vector<Event>& timeline) {
   std::map<std::string, int> out;
   for (const Event& event : timeline)
-    if (event.is("lab", "volume")) out[event.fields["region"]] = event.fields.value("volume", 0);
+    if (event.is(event_type::kVolumeUuid)) out[event.fields["region"]] = event.fields.value("volume", 0);
   return out;
 }
 
@@ -104,7 +104,7 @@ class DownEventsBefore {
     const Event* last = nullptr;
     for (const Event& event : timeline_)
       if ((any_observer || event.node == recovery.survivor) && event.node != recovery.dead &&
-          event.at >= from && event.is("trace", "o2hb_node_event") &&
+          event.at >= from && event.is(event_type::kMembershipChange) &&
           event.fields.value("node", "") == std::to_string(recovery.dead) &&
           event.at - error_of(event) <= recovery.begun && !is_other_region(event, recovery.volume))
         last = event.fields.value("event", "") == "down" ? &event : nullptr;

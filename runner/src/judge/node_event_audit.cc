@@ -21,7 +21,7 @@ struct NodeEvent {
 };
 
 std::optional<NodeEvent> node_event(const Event& event) {
-  if (event.source != "trace" || event.kind != "o2hb_node_event") return std::nullopt;
+  if (!event.is(event_type::kMembershipChange)) return std::nullopt;
   const std::string number = event.fields.value("node", "");
   if (number.empty()) return std::nullopt;
   const bool global = event.fields.value("class", "") == "global";
@@ -32,7 +32,7 @@ std::optional<NodeEvent> node_event(const Event& event) {
 /// Number of lost events in a line "CPU:0 [LOST 12 EVENTS]", which trace_pipe prints when its reader was too
 /// slow (print_trace_line() in kernel/trace/trace.c). Counts 1 if the line has no number.
 std::optional<uint64_t> lost_count(const Event& event) {
-  if (event.source != "trace" || event.kind != "line") return std::nullopt;
+  if (!event.is(event_type::kTraceLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   const size_t at = text.find("[LOST ");
   if (at == std::string::npos || text.find("EVENTS]", at) == std::string::npos) return std::nullopt;
@@ -48,7 +48,7 @@ struct Observer {
 }  // namespace
 
 bool is_membership_event(const Event& event) {
-  return event.is("lab", "power_on") || event.is("lab", "gone") || node_event(event).has_value() ||
+  return event.is(event_type::kPowerOn) || event.is(event_type::kNodeGone) || node_event(event).has_value() ||
          lost_count(event).has_value();
 }
 
@@ -66,7 +66,7 @@ AuditResult audit_node_events(const std::vector<Event>& timeline) {
   const std::map<int, uint64_t> lost = lost_events(timeline);
   size_t seen = 0;
   for (const Event& event : timeline) {
-    if (event.is("lab", "power_on"))
+    if (event.is(event_type::kPowerOn))
       std::erase_if(up, [&](const auto& entry) { return std::get<0>(entry.first) == event.node; });
     const auto heard = node_event(event);
     // If events were lost, the missing one may be among them.
@@ -94,11 +94,11 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
   std::map<int, Event> deaths;
   const std::map<int, uint64_t> lost = lost_events(timeline);
   for (const Event& event : timeline) {
-    if (event.is("lab", "power_on")) {
+    if (event.is(event_type::kPowerOn)) {
       observers[event.node] = {.running = true, .last = {}};
       deaths.erase(event.node);
     }
-    if (event.is("lab", "gone")) {
+    if (event.is(event_type::kNodeGone)) {
       observers[event.node].running = false;
       deaths.insert_or_assign(event.node, event);
     }
@@ -127,7 +127,8 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
 }
 
 std::string gap_in_node_events(const std::vector<Event>& timeline) {
-  if (std::ranges::none_of(timeline, [](const Event& event) { return event.is("lab", "gone"); })) return "";
+  if (std::ranges::none_of(timeline, [](const Event& event) { return event.is(event_type::kNodeGone); }))
+    return "";
   if (std::ranges::none_of(timeline, [](const Event& event) { return node_event(event).has_value(); }))
     return "a node died, but the kernels traced no node events";
   const std::map<int, uint64_t> lost = lost_events(timeline);

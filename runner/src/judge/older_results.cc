@@ -50,7 +50,7 @@ bool is_of_audit(Finding& finding, const CaseResult& result, const std::vector<E
     finding.kind = FindingKind::audit;
   }
   for (const Event& e : events) {
-    if (!e.is("judge", "audit") || !e.fields.contains("findings")) continue;
+    if (!e.is(event_type::kAudit) || !e.fields.contains("findings")) continue;
     const nlohmann::json& found = e.fields["findings"];
     for (size_t i = 0; i < found.size(); ++i) {
       if (!found[i].is_string() || !has(finding.text, found[i].get<std::string>())) continue;
@@ -69,7 +69,7 @@ bool is_death(Finding& finding, const std::vector<Event>& events) {
   if (const size_t at = finding.text.find("node ");
       at != std::string::npos && std::sscanf(finding.text.c_str() + at, "node %d died", &node) == 1)
     for (const Event& e : events)
-      if (e.is("judge", "death") && e.node == node &&
+      if (e.is(event_type::kDeath) && e.node == node &&
           has(finding.text, "by " + e.fields.value("cause", "?"))) {
         finding.kind = FindingKind::death;
         finding.nodes = {node};
@@ -84,12 +84,13 @@ bool is_death(Finding& finding, const std::vector<Event>& events) {
 std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<Event>& events) {
   std::vector<Finding> out;
   for (const Event& e : events) {
-    if (!e.is("judge", "expected_death")) continue;
+    if (!e.is(event_type::kExpectedDeath)) continue;
     const std::string cause = e.fields.value("cause", "?");
     const TimePoint latest = e.at + Duration(e.fields.value("to_ns", int64_t{0}));
     const bool settled = std::any_of(events.begin(), events.end(), [&](const Event& d) {
       if (d.at < e.at || d.at > latest || d.node != e.node) return false;
-      return (d.is("judge", "death") && d.fields.value("cause", "") == cause) || d.is("lab", "power_off");
+      return (d.is(event_type::kDeath) && d.fields.value("cause", "") == cause) ||
+             d.is(event_type::kPowerOff);
     });
     if (latest >= result.ended || settled) continue;
     Finding finding{fmt::format("node {} did not die by {}", e.node, cause)};
@@ -106,9 +107,10 @@ std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<
 TimePoint given_up_at(const CaseResult& result, const std::vector<Event>& events) {
   TimePoint at = result.ended;
   for (const Event& e : events)
-    if (e.is("lab", "power_off") && e.at < at &&
+    if (e.is(event_type::kPowerOff) && e.at < at &&
         std::none_of(events.begin(), events.end(), [&](const Event& cut) {
-          return cut.kind == "power_cut" && cut.node == e.node && cut.at <= e.at && e.at - cut.at < 5s;
+          return cut.kind == event_type::kPowerCut.kind && cut.node == e.node && cut.at <= e.at &&
+                 e.at - cut.at < 5s;
         }))
       at = e.at;
   return at;
@@ -120,7 +122,7 @@ TimePoint noticed_at(const Finding& finding, const CaseResult& result, const std
   if (const size_t step = finding.text.find(mark); step != std::string::npos)
     for (auto e = events.rbegin(); e != events.rend(); ++e)
       if (const std::string text = e->fields.value("text", "");
-          e->is("case", "step") && finding.text.compare(step + mark.size(), text.size(), text) == 0)
+          e->is(event_type::kCaseStep) && finding.text.compare(step + mark.size(), text.size(), text) == 0)
         return e->at;
   return given_up_at(result, events);
 }
@@ -140,7 +142,7 @@ std::vector<Finding> findings_of(const CaseResult& result, const std::vector<Eve
     finding.at = noticed_at(finding, result, events);
   }
   for (const Event& e : events) {
-    if (!e.is("case", "interval") || e.fields.value("ok", true)) continue;
+    if (!e.is(event_type::kCaseInterval) || e.fields.value("ok", true)) continue;
     out.push_back({e.fields.value("name", "")});
     out.back().kind = FindingKind::interval;
     out.back().at = e.at;

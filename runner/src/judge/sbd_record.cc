@@ -133,9 +133,10 @@ std::vector<Event> sbd_events(const DiskRecord& record, TimePoint now) {
   for (const SbdMessage& message : sbd_messages(record)) {
     const nlohmann::json fields = {
         {"from", message.from}, {"what", name_of(message.kind)}, {"kills", message.kills()}};
-    out.push_back({message.at, message.to, "sbd", "message", fields});
+    out.push_back({message.at, message.to, event_source::kSbd, event_type::kSbdMessage.kind, fields});
     if (message.takes_effect <= now)
-      out.push_back({message.takes_effect, message.to, "sbd", "counts", fields});
+      out.push_back({message.takes_effect, message.to, event_source::kSbd,
+                     event_type::kSbdMessageEffective.kind, fields});
   }
   return out;
 }

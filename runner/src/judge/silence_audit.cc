@@ -82,7 +82,7 @@ struct Down {
 };
 
 std::optional<Down> down_in(const Event& event) {
-  if (event.source != "trace" || event.kind != "o2hb_node_event" || text_of(event, "class") != "region" ||
+  if (!event.is(event_type::kMembershipChange) || text_of(event, "class") != "region" ||
       text_of(event, "event") != "down")
     return std::nullopt;
   return Down{event.node, std::atoi(text_of(event, "node").c_str()), text_of(event, "region"), event.at,
@@ -175,12 +175,13 @@ DownVerdict judge(const Down& down, const RegionRecord& disk, const std::vector<
 
 /// True for events that explain why a node stops its heartbeat: outside influence or its own end.
 bool explains_silence(const Event& event) {
-  return event.source == "power" || event.is("lab", "gone") || event.is("lab", "power_off") ||
-         event.is("lab", "restored") || event.is("fault", "clock_step") || event.is("fault", "nmi") ||
-         event.is("libvirt", "domain_suspended") || event.is("libvirt", "domain_io_error") ||
-         event.is("libvirt", "domain_watchdog") || event.is("disk", "disk_path_died") ||
-         event.is("disk", "disk_released") || event.is("disk", "disk_fault_off") ||
-         event.is("fault", "node_resumed");
+  return event.source == event_source::kPower || event.is(event_type::kNodeGone) ||
+         event.is(event_type::kPowerOff) || event.is(event_type::kCheckpointRestored) ||
+         event.is(event_type::kClockStep) || event.is(event_type::kNmi) ||
+         event.is(event_type::kDomainSuspended) || event.is(event_type::kDomainIoError) ||
+         event.is(event_type::kDomainWatchdog) || event.is(event_type::kDiskPathDied) ||
+         event.is(event_type::kDiskReleased) || event.is(event_type::kDiskFaultOff) ||
+         event.is(event_type::kNodeResumed);
 }
 
 bool excused(const std::vector<Event>& timeline, const std::vector<Span>& spans, int node, TimePoint from,
@@ -192,14 +193,14 @@ bool excused(const std::vector<Event>& timeline, const std::vector<Span>& spans,
         span.label.find("->") == std::string::npos && span.from <= to && span.to >= from - kFaultLead)
       return true;
   return std::any_of(timeline.begin(), timeline.end(), [&](const Event& event) {
-    return (event.node == node || event.kind == "restored") && event.at >= from - kFaultLead &&
-           event.at <= to + kEnd && explains_silence(event);
+    return (event.node == node || event.is(event_type::kCheckpointRestored)) &&
+           event.at >= from - kFaultLead && event.at <= to + kEnd && explains_silence(event);
   });
 }
 
 bool has_clock_fault(const std::vector<Event>& timeline, int node) {
   return std::any_of(timeline.begin(), timeline.end(), [&](const Event& event) {
-    return event.node == node && event.source == "fault" && event.kind.starts_with("clock_");
+    return event.node == node && event.source == event_source::kFault && event.kind.starts_with("clock_");
   });
 }
 

@@ -94,8 +94,8 @@ class Spans {
 
 /// A clock step lasts until a step back undoes it; the span covers the time in which the clock is wrong.
 void clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& off) {
-  if (e.is("lab", "gone")) off.erase(e.node);  // the clock is right after a restart
-  if (e.kind != "clock_step") return;
+  if (e.is(event_type::kNodeGone)) off.erase(e.node);  // the clock is right after a restart
+  if (!e.is(event_type::kClockStep)) return;
   const std::string key = fmt::format("node {} clock", e.node);
   off[e.node] += e.fields.value("seconds", int64_t{0});
   spans.end(key, e.at);
@@ -125,17 +125,17 @@ void faults(Spans& spans, const Event& e) {
 }
 
 void relations(Spans& spans, const Event& e) {
-  if (e.kind != "o2hb_node_event" && e.kind != "o2net_connection") return;
+  if (!e.is(event_type::kMembershipChange) && !e.is(event_type::kConnection)) return;
   const int peer = std::atoi(text_field(e, "node").c_str());
   const std::string what = text_field(e, "event");
-  if (e.kind == "o2hb_node_event" && text_field(e, "class") == "global" && peer != e.node) {
+  if (e.is(event_type::kMembershipChange) && text_field(e, "class") == "global" && peer != e.node) {
     const std::string key = fmt::format("node {} member {}", e.node, peer);
     if (what == "up")
       spans.begin(key, {Span::Kind::member, e.node, peer, e.at, {}, true, {}, e.source});
     else if (what == "down")
       spans.end(key, e.at);
   }
-  if (e.kind == "o2net_connection") {
+  if (e.is(event_type::kConnection)) {
     const std::string key = fmt::format("node {} connected {}", e.node, peer);
     if (what == "up")
       spans.begin(key, {Span::Kind::connected, e.node, peer, e.at, {}, true, {}, e.source});
@@ -152,7 +152,7 @@ int node_recovered(const std::string& text) {
 }
 
 void recoveries(Spans& spans, const Event& e) {
-  if (e.source != "console" || e.kind != "line") return;
+  if (!e.is(event_type::kConsoleLine)) return;
   const std::string text = text_field(e, "text");
   const auto has = [&](const char* words) { return text.find(words) != std::string::npos; };
   for (const auto& [begin, end, label] :
@@ -194,9 +194,9 @@ std::optional<Duration> since_expected(const std::vector<Event>& events, const E
   const Event* met = nullptr;
   for (const Event& e : events) {
     if (&e == &death) break;
-    if (e.source != "judge" || e.node != death.node || text_field(e, "cause") != cause) continue;
-    if (e.kind == "expected_death") met = &e;
-    if (e.kind == "death") met = nullptr;
+    if (e.source != event_source::kJudge || e.node != death.node || text_field(e, "cause") != cause) continue;
+    if (e.is(event_type::kExpectedDeath)) met = &e;
+    if (e.is(event_type::kDeath)) met = nullptr;
   }
   if (met == nullptr) return {};
   return death.at - met->at;
@@ -209,9 +209,9 @@ std::vector<Event> on_host_clock(std::vector<Event> events) {
   std::map<std::pair<int, int>, GuestClock> clocks;
   for (auto e = events.rbegin(); e != events.rend(); ++e) {
     const std::pair<int, int> who{e->lab, e->node};
-    if (e->is("lab", "power_on")) clocks.erase(who);
-    if (e->source != "trace") continue;
-    if (e->kind == "guest_clock") {
+    if (e->is(event_type::kPowerOn)) clocks.erase(who);
+    if (e->source != event_source::kTrace) continue;
+    if (e->is(event_type::kGuestClock)) {
       clocks.insert_or_assign(who, e->fields.at("clock").get<GuestClock>());
       continue;
     }
@@ -233,10 +233,10 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
     const auto node = [&] { return fmt::format("node {} ", e.node); };
-    if (e.is("lab", "power_on"))
+    if (e.is(event_type::kPowerOn))
       spans.begin(node(), {Span::Kind::alive, e.node, 0, e.at, {}, true, {}, e.source});
-    if (e.is("lab", "gone")) spans.end_all(node(), e.at);
-    if (e.kind == "expected_death")
+    if (e.is(event_type::kNodeGone)) spans.end_all(node(), e.at);
+    if (e.is(event_type::kExpectedDeath))
       spans.add({Span::Kind::expected, e.node, 0, e.at + Duration(e.fields.value("from_ns", int64_t{0})),
                  std::min(to, e.at + Duration(e.fields.value("to_ns", int64_t{0}))), false,
                  text_field(e, "cause"), e.source});
@@ -254,12 +254,12 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
   std::map<int, bool> by_lab;  // by node: powered off by the lab
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
-    if (e.is("lab", "power_off")) by_lab[e.node] = true;
-    if (e.is("lab", "power_on")) by_lab.erase(e.node);
+    if (e.is(event_type::kPowerOff)) by_lab[e.node] = true;
+    if (e.is(event_type::kPowerOn)) by_lab.erase(e.node);
     // kill() logs the fault first and then the power-off that carries it out.
-    if (e.is("judge", "death")) {
+    if (e.is(event_type::kDeath)) {
       const bool cut = std::any_of(events.begin(), events.end(), [&](const Event& f) {
-        return f.node == e.node && f.is("fault", "power_cut") && f.at <= e.at && e.at - f.at < 30s;
+        return f.node == e.node && f.is(event_type::kPowerCut) && f.at <= e.at && e.at - f.at < 30s;
       });
       const std::optional<Duration> fence = since_expected(events, e);
       // Fencing by the lab's power switch is a power-off as well.
@@ -272,7 +272,7 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
   const std::vector<Span> spans = spans_of(events, from, to);
   const auto ends_with_its_node = [&](const Span& s) {
     return std::any_of(events.begin(), events.end(), [&](const Event& e) {
-      return e.node == s.node && e.is("lab", "gone") && e.at == s.to;
+      return e.node == s.node && e.is(event_type::kNodeGone) && e.at == s.to;
     });
   };
   const std::vector<Eviction> evictions = evictions_of(events);

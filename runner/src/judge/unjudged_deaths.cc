@@ -15,7 +15,8 @@ std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline) {
   // deaths_of() also measures recoveries, which is slow on the consoles and traces of a long case.
   std::vector<Event> of_host;
   std::ranges::copy_if(timeline, std::back_inserter(of_host), [](const Event& event) {
-    return event.source == "lab" || event.source == "judge" || event.source == "fault";
+    return event.source == event_source::kLab || event.source == event_source::kJudge ||
+           event.source == event_source::kFault;
   });
   std::vector<NodeMoment> out;
   for (const DeathTimes& death : deaths_of(of_host, TimePoint::min(), TimePoint::max()))
@@ -32,8 +33,8 @@ void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timelin
     TimePoint next_death = TimePoint::max();
     for (const Event& event : timeline) {
       if (event.node != death.node) continue;
-      if (event.is("lab", "power_on") && event.at < death.at) booted = event.at;
-      if (event.is("judge", "death") && event.at > death.at) next_death = std::min(next_death, event.at);
+      if (event.is(event_type::kPowerOn) && event.at < death.at) booted = event.at;
+      if (event.is(event_type::kDeath) && event.at > death.at) next_death = std::min(next_death, event.at);
     }
     if (std::ranges::none_of(recoveries, [&](const NodeMoment& recovery) {
           return recovery.node == death.node && recovery.at >= booted && recovery.at < next_death;

@@ -15,7 +15,7 @@ bool had_gfs2_replay(Scene& scene, int volume) {
   const std::string of_volume = fmt::format(":{}.", gfs2_name(volume));
   return !scene
               .timeline([&](const Event& event) {
-                if (!event.is("console", "line")) return false;
+                if (!event.is(event_type::kConsoleLine)) return false;
                 const std::string text = event.fields.value("text", "");
                 return text.find(of_volume) != std::string::npos &&
                        text.find(": Journal replayed in ") != std::string::npos;

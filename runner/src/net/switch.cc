@@ -100,7 +100,7 @@ void Switch::set_policy(int from, int to, const LinkPolicy& policy) {
     if (policy.random()) fields["seed"] = seed_;
     if (const size_t dropped = drop_held(index_of(from), index_of(to))) fields["dropped_held"] = dropped;
   }
-  if (log_ != nullptr) log_->add(from, "switch", "link_policy", std::move(fields));
+  if (log_ != nullptr) log_->add(from, event_type::kLinkPolicy, std::move(fields));
 }
 
 void Switch::clear_policies() {
@@ -134,7 +134,7 @@ void Switch::start_capture(const fs::path& file) {
     capture_ = std::move(capture);
     last_flush_ = Clock::now();
   }
-  if (log_ != nullptr) log_->add(0, "switch", "capture_started", {{"file", file.native()}});
+  if (log_ != nullptr) log_->add(0, event_type::kCaptureStarted, {{"file", file.native()}});
 }
 
 void Switch::stop_capture() {
@@ -147,9 +147,9 @@ void Switch::stop_capture() {
   capture->flush();
   if (log_ == nullptr) return;
   if (capture->error().empty())
-    log_->add(0, "switch", "capture_stopped");
+    log_->add(0, event_type::kCaptureStopped);
   else
-    log_->add(0, "switch", "capture_failed", {{"error", capture->error()}});
+    log_->add(0, event_type::kCaptureFailed, {{"error", capture->error()}});
 }
 
 void Switch::run() noexcept {
@@ -177,7 +177,7 @@ void Switch::run() noexcept {
       timeout_ms = capture_ && capture_->pending() ? 1000 : -1;
       failed.swap(capture_error_);
     }
-    if (!failed.empty() && log_ != nullptr) log_->add(0, "switch", "capture_failed", {{"error", failed}});
+    if (!failed.empty() && log_ != nullptr) log_->add(0, event_type::kCaptureFailed, {{"error", failed}});
   }
 }
 

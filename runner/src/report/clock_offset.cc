@@ -15,7 +15,7 @@ void shift(CaseResult& result, Duration by) {
 
 void shift(Event& event, Duration by) {
   event.at += by;
-  if (event.kind != "guest_clock" || !event.fields.contains("clock")) return;
+  if (!event.is(event_type::kGuestClock) || !event.fields.contains("clock")) return;
   // The points map guest time to host time as a difference (console/guest_clock.h), so they move as well.
   for (auto& stretch : event.fields["clock"])
     for (auto& point : stretch.at("points")) point.at(1) = point.at(1).get<int64_t>() + by.count();

@@ -71,10 +71,12 @@ void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset,
   if (event) head = {to_ns(event->at), event->lab, event->node, {}, event->source, event->kind, {}, {}};
   if (!head) return;
   Type type = Type::other;
-  if (head->source == "trace")
-    type = head->kind == "guest_clock" ? Type::guest_clock : Type::trace;
-  else if (head->source == "lab" || head->source == "judge" || head->source == "fault")
-    type = head->source == "lab" && head->kind == "power_on" ? Type::power_on : Type::fate;
+  if (head->source == event_source::kTrace)
+    type = head->kind == event_type::kGuestClock.kind ? Type::guest_clock : Type::trace;
+  else if (head->source == event_source::kLab || head->source == event_source::kJudge ||
+           head->source == event_source::kFault)
+    type = head->source == event_source::kLab && head->kind == event_type::kPowerOn.kind ? Type::power_on
+                                                                                         : Type::fate;
   const Entry entry{head->ns + sources_.back().by.count(), offset,
                     static_cast<uint32_t>(line.size()),    static_cast<uint16_t>(sources_.size() - 1),
                     static_cast<uint8_t>(head->node),      type};

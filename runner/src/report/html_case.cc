@@ -44,7 +44,7 @@ std::string intervals_html(const std::vector<Interval>& intervals) {
 std::string clocks_html(const std::vector<Event>& events) {
   std::string out;
   for (const Event& e : events) {
-    if (e.source != "trace" || e.kind != "guest_clock") continue;
+    if (!e.is(event_type::kGuestClock)) continue;
     const auto clock = e.fields.at("clock").get<GuestClock>();
     int64_t error = 0, samples = 0, trip = std::numeric_limits<int64_t>::max();
     for (const ClockStretch& s : clock.stretches()) {

@@ -19,9 +19,9 @@ namespace {
 std::optional<StoryEntry> false_death_event(int dead, int survivor, const std::vector<Event>& events) {
   bool runs = false;
   for (const Event& e : events) {
-    if (e.node == dead && e.is("lab", "power_on")) runs = true;
-    if (e.node == dead && e.is("lab", "gone")) runs = false;
-    if (runs && e.node == survivor && e.kind == "o2hb_node_event" &&
+    if (e.node == dead && e.is(event_type::kPowerOn)) runs = true;
+    if (e.node == dead && e.is(event_type::kNodeGone)) runs = false;
+    if (runs && e.node == survivor && e.is(event_type::kMembershipChange) &&
         e.fields.value("class", "") == "global" && e.fields.value("event", "") == "down" &&
         e.fields.value("node", "") == std::to_string(dead))
       return StoryEntry{e.at,
@@ -39,11 +39,11 @@ StoryEntry entry_of_death(const Finding& finding, const std::vector<Event>& even
       told = &e;
       break;
     }
-    if (e.is("judge", "death") && e.at == *finding.at) told = &e;
+    if (e.is(event_type::kDeath) && e.at == *finding.at) told = &e;
   }
   if (told == nullptr) return {*finding.at, finding.text};
   return {told->at, fmt::format("node{} {}", told->node, label_of(*told)), told->node,
-          told->source == "console" ? told->fields.value("title", "") : ""};
+          told->source == event_source::kConsole ? told->fields.value("title", "") : ""};
 }
 
 /// Entry for a finding with a known time; nullopt for others, such as failed expectations, which only show
@@ -80,9 +80,9 @@ std::optional<StoryEntry> entry_of(const Finding& finding, const CaseResult& res
 std::vector<StoryEntry> what_was_done(const std::vector<Event>& events) {
   std::vector<StoryEntry> out;
   for (const Event& e : events) {
-    const bool step = e.is("case", "step");
+    const bool step = e.is(event_type::kCaseStep);
     if (!step && mark_of(e) != Mark::fault) continue;
-    if (e.kind == "link_policy") continue;  // network_fault covers all links at once
+    if (e.is(event_type::kLinkPolicy)) continue;  // network_fault covers all links at once
     std::string text = label_of(e);
     if (e.node > 0) text = fmt::format("node{}: {}", e.node, text);
     out.push_back({e.at, std::move(text)});
@@ -93,7 +93,7 @@ std::vector<StoryEntry> what_was_done(const std::vector<Event>& events) {
 std::vector<std::string> what_was_expected(const CaseResult& result, const std::vector<Event>& events) {
   std::vector<std::string> out;
   for (const Event& e : events)
-    if (e.kind == "expected_death") {
+    if (e.is(event_type::kExpectedDeath)) {
       const auto seconds = [&](const char* key) {
         return to_seconds(e.at - result.started) + static_cast<double>(e.fields.value(key, int64_t{0})) / 1e9;
       };

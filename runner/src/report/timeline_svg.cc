@@ -158,8 +158,8 @@ class Picture {
       if (s.kind == Span::Kind::fault) {
         rectangle("band all", s, 0, bottom_, "");
         if (lane != nullptr) rectangle("band", s, lane->top, lane->height, s.label);
-        if (lane == nullptr || s.source == "disk") {
-          const Lane& own = lanes_[s.source == "disk" ? "disk" : "wire"];
+        if (lane == nullptr || s.source == event_source::kDisk) {
+          const Lane& own = lanes_[s.source == event_source::kDisk ? "disk" : "wire"];
           rectangle("band", s, own.top, own.height, s.label);
         }
       }

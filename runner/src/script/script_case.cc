@@ -149,7 +149,8 @@ std::string lab_id() {
 /// Nodes that died since this position of the timeline.
 std::set<int> dead_nodes(Lab& lab, size_t since) {
   std::set<int> out;
-  for (const Event& death : lab.events().since(since, [](const Event& e) { return e.is("judge", "death"); }))
+  for (const Event& death :
+       lab.events().since(since, [](const Event& e) { return e.is(event_type::kDeath); }))
     out.insert(death.node);
   return out;
 }

@@ -30,13 +30,13 @@ void log_command(EventLog* log, int node, const CommandResult& result) {
     fields["status"] = result.exit_status;
   else
     fields["status"] = result.status_text();
-  log->add(node, "ssh", "command", std::move(fields));
+  log->add(node, event_type::kSshCommand, std::move(fields));
 }
 
 void log_failed_command(EventLog* log, int node, const std::string& command, const Error& error,
                         Duration took) {
   if (log == nullptr) return;
-  log->add(node, "ssh", "command",
+  log->add(node, event_type::kSshCommand,
            {{"command", shorten(command)},
             {"ms", whole_ms(took)},
             {"status", name_of(error.kind())},

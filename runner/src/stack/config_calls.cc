@@ -31,10 +31,10 @@ std::string ConfigCalls::call(const std::string& name, const std::string& first,
   if (second != nullptr) command += " " + shell_quoted(*second);
   std::string out = without_line_end(node_->sh(command, limit));
   const auto ours = [&](const Event& event) {
-    return event.node == node_->number() && event.source == "trace";
+    return event.node == node_->number() && event.source == event_source::kTrace;
   };
   const auto is_mark = [&](const Event& event, const char* phase) {
-    return event.kind == "tracing_mark_write" && event.fields.value("mark", "") == mark &&
+    return event.is(event_type::kTraceMarker) && event.fields.value("mark", "") == mark &&
            event.fields.value("phase", "") == phase;
   };
   hub_->wait(
@@ -47,7 +47,7 @@ std::string ConfigCalls::call(const std::string& name, const std::string& first,
   for (const Event& event : events_->since(before, ours)) {
     if (is_mark(event, "begin")) within = true;
     if (is_mark(event, "end")) break;
-    if (within && event.kind == "o2hb_node_event") out += told(event);
+    if (within && event.is(event_type::kMembershipChange)) out += told(event);
   }
   return out;
 }

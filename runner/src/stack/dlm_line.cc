@@ -8,7 +8,7 @@
 namespace o2lab {
 
 std::optional<DlmLine> dlm_line_of(const Event& event) {
-  if (!event.is("console", "line")) return std::nullopt;
+  if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
   constexpr std::string_view kPrefix = "] dlm: ";
   const size_t at = text.find(kPrefix);

@@ -18,14 +18,14 @@ class O2cbStack : public ClusterStack {
   NodeSet members(Node& node, int volume) override { return parts_.o2cb.domain_nodes(node, volume); }
 
   std::optional<int> dropped_in(const Event& event) const override {
-    if (!event.is("trace", "o2hb_node_event") || event.fields.value("class", "") != "global" ||
+    if (!event.is(event_type::kMembershipChange) || event.fields.value("class", "") != "global" ||
         event.fields.value("event", "") != "down")
       return std::nullopt;
     return std::atoi(event.fields.value("node", "").c_str());
   }
 
   std::optional<int> joined_in(const Event& event) const override {
-    if (!event.is("console", "line")) return std::nullopt;
+    if (!event.is(event_type::kConsoleLine)) return std::nullopt;
     const std::string text = event.fields.value("text", "");
     constexpr std::string_view kBegin = "o2dlm: Node ";
     const size_t at = text.find(kBegin);

@@ -23,9 +23,9 @@ namespace {
 std::vector<Event> lost_disks(const EventLog& events, size_t begun) {
   std::set<int> off;
   return events.since(begun, [&](const Event& event) {
-    if (event.is("lab", "power_on")) off.erase(event.node);
-    if (event.is("lab", "power_off") || event.is("lab", "gone")) off.insert(event.node);
-    return event.is("disk", "disk_path_died") && off.count(event.node) == 0;
+    if (event.is(event_type::kPowerOn)) off.erase(event.node);
+    if (event.is(event_type::kPowerOff) || event.is(event_type::kNodeGone)) off.insert(event.node);
+    return event.is(event_type::kDiskPathDied) && off.count(event.node) == 0;
   });
 }
 
@@ -99,7 +99,7 @@ CaseResult CaseAttempt::begin(const RegisteredCase& wanted, uint64_t seed) {
   result.lab = options.lab;
   result.seed = seed;
   result.started = Clock::now();
-  lab_.events().add(0, "case", "started", {{"case", wanted.full_name()}});
+  lab_.events().add(0, event_type::kCaseStarted, {{"case", wanted.full_name()}});
   return result;
 }
 
@@ -142,7 +142,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
     Lab lab(spec, live_.cluster(), live_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle,
             evidence_.record, lab_.options().no_faults, seed, replayed);
     evidence_.record.set_step("");
-    lab_.events().add(0, "case", "body");
+    lab_.events().add(0, event_type::kCaseBody);
     wanted.body(lab);
     evidence_.record.set_step("");
   });
@@ -216,9 +216,10 @@ void CaseAttempt::note_regions() {
   if (!live_.is_up()) return;
   try {
     for (int volume = 0; volume < live_.cluster().plan().volumes; ++volume)
-      lab_.events().add(0, "lab", "volume", {{"volume", volume}, {"region", live_.o2cb().uuid(volume)}});
+      lab_.events().add(0, event_type::kVolumeUuid,
+                        {{"volume", volume}, {"region", live_.o2cb().uuid(volume)}});
   } catch (const Error& error) {
-    lab_.events().add(0, "lab", "volumes_unknown", {{"error", error.what()}});
+    lab_.events().add(0, event_type::kVolumesUnknown, {{"error", error.what()}});
   }
 }
 
@@ -271,7 +272,7 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
     if (lab_is_to_blame) result.failure = FailureClass::infra;
   }
   result.verdict = verdict_of(record, result.failure);
-  lab_.events().add(0, "case", "ended",
+  lab_.events().add(0, event_type::kCaseEnded,
                     {{"case", spec.suite + "." + spec.name}, {"verdict", name_of(result.verdict)}});
   try {
     collect_artefacts(lab_.run_dir(), case_dir, spec.nodes > 0 ? spec.nodes : kServers, regions, result);
@@ -294,10 +295,10 @@ void CaseAttempt::keep_state() noexcept {
     evidence_.oracle.tolerate_deaths(Clock::now() - stood);
     const std::map<std::string, std::string> lacking = save_lock_state(cluster, dir);
     bundle_.lacks(cluster, lacking);
-    lab_.events().add(0, "case", "state_kept",
+    lab_.events().add(0, event_type::kStateKept,
                       {{"seconds", to_seconds(Clock::now() - begun)}, {"lacking", lacking}});
   } catch (const std::exception& error) {
-    lab_.events().add(0, "case", "state_lost", {{"error", error.what()}});
+    lab_.events().add(0, event_type::kStateLost, {{"error", error.what()}});
   }
 }
 

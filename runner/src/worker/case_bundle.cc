@@ -91,7 +91,7 @@ void CaseBundle::keep_memory(Cluster& cluster) noexcept {
       else
         bytes += fs::file_size(staging() / memory_dump_name(node));
     }
-    events_.add(0, "lab", "memory_dumped",
+    events_.add(0, event_type::kMemoryDumped,
                 {{"nodes", domains.size() - dumps.missing.size()},
                  {"bytes", bytes},
                  {"spread_s", to_seconds(dumps.spread)},
@@ -173,7 +173,7 @@ void CaseBundle::write(const BundleSource& source, CaseResult& result) {
   result.artefacts.push_back({"bundle", fs::relative(file, run_dir_).native()});
   size_t lacking = 0;
   for (const auto& piece : manifest.at("pieces")) lacking += piece.contains("missing") ? 1 : 0;
-  events_.add(0, "case", "bundle",
+  events_.add(0, event_type::kBundleWritten,
               {{"case", result.full_name()},
                {"bytes", fs::file_size(file)},
                {"pieces", pieces.size() - lacking},

@@ -94,7 +94,7 @@ std::string FreshCluster::bring_up_as_saved(const CaseSpec& spec, const fs::path
 }
 
 void FreshCluster::do_without_checkpoint(const std::string& why) {
-  lab_.events().add(0, "lab", "no_checkpoint", {{"why", why}});
+  lab_.events().add(0, event_type::kNoCheckpoint, {{"why", why}});
   if (std::exchange(told_, true)) return;
   fmt::print(stderr, "o2lab: nodes boot, as there is no checkpoint to begin from: {}\n", why);
 }
@@ -176,8 +176,8 @@ void FreshCluster::make(const CaseSpec& spec, const nlohmann::json& inputs,
   for (const Node* node : live_.cluster().nodes())
     evidence_.oracle.expect(node->number(), Cause::host_power, within(30s), Clock::now());
   live_.cluster().save();
-  const nlohmann::json replayed =
-      events_to_replay(events.since(position, [](const Event& event) { return event.source == "trace"; }));
+  const nlohmann::json replayed = events_to_replay(
+      events.since(position, [](const Event& event) { return event.source == event_source::kTrace; }));
   const nlohmann::json regions = live_.regions();
   live_.drop();
   remove_records(plan);
@@ -195,7 +195,7 @@ void FreshCluster::make(const CaseSpec& spec, const nlohmann::json& inputs,
                    {"events", replayed},
                    {"regions", regions}});
   events.add(
-      0, "lab", "checkpoint_made",
+      0, event_type::kCheckpointMade,
       {{"key", checkpoint_key(inputs)}, {"what", what}, {"seconds", to_seconds(Clock::now() - begun)}});
 } catch (const std::exception&) {
   failed_consoles_ = lab_.run_dir() / ("checkpoint-" + checkpoint_key(inputs));
@@ -244,7 +244,7 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
   } catch (const Error& error) {
     // A QEMU that cannot load a damaged checkpoint ends without a cause, which is no fault of the kernel.
     const auto deaths = lab_.events().since(position, [](const Event& event) {
-      const std::string cause = event.is("judge", "death") ? event.fields.value("cause", "") : "";
+      const std::string cause = event.is(event_type::kDeath) ? event.fields.value("cause", "") : "";
       return !cause.empty() && cause != name_of(Cause::unknown) && cause != name_of(Cause::host_power);
     });
     if (error.kind() == ErrorKind::kernel || evidence_.record.failed() || !deaths.empty()) throw;
@@ -254,7 +254,7 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
     evidence_.reset();
     return false;
   }
-  lab_.events().add(0, "lab", "restored",
+  lab_.events().add(0, event_type::kCheckpointRestored,
                     {{"checkpoint", found.checkpoint.dir.filename().native()},
                      {"seconds", to_seconds(Clock::now() - begun)}});
   pass_time(lab_.hub(), "a part of a heartbeat period to pass", Clock::now() + by.of_case);

@@ -73,7 +73,7 @@ LabContext::LabContext(const RunOptions& options, const StopFd& stop, const Make
   runtime_dir_ = make_runtime_dir();
   leftovers_ = std::make_unique<LeftoverRecord>(id(), runtime_dir_);
   events_ = std::make_unique<EventLog>(events_file());
-  events_->add(0, "lab", "run_started", {{"id", result_.id}, {"command", options.command}});
+  events_->add(0, event_type::kRunStarted, {{"id", result_.id}, {"command", options.command}});
 
   keys_ = make_run_keys();
   write_file(runtime_dir_ / "ssh_host_key", keys_.host_key, 0600);

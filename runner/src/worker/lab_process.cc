@@ -123,7 +123,7 @@ void CaseExecutor::finish() {
   result.host["wall_s"] = fmt::format("{:.2f}", to_seconds(lab_.on_the_wall()));
   result.host["runner_cpu_s"] = fmt::format("{:.2f}", to_seconds(own_cpu()));
   result.host["qemu_cpu_s"] = fmt::format("{:.2f}", to_seconds(live_.qemu_cpu()));
-  lab_.events().add(0, "lab", "run_ended");
+  lab_.events().add(0, event_type::kRunEnded);
 }
 
 ClusterSource& CaseExecutor::source_for(const RegisteredCase& wanted) {
@@ -227,7 +227,7 @@ void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const Trial& tria
     const fs::path dir = fs::path(case_dir) += fmt::format(".smaller{}", ++tries);
     fs::create_directory(dir);
     const CaseResult again = attempt(wanted, trial, dir, &faults);
-    lab_.events().add(0, "case", "smaller_schedule",
+    lab_.events().add(0, event_type::kSmallerSchedule,
                       {{"schedule", to_json(faults)},
                        {"verdict", name_of(again.verdict)},
                        {"same", still_fails(again, first)},

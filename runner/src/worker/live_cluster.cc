@@ -157,7 +157,7 @@ std::vector<SbdMessage> LiveCluster::sbd_messages_so_far(const fs::path& dir, in
     return sbd_messages(read_disk_record(dir, nodes, volumes, gaps));
   } catch (const Error& error) {
     // The cause of death then comes only from the node's own messages. The audits report the same error.
-    lab_.events().add(0, "judge", "record_unreadable", {{"error", error.what()}});
+    lab_.events().add(0, event_type::kRecordUnreadable, {{"error", error.what()}});
     return {};
   }
 }
@@ -180,7 +180,7 @@ void LiveCluster::domain_event(const DomainEvent& event) {
   lab_.events().add(
       Event{event.at,
             number,
-            "libvirt",
+            event_source::kLibvirt,
             name_of(event.what),
             {{"domain", event.domain}, {"reason", name_of(event.reason)}, {"detail", event.detail}}});
   if (number != 0 && event.what == DomainEvent::What::shutdown) (*found)->guest_ended(event.at);

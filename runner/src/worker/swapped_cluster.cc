@@ -111,7 +111,7 @@ bool SwappedCluster::empty_nodes(const CaseSpec& spec) {
     evidence_.record.into(now);
     return now.kernel_reports.empty();
   } catch (const Error& error) {
-    lab_.events().add(0, "lab", "nodes_not_empty", {{"why", error.what()}});
+    lab_.events().add(0, event_type::kNodesNotEmpty, {{"why", error.what()}});
     return false;
   }
 }
@@ -127,7 +127,7 @@ void SwappedCluster::end(const fs::path& case_dir) {
     write_file(case_dir / name, all.substr(std::min<size_t>(from, all.size())));
     from = all.size();
   }
-  lab_.events().add(0, "lab", reused_ ? "nodes_kept" : "nodes_ended", {{"part", modules_.part}});
+  lab_.events().add(0, reused_ ? event_type::kNodesKept : event_type::kNodesEnded, {{"part", modules_.part}});
 }
 
 void SwappedCluster::power_off() {

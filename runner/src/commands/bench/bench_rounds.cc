@@ -17,18 +17,16 @@ namespace {
 constexpr const char* kPanicLine = "Kernel panic - not syncing";
 
 /// Time of the first event with this source and kind whose text, if any, contains `text`.
-std::optional<TimePoint> first(EventLog& events, size_t since, const char* source, const char* kind,
-                               const char* text = "") {
+std::optional<TimePoint> first(EventLog& events, size_t since, const EventType& type, const char* text = "") {
   const std::vector<Event> found = events.since(since, [&](const Event& event) {
-    return event.source == source && event.kind == kind &&
-           event.fields.value("text", "").find(text) != std::string::npos;
+    return event.is(type) && event.fields.value("text", "").find(text) != std::string::npos;
   });
   if (found.empty()) return std::nullopt;
   return found.front().at;
 }
 
 bool is_ready_line(const Event& event) {
-  return event.is("console", "line") &&
+  return event.is(event_type::kConsoleLine) &&
          event.fields.value("text", "").find("o2lab: ready node=") != std::string::npos;
 }
 
@@ -77,7 +75,7 @@ double BenchRounds::time_panic() {
   } catch (const Error& error) {
     const TimePoint verdict = Clock::now();
     const std::optional<TimePoint> line =
-        first(lab_.context().events(), since, "console", "line", kPanicLine);
+        first(lab_.context().events(), since, event_type::kConsoleLine, kPanicLine);
     const bool told = std::string_view(error.what()).find("panic: ") != std::string_view::npos;
     if (stop_.raised() || error.kind() != ErrorKind::kernel || !line || !told) throw;
     return to_seconds(verdict - *line);
@@ -90,7 +88,7 @@ void BenchRounds::note_stages(Node& node, size_t since, TimePoint answered) {
   const auto note = [&](Stage& stage, std::optional<TimePoint> at) {
     if (at) stage.at.push_back(to_seconds(*at - node.asked_at()));
   };
-  note(started_, first(events, since, "libvirt", "domain_started"));
+  note(started_, first(events, since, event_type::kDomainStarted));
   const std::vector<Event> ready = events.since(since, is_ready_line);
   if (!ready.empty()) {
     // Guest times count from the start of the guest's clock; the ready line says how long ago that was.
@@ -101,7 +99,7 @@ void BenchRounds::note_stages(Node& node, size_t since, TimePoint answered) {
     if (!init.empty()) note(init_, zero + guest_time(init, "["));
     note(ready_, ready[0].at);
   }
-  note(connected_, first(events, since, "lab", "ssh_ready"));
+  note(connected_, first(events, since, event_type::kSshReady));
   note(answered_, answered);
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/error.h"
+#include "base/event_log.h"
 #include "base/installed.h"
 #include "base/side_by_side.h"
 #include "console/kernel_report.h"
@@ -38,20 +39,20 @@ bool may_tell(const std::string& line) {
          line.find(R"("kind":"line")") == std::string::npos;
 }
 
-void take(const std::string& source, const std::string& kind, const nlohmann::json& fields,
-          NodeState& state) {
-  if (source == "lab" && kind == "power_on") {
+void take(const Event& event, NodeState& state) {
+  const nlohmann::json& fields = event.fields;
+  if (event.is(event_type::kPowerOn)) {
     state.is = NodeState::Is::on;
     state.why.clear();
     state.cause.clear();
-  } else if (source == "lab" && kind == "gone") {
+  } else if (event.is(event_type::kNodeGone)) {
     state.is = NodeState::Is::off;
     if (state.why.empty()) state.why = fields.value("last_line", "");
-  } else if (source == "judge" && kind == "death") {
+  } else if (event.is(event_type::kDeath)) {
     state.cause = fields.value("cause", "");
     state.why = fmt::format("{}: {}", state.cause, fields.value("detail", ""));
-  } else if (source == "console" && names_of_faults().count(kind) != 0) {
-    state.reports.push_back(fields.value("title", kind));
+  } else if (event.source == event_source::kConsole && names_of_faults().count(event.kind) != 0) {
+    state.reports.push_back(fields.value("title", event.kind));
   }
 }
 
@@ -66,16 +67,18 @@ std::map<int, NodeState> told_states(const fs::path& events) {
   std::ifstream in(events);
   for (std::string line; std::getline(in, line);) {
     if (!may_tell(line)) continue;
-    const auto event = nlohmann::json::parse(line, nullptr, false);
-    if (!event.is_object()) continue;
-    const std::string source = event.value("source", "");
-    const std::string kind = event.value("kind", "");
+    const auto parsed = nlohmann::json::parse(line, nullptr, false);
+    if (!parsed.is_object()) continue;
+    const Event event{{},
+                      parsed.value("node", 0),
+                      parsed.value("source", ""),
+                      parsed.value("kind", ""),
+                      parsed.value("fields", nlohmann::json::object())};
     // Earlier events belong to other nodes: those that made the checkpoint, or those of the last case.
-    if ((source == "lab" && (kind == "checkpoint_made" || kind == "no_checkpoint")) ||
-        (source == "case" && kind == "started"))
+    if (event.is(event_type::kCheckpointMade) || event.is(event_type::kNoCheckpoint) ||
+        event.is(event_type::kCaseStarted))
       out.clear();
-    if (const int node = event.value("node", 0); node > 0)
-      take(source, kind, event.value("fields", nlohmann::json::object()), out[node]);
+    if (event.node > 0) take(event, out[event.node]);
   }
   return out;
 }
