@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 

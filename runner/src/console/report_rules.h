@@ -6,13 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/strings.h"
 #include "console/kernel_report.h"
 
 namespace o2lab {
-
-inline bool contains(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
 
 /// The kind of block that a line begins, if it is a headline. Only the start of the line counts, as the same
 /// words may occur inside other text.

@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "base/wait.h"
 

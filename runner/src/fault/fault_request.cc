@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/nearest_name.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 

@@ -11,7 +11,7 @@
 
 #include "base/error.h"
 #include "base/process.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 

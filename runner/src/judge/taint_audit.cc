@@ -3,7 +3,7 @@
 // The taint of the kernel cannot be reset.
 #include <algorithm>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "judge/audits.h"
 
 namespace o2lab {

@@ -7,7 +7,7 @@
 #include <set>
 #include <sstream>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/paths.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "kernel/series_build.h"
 
 namespace o2lab {

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/strings.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/repetitions.h"
@@ -67,7 +68,7 @@ void add_slowest(Printer& out, const std::vector<CaseResult>& cases) {
 /// Prints the lines after the first: the values that GoogleTest compared, then the message of the case.
 void add_message_details(Printer& out, const std::string& message) {
   constexpr size_t shown = 6;
-  const std::vector<std::string> lines = lines_of(message);
+  const std::vector<std::string> lines = split_lines(message);
   for (size_t i = 1; i < lines.size(); ++i) {
     const size_t left_out = lines.size() > shown + 1 ? lines.size() - shown - 1 : 0;
     if (left_out > 0 && i == shown / 2 + 1) {
@@ -81,7 +82,7 @@ void add_message_details(Printer& out, const std::string& message) {
 /// Prints what the kernel said, as the artefacts of a run in CI are often lost.
 void add_kernel_report(Printer& out, const CaseKernelReport& report) {
   constexpr size_t shown = 40;
-  const std::vector<std::string> lines = lines_of(report.text);
+  const std::vector<std::string> lines = split_lines(report.text);
   for (size_t i = 0; i < std::min(lines.size(), shown); ++i) out.line("", "| " + one_line(lines[i], 160));
   if (lines.size() > shown) out.line("", "...");
 }

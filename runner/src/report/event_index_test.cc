@@ -6,6 +6,7 @@
 
 #include <fstream>
 
+#include "base/strings.h"
 #include "base/temporary_dir.h"
 #include "report/text.h"
 
@@ -51,7 +52,7 @@ TEST(EventIndex, ReadsOneLabAndPeriodInOrder) {
   EXPECT_THAT(kinds(index.read(1, at(1s), at(3s))), ElementsAre("first \"quoted\"", "second", "third"));
   EXPECT_THAT(kinds(index.read_node_fates(1, at(1s), at(3s))), ElementsAre("third"));
   EXPECT_THAT(index.read(3, at(1s), at(3s)), IsEmpty());
-  EXPECT_THAT(lines_of(read_file(file)),
+  EXPECT_THAT(split_lines(read_file(file)),
               ElementsAre(HasSubstr("first"), HasSubstr("second"), HasSubstr("other lab"), HasSubstr("third"),
                           HasSubstr("later")));
 }

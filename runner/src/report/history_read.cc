@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "report/history.h"
 #include "report/legs.h"
 #include "report/text.h"
@@ -151,7 +152,7 @@ std::vector<StoredCase> RunHistory::read_cases(Statement& found) {
     while (reports.step())
       one.reports.push_back({static_cast<int>(reports.integer(0)),
                              reports.text(1),
-                             {reports.text(2), lines_of(reports.text(3))}});
+                             {reports.text(2), split_lines(reports.text(3))}});
     reports.run();
     out.push_back(std::move(one));
   }
@@ -184,7 +185,7 @@ std::vector<SeenReport> RunHistory::reports_before(int64_t before_ns) {
       "SELECT p.title, p.frames, r.id, r.started, min(r.started_ns) FROM reports p JOIN cases c ON p.case_id = c.id JOIN runs r ON c.run = r.id WHERE r.started_ns < ? GROUP BY p.title, p.frames ORDER BY min(r.started_ns)");
   found.bind(before_ns);
   while (found.step())
-    out.push_back({{found.text(0), lines_of(found.text(1))}, found.text(2), found.text(3)});
+    out.push_back({{found.text(0), split_lines(found.text(1))}, found.text(2), found.text(3)});
   return out;
 }
 

@@ -84,13 +84,6 @@ std::string first_line(const CaseKernelReport& report) {
   return report.text.substr(0, report.text.find('\n'));
 }
 
-std::vector<std::string> lines_of(const std::string& text) {
-  std::vector<std::string> out;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) out.push_back(line);
-  return out;
-}
-
 std::string head(std::string_view text, size_t lines) {
   size_t at = 0;
   while (lines-- > 0) {

@@ -27,8 +27,6 @@ std::string href(std::string_view path);
 /// First line of a kernel report, as on the console.
 std::string first_line(const CaseKernelReport& report);
 
-std::vector<std::string> lines_of(const std::string& text);
-
 /// Returns the first or last `lines` lines.
 std::string head(std::string_view text, size_t lines);
 std::string tail(std::string_view text, size_t lines);

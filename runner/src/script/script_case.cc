@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/paths.h"
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "bash/script_files.h"
 #include "caseapi/case_stacks.h"

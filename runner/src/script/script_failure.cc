@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "base/shell_words.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 
 namespace o2lab {

@@ -11,7 +11,7 @@
 #include "base/nearest_name.h"
 #include "base/paths.h"
 #include "base/pattern.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "caseapi/case_spec.h"
 #include "cluster/topology.h"
 #include "script/script_failure.h"
@@ -158,12 +158,6 @@ Meaning meaning_of(const SettingLine& line, bool in_header) {
 }
 
 }  // namespace
-
-std::string lower_case(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
 
 ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
   ScriptHeader out;

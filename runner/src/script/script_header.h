@@ -25,7 +25,4 @@ struct ScriptHeader {
 /// Throws an input error for a line that is plainly a setting, but is misspelt or below the first command.
 ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax);
 
-/// Converts ASCII letters to lower case.
-std::string lower_case(std::string text);
-
 }  // namespace o2lab

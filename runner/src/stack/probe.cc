@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/shell_words.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "stack/config_calls.h"
 
 namespace o2lab {

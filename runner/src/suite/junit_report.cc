@@ -6,7 +6,7 @@
 #include <cmath>
 #include <pugixml.hpp>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
 

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <sstream>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 

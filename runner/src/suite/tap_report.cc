@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 
 namespace o2lab {

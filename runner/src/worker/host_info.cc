@@ -7,7 +7,7 @@
 
 #include <fstream>
 
-#include "base/trimmed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/process.h"
+#include "base/strings.h"
 #include "commands/bench/bench_boot.h"
 #include "commands/bench/peer_cloud.h"
 
@@ -19,10 +20,9 @@ constexpr Duration kLimit = 300s;  ///< generous: takes seconds on an idle host
 constexpr Duration kPollInterval = 200ms;  ///< how often `stop` is checked
 constexpr Duration kGrace = 5s;
 
-std::string last_line(const fs::path& file) {
-  std::string text = read_file_or_empty(file);
-  while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back())) != 0) text.pop_back();
-  return text.empty() ? "no output" : text.substr(text.rfind('\n') + 1);
+std::string last_output_line(const fs::path& file) {
+  const std::string line = last_line(read_file_or_empty(file));
+  return line.empty() ? "no output" : line;
 }
 
 }  // namespace
@@ -37,10 +37,10 @@ double timed_run(const std::vector<std::string>& argv, const fs::path& out, Dura
     if (!stop.raised() && !deadline.passed()) continue;
     process.stop_group(kGrace);
     if (stop.raised()) fail(ErrorKind::infra, "interrupted");
-    fail(ErrorKind::infra, "{}: still running after {}: {}", argv[0], human(limit), last_line(out));
+    fail(ErrorKind::infra, "{}: still running after {}: {}", argv[0], human(limit), last_output_line(out));
   }
   const double seconds = to_seconds(Clock::now() - begun);
-  if (!status->ok()) fail(ErrorKind::infra, "{}: {}: {}", argv[0], status->text(), last_line(out));
+  if (!status->ok()) fail(ErrorKind::infra, "{}: {}: {}", argv[0], status->text(), last_output_line(out));
   return seconds;
 }
 

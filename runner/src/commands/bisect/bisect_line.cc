@@ -13,7 +13,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/pattern.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "kernel/patch_builds.h"
 #include "kernel/series_build.h"

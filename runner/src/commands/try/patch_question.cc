@@ -7,7 +7,7 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "base/shell_words.h"
-#include "base/trimmed.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "kernel/builds.h"
 #include "run/admission.h"
