@@ -11,7 +11,7 @@
 #include "cli/other_host.h"
 #include "cli/resume.h"
 #include "kernel/builds.h"
-#include "run/ask.h"
+#include "run/run_trials.h"
 #include "script/script_case.h"
 
 namespace o2lab {

@@ -7,7 +7,7 @@
 
 #include "base/fd.h"
 #include "cli/run.h"
-#include "report/progress.h"
+#include "report/journal.h"
 
 namespace o2lab {
 

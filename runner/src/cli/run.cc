@@ -25,11 +25,11 @@
 #include "report/request_options.h"
 #include "report/text.h"
 #include "run/admission.h"
-#include "run/ask.h"
 #include "run/first_lines.h"
 #include "run/gtest_front.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
+#include "run/run_trials.h"
 #include "script/suite_case.h"
 #include "stats/failure_rate.h"
 

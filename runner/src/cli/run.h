@@ -5,7 +5,7 @@
 
 #include "cli/command.h"
 #include "cli/selection.h"
-#include "run/labs.h"
+#include "run/worker_pool.h"
 
 namespace o2lab {
 

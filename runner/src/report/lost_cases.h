@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "judge/result.h"
-#include "report/progress.h"
+#include "report/journal.h"
 
 namespace o2lab {
 

@@ -7,9 +7,9 @@
 
 #include "report/case_events.h"
 #include "report/history.h"
+#include "report/journal.h"
 #include "report/legs.h"
 #include "report/lost_cases.h"
-#include "report/progress.h"
 
 namespace o2lab {
 

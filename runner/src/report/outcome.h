@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "judge/result.h"
+#include "report/journal.h"
 #include "report/legs.h"
-#include "report/progress.h"
 #include "stats/failure_rate.h"
 
 namespace o2lab {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "report/progress.h"
+#include "report/journal.h"
 #include "stats/failure_rate.h"
 
 namespace o2lab {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "report/event_index.h"
-#include "report/progress.h"
+#include "report/journal.h"
 
 namespace o2lab {
 

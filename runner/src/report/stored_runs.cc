@@ -8,10 +8,10 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/paths.h"
+#include "report/journal.h"
 #include "report/legs.h"
 #include "report/merge.h"
 #include "report/outcome.h"
-#include "report/progress.h"
 
 namespace o2lab {
 

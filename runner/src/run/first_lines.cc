@@ -9,7 +9,7 @@
 #include "base/valid_text.h"
 #include "caseapi/case_stacks.h"
 #include "report/setup_text.h"
-#include "worker/lab_process.h"
+#include "worker/worker.h"
 
 namespace o2lab {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "judge/result.h"
-#include "run/labs.h"
+#include "run/worker_pool.h"
 #include "worker/run_options.h"
 #include "worker/trial.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "caseapi/case_spec.h"
-#include "run/labs.h"
+#include "run/worker_pool.h"
 
 namespace o2lab {
 

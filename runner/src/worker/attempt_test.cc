@@ -8,7 +8,7 @@
 #include "base/temporary_dir.h"
 #include "caseapi/lab.h"
 #include "vm/fake_hypervisor_for_test.h"
-#include "worker/lab_process.h"
+#include "worker/worker.h"
 
 namespace o2lab {
 namespace attempt_test {

@@ -18,8 +18,8 @@
 #include "commands/bench/bench_rounds.h"
 #include "commands/bench/bench_scale.h"
 #include "report/json.h"
-#include "run/ask.h"
 #include "run/kernel_choice.h"
+#include "run/run_trials.h"
 #include "stack/topology_file.h"
 
 namespace o2lab {

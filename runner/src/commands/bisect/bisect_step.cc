@@ -15,8 +15,8 @@
 #include "report/json.h"
 #include "report/stored_runs.h"
 #include "report/text.h"
-#include "run/ask.h"
 #include "run/first_lines.h"
+#include "run/run_trials.h"
 #include "stats/failure_rate.h"
 #include "worker/preflight.h"
 

@@ -22,8 +22,8 @@
 #include "report/setup_text.h"
 #include "report/stored_runs.h"
 #include "report/text.h"
-#include "run/ask.h"
 #include "run/first_lines.h"
+#include "run/run_trials.h"
 #include "worker/lab_context.h"
 
 namespace o2lab {

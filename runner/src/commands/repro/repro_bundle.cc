@@ -20,8 +20,8 @@
 #include "judge/failure_signature.h"
 #include "report/json.h"
 #include "report/stored_runs.h"
-#include "run/ask.h"
 #include "run/first_lines.h"
+#include "run/run_trials.h"
 #include "worker/bundle.h"
 #include "worker/preflight.h"
 
@@ -31,7 +31,7 @@ namespace {
 
 constexpr const char* kProgram = "bin/o2lab";
 
-/// "repro" of MANIFEST.json, as worker/lab_process.cc wrote it.
+/// "repro" of MANIFEST.json, as worker/worker.cc wrote it.
 struct BundledCase {
   std::string name;
   std::string kernel;

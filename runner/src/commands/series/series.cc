@@ -21,10 +21,10 @@
 #include "kernel/series_build.h"
 #include "report/setup_text.h"
 #include "report/summary_line.h"
-#include "run/ask.h"
 #include "run/first_lines.h"
 #include "run/kernel_choice.h"
 #include "run/rounds.h"
+#include "run/run_trials.h"
 
 namespace o2lab {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "run/ask.h"
+#include "run/run_trials.h"
 
 namespace o2lab {
 

@@ -16,8 +16,8 @@
 #include "commands/try/try_patch.h"
 #include "commands/try/watched_folder.h"
 #include "kernel/builds.h"
-#include "run/ask.h"
 #include "run/kernel_choice.h"
+#include "run/run_trials.h"
 
 namespace o2lab {
 

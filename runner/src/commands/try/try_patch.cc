@@ -12,7 +12,7 @@
 #include "base/installed.h"
 #include "base/shell_words.h"
 #include "kernel/builds.h"
-#include "run/ask.h"
+#include "run/run_trials.h"
 
 namespace o2lab {
 

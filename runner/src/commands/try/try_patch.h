@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "commands/try/patch_question.h"
-#include "run/labs.h"
+#include "commands/try/patch_strategy.h"
+#include "run/worker_pool.h"
 
 namespace o2lab {
 

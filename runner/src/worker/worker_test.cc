@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "worker/lab_process.h"
+#include "worker/worker.h"
 
 #include <gtest/gtest.h>
 

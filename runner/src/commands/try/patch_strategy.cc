@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "commands/try/patch_question.h"
+#include "commands/try/patch_strategy.h"
 
 #include <algorithm>
 #include <sstream>
@@ -12,7 +12,7 @@
 #include "kernel/builds.h"
 #include "run/admission.h"
 #include "run/first_lines.h"
-#include "run/labs.h"
+#include "run/worker_pool.h"
 #include "stack/topology_file.h"
 #include "suite/test_result.h"
 

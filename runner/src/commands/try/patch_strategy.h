@@ -9,7 +9,7 @@
 #include "commands/try/patch_answer.h"
 #include "commands/try/patch_memory.h"
 #include "commands/try/patch_progress.h"
-#include "run/question.h"
+#include "run/strategy.h"
 #include "worker/run_options.h"
 
 namespace o2lab {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/error.h"
-#include "report/progress.h"
+#include "report/journal.h"
 #include "run/activity_line.h"
-#include "run/question.h"
+#include "run/strategy.h"
 
 namespace o2lab {
 

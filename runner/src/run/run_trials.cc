@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/ask.h"
+#include "run/run_trials.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -11,7 +11,7 @@
 #include "report/write.h"
 #include "run/first_lines.h"
 #include "suite/test_result.h"
-#include "worker/lab_process.h"
+#include "worker/worker.h"
 
 namespace o2lab {
 

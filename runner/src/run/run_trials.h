@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include "run/labs.h"
-#include "run/question.h"
+#include "run/strategy.h"
+#include "run/worker_pool.h"
 #include "worker/run_options.h"
 
 namespace o2lab {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "report/progress.h"
+#include "report/journal.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "run/labs.h"
+#include "run/worker_pool.h"
 
 #include <fmt/format.h>
 #include <poll.h>
