@@ -51,12 +51,12 @@ LAB_CASE(
   node.sh("crm_attribute --type rsc_defaults --name requires --delete", kCommand);
   const std::string of_clone = fmt::format("crm_resource --resource {}-clone --meta ", Pacemaker::kVolume);
   node.sh(of_clone + "--set-parameter requires --parameter-value quorum", kCommand);
-  pacemaker.forgive(node, Pacemaker::kVolume);
+  pacemaker.cleanup_resource(node, Pacemaker::kVolume);
   wait_refused("requires=quorum");
 
   lab.step("requires not set");
   node.sh(of_clone + "--delete-parameter requires", kCommand);
-  pacemaker.forgive(node, Pacemaker::kVolume);
+  pacemaker.cleanup_resource(node, Pacemaker::kVolume);
   pacemaker.wait_started(Pacemaker::kVolume, {1}, PacemakerCase::kMoved);
   EXPECT_TRUE(PacemakerCase::mounted_on(node));
   stack.let_go();

@@ -263,7 +263,7 @@ LAB_CASE(
   });
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2}));
   lab.step("clear the failure of node 3");
-  stack.pacemaker().forgive(third, Stack::kVolume);
+  stack.pacemaker().cleanup_resource(third, Stack::kVolume);
   stack.wait_members({1, 2, 3});
   writer->wait_for(5, 120s);
   writer->stop();

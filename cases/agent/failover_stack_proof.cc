@@ -50,7 +50,7 @@ class LastUser {
     auto fence = lab_.expect_fence(lab_.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
     lab_.node(1).sh(command, Pacemaker::kNotify);
     fence.wait();
-    stack.pacemaker().forgive(lab_.node(1), Stack::kVolume);
+    stack.pacemaker().cleanup_resource(lab_.node(1), Stack::kVolume);
     stack.wait_members({1});
     lab_.check_appended(lab_.node(1), *writer_);
     stack.let_go();

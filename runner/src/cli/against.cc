@@ -29,10 +29,10 @@ namespace o2lab {
 namespace {
 
 /// Compares two kernels by the same cases. Two rounds make a pair, which has one seed.
-class Against : public Question {
+class Against : public Strategy {
  public:
   Against(const RunArguments& options, int labs);
-  void begin(Labs& labs) override {
+  void begin(WorkerPool& labs) override {
     run_dir_ = labs.run_dir();
     std::vector<Trial> trials;
     for (const RegisteredCase* one : cases_)
@@ -44,7 +44,7 @@ class Against : public Question {
   }
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(Labs& labs) override;
+  Answer answer(WorkerPool& labs) override;
 
  private:
   KernelComparison::Options comparison_options() const;
@@ -176,7 +176,7 @@ std::vector<std::string> Against::answer_lines(std::vector<std::string> of_tests
   return out;
 }
 
-Question::Answer Against::answer(Labs& labs) {
+Strategy::Answer Against::answer(WorkerPool& labs) {
   RunResult& result = labs.result();
   result.kernel.flavour = fmt::format("{} against {}", kernels_[0], kernels_[1]);
   nlohmann::json comparisons = nlohmann::json::array();
@@ -218,9 +218,9 @@ int run_against(const RunArguments& options, const StopFd& stop) {
   make_ready(options.run, stop);
   for (const std::string& kernel : {options.run.flavour, options.against})
     ensure_kernel_built(options.run.repository, kernel, stop, stdout);
-  const Labs::Limits limits = limits_of(options);
-  Against question(options, limits.labs);
-  return ask(question, options.run, limits, stop);
+  const WorkerPool::Limits limits = limits_of(options);
+  Against strategy(options, limits.labs);
+  return run_trials(strategy, options.run, limits, stop);
 }
 
 }  // namespace o2lab

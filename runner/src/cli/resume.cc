@@ -68,7 +68,7 @@ void recall_resumed_run(CommandLine& line) {
   std::error_code error;
   const fs::path run_dir = fs::canonical(dir, error);
   if (error) fail(ErrorKind::input, "--resume {}: {}", dir, error.message());
-  const RunProgress progress = RunProgress::read(run_dir);
+  const Journal progress = Journal::read(run_dir);
   const RunRequest& asked = progress.asked();
   set_shard(asked.shard);
   if (asked.gtest) {
@@ -113,7 +113,7 @@ RunRequest asked_of(const RunArguments& options) {
 }
 
 ResumeState load_resume_state(const RunArguments& options) {
-  ResumeState out{RunProgress::read(options.resume), {}};
+  ResumeState out{Journal::read(options.resume), {}};
   const RunRequest& was = out.progress.asked();
   const RunRequest is = asked_of(options);
   for (const auto& [here, there, what] : {std::tuple(&was.cases, &is.cases, "is no longer there"),
@@ -144,7 +144,7 @@ ResumeState load_resume_state(const RunArguments& options) {
   return out;
 }
 
-void merge_into_resumed(const RunProgress& progress, RunResult& result) {
+void merge_into_resumed(const Journal& progress, RunResult& result) {
   const RunResult& before = progress.run();
   const Duration to_then = clock_difference(result.wall_offset, before.wall_offset);
   result.statistics = before.statistics;

@@ -28,13 +28,13 @@ RunRequest asked_of(const RunArguments& options);
 
 /// Progress of an interrupted run, and its results that still count: their cases do not run again.
 struct ResumeState {
-  RunProgress progress;
+  Journal progress;
   std::vector<CaseResult> kept;
 };
 /// Loads the results from earlier starts of the run. Throws an input error if the cases, the kernels or the
 /// image have changed.
 ResumeState load_resume_state(const RunArguments& options);
 /// Converts `result`, which includes the kept results, to the ID, start time and clock of the resumed run.
-void merge_into_resumed(const RunProgress& progress, RunResult& result);
+void merge_into_resumed(const Journal& progress, RunResult& result);
 
 }  // namespace o2lab

@@ -16,7 +16,7 @@ TEST(Resume, RestoresTheGoogleTestChoiceOfTheFirstStart) {
   request.dir = fs::current_path();
   request.shard = gtest_shard();
   request.gtest = {"Fencing.*", 20};
-  const RunProgress progress(dir.path(), request, RunResult());
+  const Journal progress(dir.path(), request, RunResult());
   CommandLine line{"o2lab", {"run", "--resume", dir.path()}, {}, {}};
   // GoogleTest restores its flags after each test.
   recall_resumed_run(line);

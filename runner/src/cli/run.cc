@@ -47,18 +47,18 @@ int rounds_of(const RunArguments& options) {
   return count_rounds(options.repeat, testing::GTEST_FLAG(repeat));
 }
 
-class Verdicts : public Question {
+class Verdicts : public Strategy {
  public:
   Verdicts(const RunArguments& options, const ExpectedFailures& expected, ResumeState earlier);
-  const Labs::Limits& limits() const { return limits_; }
-  void begin(Labs& labs) override;
-  void work(Labs& labs) override;
+  const WorkerPool::Limits& limits() const { return limits_; }
+  void begin(WorkerPool& labs) override;
+  void work(WorkerPool& labs) override;
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(Labs& labs) override;
+  Answer answer(WorkerPool& labs) override;
 
  private:
-  void plan_rounds(Labs& labs, const Rounds::Cases& cases);
+  void plan_rounds(WorkerPool& labs, const Rounds::Cases& cases);
   bool answered(const RegisteredCase& one) const { return rate_ && rate_->answered(one.full_name()); }
   void print_progress(const CaseResult& result);
 
@@ -67,7 +67,7 @@ class Verdicts : public Question {
   ResumeState earlier_;
   std::set<std::pair<std::string, unsigned>> kept_;  ///< case and round of the results from before
   const int repeat_;
-  Labs::Limits limits_;
+  WorkerPool::Limits limits_;
   std::optional<RateQuestion> rate_;  ///< of --until-confident
   std::optional<Rounds> rounds_;
   int over_ = 0, total_ = 0;
@@ -90,10 +90,10 @@ Verdicts::Verdicts(const RunArguments& options, const ExpectedFailures& expected
   }
 }
 
-void Verdicts::begin(Labs& labs) {
+void Verdicts::begin(WorkerPool& labs) {
   labs.result().shard = options_.line.shard;
   if (options_.resume.empty()) {
-    labs.journal() = RunProgress(labs.run_dir(), asked_of(options_), labs.result());
+    labs.journal() = Journal(labs.run_dir(), asked_of(options_), labs.result());
   } else {
     labs.journal() = std::move(earlier_.progress);
     labs.journal().add_start(limits_.first_lab);
@@ -103,7 +103,7 @@ void Verdicts::begin(Labs& labs) {
   }
 }
 
-void Verdicts::work(Labs& labs) {
+void Verdicts::work(WorkerPool& labs) {
   run_by_gtest({.cases = wanted_cases(options_),
                 .skip_reason = [this](const CaseSpec& spec) { return why_skipped(options_.run, spec); },
                 .chosen = [&](const Rounds::Cases& cases) { plan_rounds(labs, cases); },
@@ -114,7 +114,7 @@ void Verdicts::work(Labs& labs) {
                labs, *this);
 }
 
-void Verdicts::plan_rounds(Labs& labs, const Rounds::Cases& cases) {
+void Verdicts::plan_rounds(WorkerPool& labs, const Rounds::Cases& cases) {
   // The first line waits until here, because GoogleTest's filter decides which kernels and stacks run.
   std::vector<Trial> trials;
   for (const RegisteredCase* one : cases) trials.push_back({.test = one->full_name()});
@@ -160,7 +160,7 @@ void Verdicts::print_progress(const CaseResult& result) {
              left ? fmt::format("; about {} left", roughly(*left)) : "");
 }
 
-Question::Answer Verdicts::answer(Labs& labs) {
+Strategy::Answer Verdicts::answer(WorkerPool& labs) {
   RunResult& run = labs.result();
   if (!options_.resume.empty()) merge_into_resumed(labs.journal(), run);
   // Intervals for a fixed number of trials are then invalid.
@@ -181,7 +181,7 @@ Question::Answer Verdicts::answer(Labs& labs) {
 }
 
 /// True if there is nothing left to resume. Cases that the lab could not judge are tried again.
-bool has_ended(const RunProgress& progress) {
+bool has_ended(const Journal& progress) {
   return progress.ended() && std::ranges::none_of(progress.run().cases, [](const CaseResult& one) {
            return one.verdict == Verdict::error;
          });
@@ -189,7 +189,7 @@ bool has_ended(const RunProgress& progress) {
 
 }  // namespace
 
-Labs::Limits limits_of(const RunArguments& options) {
+WorkerPool::Limits limits_of(const RunArguments& options) {
   return {.labs = labs_at_once(options.jobs, options.run.accel),
           .longest = kLongestTrial + options.limit.value_or(Duration::zero())};
 }
@@ -221,12 +221,12 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
   if (!options.resume.empty()) earlier = load_resume_state(options);
   if (has_ended(earlier.progress)) {
     fmt::print(stderr, "o2lab: {}: nothing is left to run\n", options.resume);
-    return answer_again(options.resume);
+    return report_finished_run(options.resume);
   }
   RunOptions of_labs = options.run;
   of_labs.as_expected = [&expected](const CaseResult& result) { return expected.as_expected(result); };
   Verdicts verdicts(options, expected, std::move(earlier));
-  return ask(verdicts, of_labs, verdicts.limits(), stop);
+  return run_trials(verdicts, of_labs, verdicts.limits(), stop);
 }
 
 }  // namespace o2lab

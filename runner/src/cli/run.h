@@ -38,6 +38,6 @@ int run_cases(const RunArguments& options, const StopFd& stop);
 /// `o2lab run --against`.
 int run_against(const RunArguments& options, const StopFd& stop);
 /// How many labs both have, and how long a case may take.
-Labs::Limits limits_of(const RunArguments& options);
+WorkerPool::Limits limits_of(const RunArguments& options);
 
 }  // namespace o2lab

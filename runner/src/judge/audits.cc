@@ -18,9 +18,9 @@
 
 namespace o2lab {
 
-void audit_taint(Scene& scene, AuditResult& result);
-void audit_fsck(Scene& scene, AuditResult& result);
-void audit_deleted_files(Scene& scene, AuditResult& result);
+void audit_taint(AuditContext& context, AuditResult& result);
+void audit_fsck(AuditContext& context, AuditResult& result);
+void audit_deleted_files(AuditContext& context, AuditResult& result);
 
 namespace {
 
@@ -28,103 +28,104 @@ bool any_event(const Event&) {
   return true;
 }
 
-bool has_disk_heartbeat(const Scene& scene) {
-  return stack_of(scene.topology).o2cb == HeartbeatMode::disk;
+bool has_disk_heartbeat(const AuditContext& context) {
+  return stack_of(context.topology).o2cb == HeartbeatMode::disk;
 }
 
-bool has_no_o2cb(const Scene& scene) {
-  return !stack_of(scene.topology).o2cb;
+bool has_no_o2cb(const AuditContext& context) {
+  return !stack_of(context.topology).o2cb;
 }
 
-bool has_o2cb_and_fence_device(const Scene& scene) {
-  return !has_no_o2cb(scene) && (scene.topology.host_power || scene.topology.watchdog);
+bool has_o2cb_and_fence_device(const AuditContext& context) {
+  return !has_no_o2cb(context) && (context.topology.host_power || context.topology.watchdog);
 }
 
-bool has_no_cluster(const Scene& scene) {
-  return scene.cluster == nullptr;
+bool has_no_cluster(const AuditContext& context) {
+  return context.cluster == nullptr;
 }
 
-void views_agree(Scene& scene, AuditResult& result) {
-  audit_views(result, *scene.cluster, *scene.hub, scene.settled());
+void views_agree(AuditContext& context, AuditResult& result) {
+  audit_views(result, *context.cluster, *context.hub, context.settled());
 }
 
-void deaths_heard(Scene& scene, AuditResult& result) {
+void deaths_heard(AuditContext& context, AuditResult& result) {
   result.looked_at = "what the survivors heard";
   // In user mode a node learns of a death from the program that changes the region's links.
-  if (!has_disk_heartbeat(scene)) {
+  if (!has_disk_heartbeat(context)) {
     result.outcome = AuditResult::Outcome::skip;
     return;
   }
-  scene.hub->wait("every survivor to hear of every death", scene.settled(), [&] {
-    result.findings = unheard_deaths(scene.timeline(is_membership_event));
+  context.hub->wait("every survivor to hear of every death", context.settled(), [&] {
+    result.findings = unheard_deaths(context.timeline(is_membership_event));
     return Seen{result.findings.empty(), fmt::format("{}", fmt::join(result.findings, "; "))};
   });
-  if (const std::string gap = gap_in_node_events(scene.timeline(is_membership_event)); !gap.empty()) {
+  if (const std::string gap = gap_in_node_events(context.timeline(is_membership_event)); !gap.empty()) {
     result.outcome = AuditResult::Outcome::skip;
     result.looked_at += "; " + gap;
   }
 }
 
-void journals_replayed(Scene& scene, AuditResult& result) {
-  scene.had_death = !scene.timeline([](const Event& event) { return event.is(event_type::kDeath); }).empty();
-  audit_journals(result, *scene.cluster, *scene.hub, scene.settled(), scene.recovered);
+void journals_replayed(AuditContext& context, AuditResult& result) {
+  context.had_death =
+      !context.timeline([](const Event& event) { return event.is(event_type::kDeath); }).empty();
+  audit_journals(result, *context.cluster, *context.hub, context.settled(), context.recovered);
   // Where nobody has a volume mounted any more, a node that died may have left its journal.
-  if (!scene.had_death)
-    for (int volume = 0; volume < scene.topology.volumes; ++volume) scene.recovered.insert(volume);
+  if (!context.had_death)
+    for (int volume = 0; volume < context.topology.volumes; ++volume) context.recovered.insert(volume);
 }
 
-void same_content(Scene& scene, AuditResult& result) {
-  audit_contents(result, *scene.cluster, *scene.hub, scene.within(60s), scene.within(120s).left());
+void same_content(AuditContext& context, AuditResult& result) {
+  audit_contents(result, *context.cluster, *context.hub, context.within(60s), context.within(120s).left());
 }
 
-void acknowledged_present(Scene& scene, AuditResult& result) {
-  audit_acknowledged(result, *scene.cluster, scene.record.acked(), scene.within(60s));
+void acknowledged_present(AuditContext& context, AuditResult& result) {
+  audit_acknowledged(result, *context.cluster, context.record.acked(), context.within(60s));
 }
 
-void no_lock_resource(Scene& scene, AuditResult& result) {
-  audit_lock_resources(result, *scene.cluster, *scene.hub);
+void no_lock_resource(AuditContext& context, AuditResult& result) {
+  audit_lock_resources(result, *context.cluster, *context.hub);
 }
 
-void no_write_after_fence(Scene& scene, AuditResult& result) {
+void no_write_after_fence(AuditContext& context, AuditResult& result) {
   std::vector<std::string> gaps;
-  scene.disks =
-      read_disk_record(scene.case_dir, scene.topology.nodes, std::max(scene.topology.volumes, 1), gaps);
-  const std::vector<Event> all = on_host_clock(scene.timeline(any_event));
-  result = audit_writes_after_fence(all, scene.disks, scene.regions);
-  for (std::string& gap : heartbeats_without_writes(all, scene.disks)) gaps.push_back(std::move(gap));
+  context.disks =
+      read_disk_record(context.case_dir, context.topology.nodes, std::max(context.topology.volumes, 1), gaps);
+  const std::vector<Event> all = on_host_clock(context.timeline(any_event));
+  result = audit_writes_after_fence(all, context.disks, context.regions);
+  for (std::string& gap : heartbeats_without_writes(all, context.disks)) gaps.push_back(std::move(gap));
   for (const std::string& gap : gaps) result.looked_at += "; " + gap;
   // The missing part of the recording may contain the forbidden write.
   if (!gaps.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
 }
 
-void down_was_silent(Scene& scene, AuditResult& result) {
+void down_was_silent(AuditContext& context, AuditResult& result) {
   const auto all =
-      on_host_clock(scene.timeline([](const Event& event) { return event.source != event_source::kSsh; }));
-  result = audit_silence(all, scene.disks, scene.regions);
+      on_host_clock(context.timeline([](const Event& event) { return event.source != event_source::kSsh; }));
+  result = audit_silence(all, context.disks, context.regions);
 }
 
-void node_events_alternate(Scene& scene, AuditResult& result) {
-  result = audit_node_events(scene.timeline(is_membership_event));
+void node_events_alternate(AuditContext& context, AuditResult& result) {
+  result = audit_node_events(context.timeline(is_membership_event));
 }
 
-void add_sbd_events(Scene& scene) {
+void add_sbd_events(AuditContext& context) {
   // sbd runs only on nodes with a watchdog.
-  if (scene.topology.watchdog)
-    for (const Event& event : sbd_events(scene.disks, Clock::now())) scene.events.add(event);
+  if (context.topology.watchdog)
+    for (const Event& event : sbd_events(context.disks, Clock::now())) context.events.add(event);
 }
 
-void fence_before_locks(Scene& scene, AuditResult& result) {
-  add_sbd_events(scene);
-  result = audit_fence_before_locks(scene.timeline(any_event));
+void fence_before_locks(AuditContext& context, AuditResult& result) {
+  add_sbd_events(context);
+  result = audit_fence_before_locks(context.timeline(any_event));
 }
 
-void fence_before_down(Scene& scene, AuditResult& result) {
-  add_sbd_events(scene);
-  result = audit_fence_order(on_host_clock(scene.timeline(any_event)));
+void fence_before_down(AuditContext& context, AuditResult& result) {
+  add_sbd_events(context);
+  result = audit_fence_order(on_host_clock(context.timeline(any_event)));
 }
 
-void host_is_clean(Scene& scene, AuditResult& result) {
-  audit_host(result, scene.runtime_dir, scene.case_dir);
+void host_is_clean(AuditContext& context, AuditResult& result) {
+  audit_host(result, context.runtime_dir, context.case_dir);
 }
 
 using When = Audit::When;
@@ -161,16 +162,16 @@ std::span<const Audit> all_audits() {
 
 namespace {
 
-bool applies(const Audit& audit, const Scene& scene) {
-  return audit.applies == nullptr || audit.applies(scene);
+bool applies(const Audit& audit, const AuditContext& context) {
+  return audit.applies == nullptr || audit.applies(context);
 }
 
 /// True for an audit of nodes or volumes that has no result yet.
-bool is_open(const Audit& audit, const Scene& scene) {
-  return audit.when != Audit::When::ended && applies(audit, scene) && !scene.record.has_audit(audit.name);
+bool is_open(const Audit& audit, const AuditContext& context) {
+  return audit.when != Audit::When::ended && applies(audit, context) && !context.record.has_audit(audit.name);
 }
 
-void keep_result(Scene& scene, const Audit& audit, AuditResult result, FailureClass as) {
+void keep_result(AuditContext& context, const Audit& audit, AuditResult result, FailureClass as) {
   const TimePoint now = Clock::now();
   result.name = audit.name;
   // A finding without a time of its own counts from the start of its audit.
@@ -178,15 +179,15 @@ void keep_result(Scene& scene, const Audit& audit, AuditResult result, FailureCl
   nlohmann::json fields = {
       {"name", result.name}, {"looked_at", result.looked_at}, {"findings", result.findings}};
   for (const TimePoint since : result.wrong_since) fields["wrong_for_ns"].push_back((now - since).count());
-  scene.events.add(0, event_type::kAudit, std::move(fields));
-  scene.record.audit(std::move(result), as);
+  context.events.add(0, event_type::kAudit, std::move(fields));
+  context.record.audit(std::move(result), as);
 }
 
-void skip_audit(Scene& scene, const Audit& audit, const std::string& why) {
+void skip_audit(AuditContext& context, const Audit& audit, const std::string& why) {
   AuditResult result;
   result.outcome = AuditResult::Outcome::skip;
   result.looked_at = why;
-  keep_result(scene, audit, std::move(result), FailureClass::kernel);
+  keep_result(context, audit, std::move(result), FailureClass::kernel);
 }
 
 }  // namespace
@@ -200,49 +201,49 @@ FailureClass late_class(const std::string& audit) {
   return is_about_data(audit) ? FailureClass::kernel : FailureClass::expectation;
 }
 
-void run_audits(Scene& scene, Audit::When when) {
+void run_audits(AuditContext& context, Audit::When when) {
   for (const Audit& audit : all_audits()) {
-    if (audit.when != when || !applies(audit, scene)) continue;
+    if (audit.when != when || !applies(audit, context)) continue;
     AuditResult result;
     const TimePoint begun = Clock::now();
     try {
-      audit.look(scene, result);
+      audit.look(context, result);
     } catch (const Error& error) {
       if (error.kind() != ErrorKind::check && error.kind() != ErrorKind::timeout) throw;
       result.findings.emplace_back(error.what());
       result.timed_out = error.kind() == ErrorKind::timeout;
     }
     result.took = Clock::now() - begun;
-    keep_result(scene, audit, std::move(result), FailureClass::kernel);
+    keep_result(context, audit, std::move(result), FailureClass::kernel);
   }
 }
 
-void skip_audits(Scene& scene, const std::string& why) {
+void skip_audits(AuditContext& context, const std::string& why) {
   for (const Audit& audit : all_audits())
-    if (is_open(audit, scene)) skip_audit(scene, audit, why);
+    if (is_open(audit, context)) skip_audit(context, audit, why);
 }
 
-void run_late_audits(Scene& scene, Audit::When when) {
+void run_late_audits(AuditContext& context, Audit::When when) {
   const bool of_volumes = when == Audit::When::released;
   std::multimap<int, const Audit*> turns;
   for (const Audit& audit : all_audits())
     if (audit.after_failure > 0 && (audit.when == Audit::When::released) == of_volumes &&
-        is_open(audit, scene))
+        is_open(audit, context))
       turns.emplace(audit.after_failure, &audit);
   const Deadline all = Deadline::in(of_volumes ? kLateFsck : kLateAsking);
   for (const auto& turn : turns) {
     const Audit& audit = *turn.second;
     const auto look = [&](AuditResult& result, Deadline until) {
-      scene.late = until;
-      audit.look(scene, result);
+      context.late = until;
+      audit.look(context, result);
     };
-    keep_result(scene, audit, make_late_audit(audit.name, all, look, of_volumes ? kLateFsck : kLateEach),
+    keep_result(context, audit, make_late_audit(audit.name, all, look, of_volumes ? kLateFsck : kLateEach),
                 late_class(audit.name));
   }
-  scene.late.reset();
+  context.late.reset();
   for (const Audit& audit : all_audits())
-    if (audit.after_failure == 0 && is_open(audit, scene))
-      skip_audit(scene, audit, "after the failure: nothing was unmounted");
+    if (audit.after_failure == 0 && is_open(audit, context))
+      skip_audit(context, audit, "after the failure: nothing was unmounted");
 }
 
 }  // namespace o2lab

@@ -19,7 +19,7 @@
 namespace o2lab {
 
 /// All that an audit may look at.
-struct Scene {
+struct AuditContext {
   CaseRecord& record;
   EventLog& events;
   size_t begun;  ///< position of the attempt's first event
@@ -57,10 +57,11 @@ struct Audit {
   const char* name;  ///< verdict.json has it, and cases expect findings by it
   When when;
   /// Says what it checked and what it found. The message of a check or timeout error is a finding, too.
-  void (*look)(Scene&, AuditResult&);
+  void (*look)(AuditContext&, AuditResult&);
   int after_failure = 0;  ///< its turn, from 1, in the short round after a failure; 0: it is skipped then
   bool of_data = false;   ///< it finds lost or damaged data, for which no step of a case is an excuse
-  bool (*applies)(const Scene&) = nullptr;  ///< null: always; else verdict.json lists it only where it does
+  bool (*applies)(const AuditContext&) =
+      nullptr;  ///< null: always; else verdict.json lists it only where it does
 };
 
 /// In the order in which they run.
@@ -73,10 +74,10 @@ FailureClass late_class(const std::string& audit);
 
 /// Runs the audits of this moment, and adds their results to record and timeline. Throws what an audit throws
 /// other than check and timeout errors.
-void run_audits(Scene& scene, Audit::When when);
+void run_audits(AuditContext& context, Audit::When when);
 /// Lists those audits of nodes and volumes as skipped that have not run.
-void skip_audits(Scene& scene, const std::string& why);
+void skip_audits(AuditContext& context, const std::string& why);
 /// The short round after a failure, which unmounts nothing: `when` is mounted, then released. Never throws.
-void run_late_audits(Scene& scene, Audit::When when);
+void run_late_audits(AuditContext& context, Audit::When when);
 
 }  // namespace o2lab

@@ -36,7 +36,7 @@ struct AuditRounds : testing::Test {
   WaitHub hub;
   Cluster* const none = nullptr;
   TemporaryDir dir{fs::temp_directory_path()};
-  Scene scene{record, events, 0, &hub, none, {}, dir.path(), dir.path()};
+  AuditContext context{record, events, 0, &hub, none, {}, dir.path(), dir.path()};
 
   std::string listed() const {
     CaseResult result;
@@ -48,20 +48,20 @@ struct AuditRounds : testing::Test {
 };
 
 TEST_F(AuditRounds, SkippingListsEachAuditOfNodesAndVolumesOnce) {
-  skip_audits(scene, "no nodes");
+  skip_audits(context, "no nodes");
   const std::string once = listed();
   EXPECT_TRUE(once.starts_with("membership_views_agree ")) << once;
   EXPECT_TRUE(once.ends_with("fsck_clean deleted_files_gone ")) << once;
-  skip_audits(scene, "again");
-  run_late_audits(scene, Audit::When::mounted);
-  run_late_audits(scene, Audit::When::released);
+  skip_audits(context, "again");
+  run_late_audits(context, Audit::When::mounted);
+  run_late_audits(context, Audit::When::released);
   EXPECT_EQ(listed(), once);
   EXPECT_FALSE(record.failed());
 }
 
 TEST_F(AuditRounds, AnAuditThatDoesNotApplyIsNotListed) {
-  scene.topology.stack = o2cb_user_stack().name;
-  run_audits(scene, Audit::When::ended);
+  context.topology.stack = o2cb_user_stack().name;
+  run_audits(context, Audit::When::ended);
   EXPECT_TRUE(record.has_audit("no_write_after_fence"));
   EXPECT_TRUE(record.has_audit("host_is_clean"));
   EXPECT_FALSE(record.has_audit("a_node_called_down_was_silent"));

@@ -23,13 +23,13 @@ std::string fault_taints(Node& node) {
 }
 
 /// Whether the console has shown a report since the node was powered on. One may still be on its way.
-bool has_reported(Scene& scene, Node& node) try {
-  scene.hub->wait(
+bool has_reported(AuditContext& context, Node& node) try {
+  context.hub->wait(
       "a report on the console", Deadline::in(10s),
       [&] {
         node.flush_reports();
         CaseResult so_far;
-        scene.record.into(so_far);
+        context.record.into(so_far);
         const auto is_own = [&](const CaseKernelReport& one) {
           return one.node == node.number() && one.at >= node.asked_at();
         };
@@ -44,16 +44,16 @@ bool has_reported(Scene& scene, Node& node) try {
 
 }  // namespace
 
-void audit_taint(Scene& scene, AuditResult& result) {
-  const std::vector<Node*> nodes = scene.cluster->running_nodes();
+void audit_taint(AuditContext& context, AuditResult& result) {
+  const std::vector<Node*> nodes = context.cluster->running_nodes();
   result.looked_at = fmt::format("the taint of {} kernels", nodes.size());
-  std::vector<std::string> taints(static_cast<size_t>(scene.cluster->size()) + 1);
+  std::vector<std::string> taints(static_cast<size_t>(context.cluster->size()) + 1);
   const auto of = [&](const Node& node) -> std::string& {
     return taints.at(static_cast<size_t>(node.number()));
   };
   on_each(nodes, [&](Node& node) { of(node) = fault_taints(node); });
   for (Node* node : nodes) {
-    if (of(*node).empty() || has_reported(scene, *node)) continue;
+    if (of(*node).empty() || has_reported(context, *node)) continue;
     const std::string logged = trimmed(node->run("dmesg | grep -E -m 1 'WARNING:|BUG:|Oops'").out, " \n");
     result.findings.push_back(fmt::format("{} is tainted ({}) by a report that its console did not show: {}",
                                           node->name(), of(*node),

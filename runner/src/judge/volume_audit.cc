@@ -11,9 +11,9 @@ namespace o2lab {
 
 namespace {
 
-bool had_gfs2_replay(Scene& scene, int volume) {
+bool had_gfs2_replay(AuditContext& context, int volume) {
   const std::string of_volume = fmt::format(":{}.", gfs2_name(volume));
-  return !scene
+  return !context
               .timeline([&](const Event& event) {
                 if (!event.is(event_type::kConsoleLine)) return false;
                 const std::string text = event.fields.value("text", "");
@@ -23,10 +23,10 @@ bool had_gfs2_replay(Scene& scene, int volume) {
               .empty();
 }
 
-void fsck_after_crash(Scene& scene, AuditResult& result, Deadline until) {
-  result.looked_at = fmt::format("{} volumes, as the crash left them", scene.topology.volumes);
-  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
-    const SharedDisk& disk = scene.cluster->disk(volume);
+void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until) {
+  result.looked_at = fmt::format("{} volumes, as the crash left them", context.topology.volumes);
+  for (int volume = 0; volume < context.topology.volumes; ++volume) {
+    const SharedDisk& disk = context.cluster->disk(volume);
     // A case that ended normally would have formatted this volume again.
     if (is_sbd_disk(disk.path()))
       result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
@@ -37,40 +37,40 @@ void fsck_after_crash(Scene& scene, AuditResult& result, Deadline until) {
 
 }  // namespace
 
-void audit_fsck(Scene& scene, AuditResult& result) {
-  if (scene.late) return fsck_after_crash(scene, result, *scene.late);
-  result.looked_at = fmt::format("{} volumes", scene.topology.volumes);
-  for (int volume = 0; volume < scene.topology.volumes; ++volume) {
-    const VolumeFaults faults = check_volume(scene.cluster->disk(volume).path());
-    scene.volume_faults.push_back(faults);
+void audit_fsck(AuditContext& context, AuditResult& result) {
+  if (context.late) return fsck_after_crash(context, result, *context.late);
+  result.looked_at = fmt::format("{} volumes", context.topology.volumes);
+  for (int volume = 0; volume < context.topology.volumes; ++volume) {
+    const VolumeFaults faults = check_volume(context.cluster->disk(volume).path());
+    context.volume_faults.push_back(faults);
     if (!faults.damage.empty()) result.findings.push_back(faults.damage);
     if (!faults.left_by_death.empty()) {
       const std::string found = fmt::format("volume {}: {}", volume, faults.left_by_death);
-      if (had_gfs2_replay(scene, volume))
+      if (had_gfs2_replay(context, volume))
         result.looked_at += fmt::format("; {}, after a death", found);
       else
         result.findings.push_back(found);
     }
     if (faults.dirty_journals.empty()) continue;
-    if (scene.recovered.count(volume) > 0)
+    if (context.recovered.count(volume) > 0)
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
-    else if (scene.topology.file_system == "gfs2")
+    else if (context.topology.file_system == "gfs2")
       // fsck.gfs2 -n cannot tell damage from what is in a journal.
-      audit_crashed_volume(scene.cluster->disk(volume), Deadline::of_host(120s));
+      audit_crashed_volume(context.cluster->disk(volume), Deadline::of_host(120s));
   }
 }
 
-void audit_deleted_files(Scene& scene, AuditResult& result) {
-  const bool gfs2 = scene.topology.file_system == "gfs2";
+void audit_deleted_files(AuditContext& context, AuditResult& result) {
+  const bool gfs2 = context.topology.file_system == "gfs2";
   int judged = 0;
   std::string notes;
-  for (int volume = 0; volume < std::ssize(scene.volume_faults); ++volume) {
-    const VolumeFaults& faults = scene.volume_faults[static_cast<size_t>(volume)];
+  for (int volume = 0; volume < std::ssize(context.volume_faults); ++volume) {
+    const VolumeFaults& faults = context.volume_faults[static_cast<size_t>(volume)];
     if (!faults.dirty_journals.empty()) {
       notes += fmt::format("; volume {} is not judged: a journal needs a replay", volume);
-    } else if (gfs2 && !faults.orphans.empty() && (scene.had_death || had_gfs2_replay(scene, volume))) {
+    } else if (gfs2 && !faults.orphans.empty() && (context.had_death || had_gfs2_replay(context, volume))) {
       notes += fmt::format("; {}: GFS2 frees the deleted files of a lost node only when it needs the space",
                            faults.orphans);
     } else {
@@ -81,7 +81,7 @@ void audit_deleted_files(Scene& scene, AuditResult& result) {
   }
   result.looked_at =
       fmt::format("{} of {} volumes{}", gfs2 ? "unlinked inodes" : "orphan directories", judged, notes);
-  if (judged < scene.topology.volumes) result.outcome = AuditResult::Outcome::skip;
+  if (judged < context.topology.volumes) result.outcome = AuditResult::Outcome::skip;
 }
 
 }  // namespace o2lab

@@ -20,14 +20,14 @@ struct VolumeAudit : testing::Test {
   EventLog events;
   WaitHub hub;
   TemporaryDir dir{fs::temp_directory_path()};
-  Scene scene{record, events, 0, &hub, nullptr, {}, dir.path(), dir.path()};
+  AuditContext context{record, events, 0, &hub, nullptr, {}, dir.path(), dir.path()};
 
   AuditResult deleted_files(const char* file_system, std::vector<VolumeFaults> faults) {
-    scene.topology.file_system = file_system;
-    scene.topology.volumes = 1;
-    scene.volume_faults = std::move(faults);
+    context.topology.file_system = file_system;
+    context.topology.volumes = 1;
+    context.volume_faults = std::move(faults);
     AuditResult result;
-    std::ranges::find(all_audits(), std::string_view(kDeletedFilesGone), &Audit::name)->look(scene, result);
+    std::ranges::find(all_audits(), std::string_view(kDeletedFilesGone), &Audit::name)->look(context, result);
     return result;
   }
 };
@@ -36,7 +36,7 @@ TEST_F(VolumeAudit, UnlinkedInodeOfGfs2IsExcusedOnlyAfterADeath) {
   const VolumeFaults unlinked{"", "an inode", {}};
   EXPECT_THAT(deleted_files("gfs2", {unlinked}).findings,
               ElementsAre("deleted files keep their space: an inode"));
-  scene.had_death = true;
+  context.had_death = true;
   EXPECT_TRUE(deleted_files("gfs2", {unlinked}).findings.empty());
   EXPECT_EQ(deleted_files("gfs2", {unlinked}).outcome, Outcome::skip);
   EXPECT_EQ(deleted_files("gfs2", {VolumeFaults{}}).outcome, Outcome::pass);

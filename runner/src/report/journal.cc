@@ -78,15 +78,15 @@ void drop_partial_line(const fs::path& file) {
 
 }  // namespace
 
-RunProgress::RunProgress(const fs::path& run_dir, const RunRequest& asked, const RunResult& run)
+Journal::Journal(const fs::path& run_dir, const RunRequest& asked, const RunResult& run)
     : run_dir_(run_dir), asked_(asked), run_(run) {
   run_.cases.clear();
   append({{"asked", json_of(asked)}, {"run", run_}});
   add_start(0);
 }
 
-RunProgress RunProgress::read(const fs::path& run_dir) {
-  RunProgress out;
+Journal Journal::read(const fs::path& run_dir) {
+  Journal out;
   out.run_dir_ = run_dir;
   const fs::path file = run_dir / name;
   std::ifstream in = open_progress(file);
@@ -113,7 +113,7 @@ RunProgress RunProgress::read(const fs::path& run_dir) {
   return out;
 }
 
-RunRequest RunProgress::read_request(const fs::path& run_dir) {
+RunRequest Journal::read_request(const fs::path& run_dir) {
   std::ifstream in = open_progress(run_dir / name);
   std::string text;
   std::getline(in, text);
@@ -124,7 +124,7 @@ RunRequest RunProgress::read_request(const fs::path& run_dir) {
   }
 }
 
-bool RunProgress::is_unfinished(const fs::path& run_dir) {
+bool Journal::is_unfinished(const fs::path& run_dir) {
   constexpr std::streamoff kTail = 256;  // longer than the line that end() writes
   std::ifstream in(run_dir / name, std::ios::ate);
   if (!in) return false;
@@ -134,7 +134,7 @@ bool RunProgress::is_unfinished(const fs::path& run_dir) {
   return !json::parse(last, nullptr, false).contains("ended");
 }
 
-void RunProgress::read_line(const json& line, Reading& reading) {
+void Journal::read_line(const json& line, Reading& reading) {
   ended_ = line.contains("ended");
   if (ended_) {
     // The last sitting needed no result in their place, as with --until-confident.
@@ -150,7 +150,7 @@ void RunProgress::read_line(const json& line, Reading& reading) {
   }
 }
 
-void RunProgress::read_result(CaseResult result, Reading& reading) {
+void Journal::read_result(CaseResult result, Reading& reading) {
   const Duration clock = clock_difference(starts_.back().wall_offset, run_.wall_offset);
   shift(result, clock);
   set_file_clock(run_, result.folder(), clock);
@@ -170,7 +170,7 @@ void RunProgress::read_result(CaseResult result, Reading& reading) {
   run_.cases.push_back(std::move(result));
 }
 
-void RunProgress::add_start(int first_lab) {
+void Journal::add_start(int first_lab) {
   lock_ = UniqueFd(::open((run_dir_ / name).c_str(), O_RDWR | O_CLOEXEC));
   if (!lock_) fail_errno(fmt::format("open {}", (run_dir_ / name).native()));
   if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
@@ -184,15 +184,15 @@ void RunProgress::add_start(int first_lab) {
             {"began", wall_time(Clock::now())}}}});
 }
 
-void RunProgress::add(const CaseResult& result) {
+void Journal::add(const CaseResult& result) {
   if (!run_dir_.empty()) append({{"case", result}});
 }
 
-void RunProgress::end() {
+void Journal::end() {
   if (!run_dir_.empty()) append({{"ended", wall_time(Clock::now())}});
 }
 
-void RunProgress::append(const json& line) {
+void Journal::append(const json& line) {
   const fs::path file = run_dir_ / name;
   const std::string text = json_text(line) + "\n";
   const UniqueFd fd(::open(file.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
@@ -208,7 +208,7 @@ void RunProgress::append(const json& line) {
   fail_errno(fmt::format("write {}", file.native()));
 }
 
-int RunProgress::next_lab() const {
+int Journal::next_lab() const {
   int highest = 0;
   for (const Start& one : starts_) highest = std::max(highest, one.first_lab);
   for (const CaseResult& one : run_.cases) highest = std::max(highest, one.lab);
@@ -216,14 +216,14 @@ int RunProgress::next_lab() const {
   return highest + 1;
 }
 
-Duration RunProgress::clock_of_lab(int lab) const {
+Duration Journal::clock_of_lab(int lab) const {
   int64_t offset = run_.wall_offset;
   for (const Start& one : starts_)
     if (one.first_lab <= lab) offset = one.wall_offset;
   return clock_difference(offset, run_.wall_offset);
 }
 
-int RunProgress::aborted_attempts(const std::string& full_name) const {
+int Journal::aborted_attempts(const std::string& full_name) const {
   const fs::path first = run_dir_ / case_dir_name(full_name);
   int out = 0;
   fs::path dir = first;

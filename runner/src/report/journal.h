@@ -50,16 +50,16 @@ struct RunRequest {
 /// disk before the next one begins. With it, `o2lab run --resume` can continue a run after any crash, as
 /// often as needed. Each start is called a sitting. It has its own clock (another boot or host) and its own
 /// labs, with new numbers.
-class RunProgress {
+class Journal {
  public:
   static constexpr const char* name = "progress.jsonl";
 
-  RunProgress() = default;  ///< writes nothing
+  Journal() = default;  ///< writes nothing
   /// Starts the file of a new run. Throws an infra error.
-  RunProgress(const fs::path& run_dir, const RunRequest& asked, const RunResult& run);
+  Journal(const fs::path& run_dir, const RunRequest& asked, const RunResult& run);
   /// Reads the file of an earlier sitting; ignores an incomplete last line. Throws an input error if there is
   /// no such file.
-  static RunProgress read(const fs::path& run_dir);
+  static Journal read(const fs::path& run_dir);
   /// Reads only the request. Throws like read().
   static RunRequest read_request(const fs::path& run_dir);
   /// True if the directory has this file and the file does not record the end of the run. Reads only its last

@@ -23,7 +23,7 @@ using testing::SizeIs;
 class ProgressTest : public testing::Test {
  protected:
   ~ProgressTest() override { fs::remove_all(dir_); }
-  RunProgress begin() {
+  Journal begin() {
     RunRequest asked;
     asked.args = {"run", "Fencing.*", "--seed", "7"};
     asked.dir = "/somewhere";
@@ -32,16 +32,15 @@ class ProgressTest : public testing::Test {
     asked.kernels = {{"lab", "abc"}};
     asked.plan = "night";
     asked.gtest = {"Fencing.*", 2};
-    return RunProgress(dir_, asked, run_);
+    return Journal(dir_, asked, run_);
   }
   /// Changes the wall offset of all later starts by `later`, as if another boot had made them.
   void move_last_sitting(Duration later) {
-    const std::string text = read_file(dir_ / RunProgress::name);
+    const std::string text = read_file(dir_ / Journal::name);
     const size_t last = text.rfind("{\"sitting\"");
     nlohmann::json line = nlohmann::json::parse(text.substr(last, text.find('\n', last) - last));
     line["sitting"]["wall_offset_ns"] = line["sitting"]["wall_offset_ns"].get<int64_t>() + later.count();
-    write_file(dir_ / RunProgress::name,
-               text.substr(0, last) + line.dump() + text.substr(text.find('\n', last)));
+    write_file(dir_ / Journal::name, text.substr(0, last) + line.dump() + text.substr(text.find('\n', last)));
   }
   fs::path dir_ = make_runtime_dir();
   RunResult run_ = [] {
@@ -52,37 +51,37 @@ class ProgressTest : public testing::Test {
 };
 
 TEST_F(ProgressTest, ReadsWhatItWrote) {
-  RunProgress progress = begin();
+  Journal progress = begin();
   for (const CaseResult& one : run_.cases) progress.add(one);
-  const RunProgress read = RunProgress::read(dir_);
+  const Journal read = Journal::read(dir_);
   EXPECT_EQ(read.asked(), progress.asked());
   EXPECT_EQ(results_json(read.run()), results_json(run_));  // invalid UTF-8 is replaced in both
   EXPECT_FALSE(read.ended());
   progress.end();
-  EXPECT_TRUE(RunProgress::read(dir_).ended());
+  EXPECT_TRUE(Journal::read(dir_).ended());
 }
 
 TEST_F(ProgressTest, IgnoresIncompleteLastLine) {
   begin().add(run_.cases[0]);
-  std::ofstream(dir_ / RunProgress::name, std::ios::app) << R"({"case":{"suite":"Fen)";
-  RunProgress again = RunProgress::read(dir_);
+  std::ofstream(dir_ / Journal::name, std::ios::app) << R"({"case":{"suite":"Fen)";
+  Journal again = Journal::read(dir_);
   EXPECT_THAT(again.run().cases, SizeIs(1));
   again.add_start(again.next_lab());
   again.add(run_.cases[1]);
-  EXPECT_THAT(RunProgress::read(dir_).run().cases, SizeIs(2));
+  EXPECT_THAT(Journal::read(dir_).run().cases, SizeIs(2));
 }
 
 TEST_F(ProgressTest, ConvertsClocksAfterAReboot) {
-  RunProgress progress = begin();
+  Journal progress = begin();
   const int lab = progress.next_lab();
-  progress = RunProgress();
-  progress = RunProgress::read(dir_);
+  progress = Journal();
+  progress = Journal::read(dir_);
   progress.add_start(lab);
   CaseResult later = run_.cases[0];
   later.lab = lab;
   move_last_sitting(1h);
   progress.add(later);
-  const RunProgress read = RunProgress::read(dir_);
+  const Journal read = Journal::read(dir_);
   ASSERT_THAT(read.run().cases, SizeIs(1));
   EXPECT_EQ(read.run().cases[0].started, later.started + 1h);
   EXPECT_EQ(file_clock(read.run(), later.folder()), Duration(1h));
@@ -114,24 +113,24 @@ TEST_F(ProgressTest, JoinsEventsOnce) {
 }
 
 TEST_F(ProgressTest, KeepsTheLastResultOfARepeatedCase) {
-  RunProgress progress = begin();
+  Journal progress = begin();
   CaseResult one = run_.cases[0];
   one.verdict = Verdict::error;
   progress.add(one);
-  progress = RunProgress();
-  progress = RunProgress::read(dir_);
+  progress = Journal();
+  progress = Journal::read(dir_);
   progress.add_start(progress.next_lab());
   one.verdict = Verdict::pass;
   progress.add(one);
   one.seed += 1;  // next repetition
   progress.add(one);
-  const RunProgress read = RunProgress::read(dir_);
+  const Journal read = Journal::read(dir_);
   ASSERT_THAT(read.run().cases, SizeIs(2));
   EXPECT_EQ(read.run().cases[0].verdict, Verdict::pass);
 }
 
 TEST_F(ProgressTest, CountsAbortedAttempts) {
-  RunProgress progress = begin();
+  Journal progress = begin();
   CaseResult one = run_.cases[0];
   const fs::path folder = dir_ / case_dir_name(one.full_name());
   EXPECT_EQ(progress.aborted_attempts(one.full_name()), 0);
@@ -144,22 +143,22 @@ TEST_F(ProgressTest, CountsAbortedAttempts) {
   one.dir = case_dir_name(one.full_name()) + ".2";
   write_case_reports(one, dir_);
   progress.add(one);
-  EXPECT_EQ(RunProgress::read(dir_).aborted_attempts(one.full_name()), 0);
+  EXPECT_EQ(Journal::read(dir_).aborted_attempts(one.full_name()), 0);
 }
 
 TEST_F(ProgressTest, LocksTheRun) {
-  std::optional<RunProgress> first = begin();
-  EXPECT_THROW(RunProgress::read(dir_).add_start(2), Error);
+  std::optional<Journal> first = begin();
+  EXPECT_THROW(Journal::read(dir_).add_start(2), Error);
   first.reset();
-  EXPECT_NO_THROW(RunProgress::read(dir_).add_start(2));
+  EXPECT_NO_THROW(Journal::read(dir_).add_start(2));
 }
 
 TEST_F(ProgressTest, MissingFileIsAnInputError) {
-  EXPECT_THROW(RunProgress::read(dir_), Error);
-  write_file(dir_ / RunProgress::name, "{\"asked\":");
-  EXPECT_THROW(RunProgress::read(dir_), Error);
-  write_file(dir_ / RunProgress::name, "{}\n");
-  EXPECT_THROW(RunProgress::read(dir_), Error);
+  EXPECT_THROW(Journal::read(dir_), Error);
+  write_file(dir_ / Journal::name, "{\"asked\":");
+  EXPECT_THROW(Journal::read(dir_), Error);
+  write_file(dir_ / Journal::name, "{}\n");
+  EXPECT_THROW(Journal::read(dir_), Error);
 }
 
 }  // namespace progress_test

@@ -254,8 +254,8 @@ MergePart read_part(const fs::path& dir) {
   MergePart out;
   out.dir = fs::canonical(dir, error);
   if (error) fail(ErrorKind::input, "{}: {}", dir.native(), error.message());
-  if (fs::exists(out.dir / RunProgress::name, error)) {
-    const RunProgress progress = RunProgress::read(out.dir);
+  if (fs::exists(out.dir / Journal::name, error)) {
+    const Journal progress = Journal::read(out.dir);
     out.run = run_from_progress(progress);
     out.asked = progress.asked();
     out.events = gather_events(out.dir, &progress);

@@ -67,7 +67,7 @@ std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips) {
   return out;
 }
 
-RunResult run_from_progress(const RunProgress& progress) {
+RunResult run_from_progress(const Journal& progress) {
   RunResult run = progress.run();
   const RequestOptions options = parse_request(progress.asked());
   for (const CaseResult& one : run.cases)
@@ -86,7 +86,7 @@ RunResult run_from_progress(const RunProgress& progress) {
 
 RunResult read_run(const fs::path& run_dir) {
   std::error_code error;
-  if (!fs::exists(run_dir / RunProgress::name, error)) {
+  if (!fs::exists(run_dir / Journal::name, error)) {
     RunResult run = read_results(run_dir);
     // Earlier releases recorded an interrupt only as the reason for skipping the cases that were running.
     const auto was_interrupted = [](const CaseResult& one) {
@@ -97,14 +97,14 @@ RunResult read_run(const fs::path& run_dir) {
     return run;
   }
   if (!fs::exists(run_dir / "results.json", error))
-    return with_tests(run_from_progress(RunProgress::read(run_dir)), run_dir);
+    return with_tests(run_from_progress(Journal::read(run_dir)), run_dir);
   RunResult run = read_results(run_dir);
-  if (!RunProgress::is_unfinished(run_dir)) {
-    run.unmet = unmet_conditions(run, parse_request(RunProgress::read_request(run_dir)).no_skips);
+  if (!Journal::is_unfinished(run_dir)) {
+    run.unmet = unmet_conditions(run, parse_request(Journal::read_request(run_dir)).no_skips);
     return run;
   }
   // A run that was resumed and then killed still has the results.json of its earlier start.
-  const RunProgress progress = RunProgress::read(run_dir);
+  const Journal progress = Journal::read(run_dir);
   if (count_verdicts(run) < count_verdicts(progress.run()))
     return with_tests(run_from_progress(progress), run_dir);
   if (run.unfinished.empty()) run.unfinished = kNoEndRecorded;

@@ -21,7 +21,7 @@ void add_rate_answer(RunResult& run, const RateQuestion& question);
 std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips);
 
 /// Returns the run as its progress.jsonl has it, with `unfinished` and `unmet` filled in.
-RunResult run_from_progress(const RunProgress& progress);
+RunResult run_from_progress(const Journal& progress);
 
 /// Reads a run directory of any release: results.json, or progress.jsonl if the run was killed before it
 /// wrote its reports. Fills in `unfinished` and `unmet`. Throws an input error if the directory holds no run.

@@ -36,11 +36,11 @@ class Outcome : public testing::Test {
     run.seed = kSeed;
     run.wall_offset = wall_offset_ns();
     fs::create_directory(dir_);
-    progress_ = RunProgress(dir_, request_, run);
+    progress_ = Journal(dir_, request_, run);
   }
   void resume() {
-    progress_ = RunProgress();
-    progress_ = RunProgress::read(dir_);
+    progress_ = Journal();
+    progress_ = Journal::read(dir_);
     progress_.add_start(progress_.next_lab());
   }
   void add(Verdict verdict, uint64_t seed, const char* name = "A") {
@@ -53,7 +53,7 @@ class Outcome : public testing::Test {
   }
   /// Writes results.json as releases did that had no `unfinished` and no `unmet`.
   void write_old_results() const {
-    write_file(dir_ / "results.json", results_json(RunProgress::read(dir_).run()));
+    write_file(dir_ / "results.json", results_json(Journal::read(dir_).run()));
   }
   MergedRun merged() const { return merge_runs({read_part(dir_)}); }
   /// The exit codes of `report` and of `merge`.
@@ -62,7 +62,7 @@ class Outcome : public testing::Test {
   const TemporaryDir results_{testing::TempDir()};
   const fs::path dir_ = results_.path() / "run";
   RunRequest request_;
-  RunProgress progress_;
+  Journal progress_;
 };
 
 TEST_F(Outcome, FinishedRunPasses) {
@@ -87,7 +87,7 @@ TEST_F(Outcome, LaterRoundDoesNotEraseErrors) {
 
   resume();
   add(Verdict::pass, kSeed + 1);
-  EXPECT_THAT(RunProgress::read(dir_).run().cases, SizeIs(4)) << "one result replaces one error";
+  EXPECT_THAT(Journal::read(dir_).run().cases, SizeIs(4)) << "one result replaces one error";
   add(Verdict::pass, kSeed);
   add(Verdict::pass, kSeed + 2);
   progress_.end();

@@ -24,7 +24,7 @@ std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir) {
   return out;
 }
 
-EventIndex gather_events(const fs::path& run_dir, const RunProgress* progress) {
+EventIndex gather_events(const fs::path& run_dir, const Journal* progress) {
   EventIndex out;
   out.add_file(run_dir / "events.jsonl");
   for (const auto& [lab, file] : lab_event_files(run_dir))
@@ -37,13 +37,13 @@ EventIndex gather_events(const fs::path& run_dir, const RunProgress* progress) {
 EventIndex read_events(const fs::path& run_dir) {
   std::error_code error;
   // Only the files of single labs need their clocks converted.
-  if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / RunProgress::name, error))
+  if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / Journal::name, error))
     return gather_events(run_dir, nullptr);
-  const RunProgress progress = RunProgress::read(run_dir);
+  const Journal progress = Journal::read(run_dir);
   return gather_events(run_dir, &progress);
 }
 
-std::string join_events(const fs::path& run_dir, EventIndex& events, const RunProgress* progress) {
+std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* progress) {
   try {
     events = gather_events(run_dir, progress);
     events.write(run_dir / "events.jsonl",

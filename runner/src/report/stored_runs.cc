@@ -21,7 +21,7 @@ constexpr const char* kHistoryName = "history.db";
 
 bool is_run_dir(const fs::path& dir) {
   std::error_code error;
-  return fs::exists(dir / "results.json", error) || fs::exists(dir / RunProgress::name, error);
+  return fs::exists(dir / "results.json", error) || fs::exists(dir / Journal::name, error);
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ std::string no_ordinary_run(const fs::path& run_dir) {
 bool is_a_part(const fs::path& run_dir) {
   std::error_code error;
   if (fs::exists(run_dir / kMergedName, error)) return true;
-  return fs::exists(run_dir / RunProgress::name, error) && !RunProgress::read_request(run_dir).plan.empty();
+  return fs::exists(run_dir / Journal::name, error) && !Journal::read_request(run_dir).plan.empty();
 }
 
 RunHistory history_of(const fs::path& results) {
@@ -85,7 +85,7 @@ std::vector<std::string> known_runs(RunHistory& history, const std::string& patt
 std::vector<std::string> unfinished_runs(const std::vector<StoredRun>& runs) {
   std::vector<std::string> out;
   for (const StoredRun& run : runs)
-    if (!run.finished || RunProgress::is_unfinished(run.dir)) out.push_back(run.id);
+    if (!run.finished || Journal::is_unfinished(run.dir)) out.push_back(run.id);
   return out;
 }
 
@@ -95,8 +95,8 @@ std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t sin
   for (const fs::directory_entry& entry : fs::directory_iterator(results, error)) {
     const fs::path& dir = entry.path();
     struct stat progress {};
-    if (entry.is_symlink(error) || ::stat((dir / RunProgress::name).c_str(), &progress) != 0) continue;
-    if (progress.st_mtime >= since_ns / 1'000'000'000 && RunProgress::is_unfinished(dir) &&
+    if (entry.is_symlink(error) || ::stat((dir / Journal::name).c_str(), &progress) != 0) continue;
+    if (progress.st_mtime >= since_ns / 1'000'000'000 && Journal::is_unfinished(dir) &&
         !fs::exists(dir / kMergedName, error))
       out.push_back(dir.filename());
   }

@@ -69,7 +69,7 @@ std::string first_lines(const fs::path& run_dir, const RunResult& run) {
   return out;
 }
 
-void print_first_lines(Labs& labs, const RunOptions& options, const std::vector<Trial>& trials,
+void print_first_lines(WorkerPool& labs, const RunOptions& options, const std::vector<Trial>& trials,
                        std::FILE* out) {
   RunResult planned;
   planned.kernel = labs.result().kernel;

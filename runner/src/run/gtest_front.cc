@@ -36,7 +36,7 @@ void show_in_gtest(const CaseResult& result, const CaseSpec& spec) {
 /// Learns which cases GoogleTest will run, after filters and sharding, and waits for each result.
 class GtestRounds : public testing::EmptyTestEventListener {
  public:
-  GtestRounds(const GtestFront& front, Labs& labs, Question& question)
+  GtestRounds(const GtestFront& front, WorkerPool& labs, Strategy& question)
       : front_(front), labs_(labs), question_(question), results_(labs.result().cases) {}
 
   void OnTestIterationStart(const testing::UnitTest& all, int) override {
@@ -103,8 +103,8 @@ class GtestRounds : public testing::EmptyTestEventListener {
   }
 
   const GtestFront& front_;
-  Labs& labs_;
-  Question& question_;
+  WorkerPool& labs_;
+  Strategy& question_;
   std::vector<CaseResult>& results_;
   std::vector<const RegisteredCase*> chosen_;
   std::map<std::string, std::deque<size_t>> waiting_;
@@ -125,7 +125,7 @@ class LabTest : public testing::Test {
 
 }  // namespace
 
-void run_by_gtest(const GtestFront& front, Labs& labs, Question& question) {
+void run_by_gtest(const GtestFront& front, WorkerPool& labs, Strategy& question) {
   testing::GTEST_FLAG(repeat) = 1;          // its own loop would not stop after Ctrl-C
   testing::GTEST_FLAG(print_time) = false;  // it would print how long it waited, not how long the case took
   testing::TestEventListeners& listeners = testing::UnitTest::GetInstance()->listeners();

@@ -25,7 +25,7 @@ struct EndedRun {
 };
 
 /// A full disk is noticed here at the latest.
-void write_reports(EndedRun& run, const Question::Answer& answer) {
+void write_reports(EndedRun& run, const Strategy::Answer& answer) {
   bool complete = true;
   for (const auto& [name, text] : answer.files) {
     try {
@@ -49,7 +49,7 @@ void write_reports(EndedRun& run, const Question::Answer& answer) {
 
 /// Writes and prints the answer. Returns its exit code, or 3: verdicts do not count without a complete
 /// record.
-int publish(EndedRun& run, const Question::Answer& answer, const std::string& broken) {
+int publish(EndedRun& run, const Strategy::Answer& answer, const std::string& broken) {
   run.result = with_tests(run.result, run.dir);
   write_reports(run, answer);
   if (answer.summary)
@@ -65,28 +65,28 @@ int publish(EndedRun& run, const Question::Answer& answer, const std::string& br
 
 }  // namespace
 
-void Question::begin(Labs& labs) {
+void Strategy::begin(WorkerPool& labs) {
   fmt::print("{}", first_lines(labs.run_dir(), labs.result()));
 }
 
-void Question::work(Labs& labs) {
+void Strategy::work(WorkerPool& labs) {
   labs.work(*this);
 }
 
-int ask(Question& question, RunOptions options, Labs::Limits limits, const StopFd& stop) {
+int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits, const StopFd& stop) {
   if (options.run_id.empty()) options.run_id = new_run_id();
   if (options.keep) limits.longest = Duration::zero();
-  Labs labs([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
-            options.results / options.run_id, limits, stop);
-  question.begin(labs);
+  WorkerPool labs([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
+                  options.results / options.run_id, limits, stop);
+  strategy.begin(labs);
   std::fflush(stdout);
-  question.work(labs);
+  strategy.work(labs);
   const std::string stopped = labs.stopped();
-  labs.finish(question);
+  labs.finish(strategy);
   labs.result().unfinished = stopped.empty() && !labs.broken().empty() ? labs.stopped() : stopped;
-  const Question::Answer answer = question.answer(labs);
+  const Strategy::Answer answer = strategy.answer(labs);
 
-  RunProgress& journal = labs.journal();
+  Journal& journal = labs.journal();
   EndedRun run{std::move(labs.result()), labs.run_dir()};
   std::string why = join_events(run.dir, run.events, journal.starts() > 0 ? &journal : nullptr);
   if (why.empty()) why = labs.unwritten();
@@ -98,7 +98,7 @@ int ask(Question& question, RunOptions options, Labs::Limits limits, const StopF
   return labs.interrupted() ? kInterrupted : code;
 }
 
-int answer_again(const fs::path& run_dir) {
+int report_finished_run(const fs::path& run_dir) {
   EndedRun run{read_run(run_dir), run_dir, read_events(run_dir)};
   return publish(run, {}, "");
 }

@@ -13,9 +13,9 @@ inline constexpr int kInterrupted = 130;
 /// Has a question answered: makes the run directory, starts the labs, gives them its trials, writes the
 /// reports, prints the answer. Returns the exit code: kInterrupted, 3 if the host could not carry the run,
 /// else that of the answer. Throws what is wrong with `options` before any node starts.
-int ask(Question& question, RunOptions options, Labs::Limits limits, const StopFd& stop);
+int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits, const StopFd& stop);
 
 /// Writes the reports of a run that has ended before, prints its summary, and returns its exit code.
-int answer_again(const fs::path& run_dir);
+int report_finished_run(const fs::path& run_dir);
 
 }  // namespace o2lab

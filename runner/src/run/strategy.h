@@ -11,11 +11,11 @@
 
 namespace o2lab {
 
-class Labs;
+class WorkerPool;
 
 /// What a command wants to know. Labs take their trials from it, and it hears every result. An Error that
 /// next() or take() throws ends the run, with the results so far.
-class Question {
+class Strategy {
  public:
   struct Answer {
     std::optional<int> code = {};  ///< exit code; empty: by the verdicts
@@ -28,18 +28,18 @@ class Question {
     std::string remark = {};                        ///< a line for stderr
   };
 
-  virtual ~Question() = default;
+  virtual ~Strategy() = default;
   /// The first lab is ready. Prints the first line of the run.
-  virtual void begin(Labs& labs);
+  virtual void begin(WorkerPool& labs);
   /// Has the labs run trials until none is left.
-  virtual void work(Labs& labs);
+  virtual void work(WorkerPool& labs);
   /// Returns work for a free lab, or nothing for now: it asks again after each result and each second while
   /// others work. `last`: the last trial of that lab, whose nodes it may still have; null for a new lab.
   virtual std::optional<Trial> next(const Trial* last) = 0;
   /// Hears the results in the order in which they come. May change what the reports say.
   virtual void take(const Trial& trial, CaseResult& result) = 0;
   /// The labs have ended. May add to labs.result(), from which the reports are written.
-  virtual Answer answer(Labs& labs) = 0;
+  virtual Answer answer(WorkerPool& labs) = 0;
 };
 
 }  // namespace o2lab

@@ -21,7 +21,7 @@
 
 namespace o2lab {
 
-struct Labs::Lab {
+struct WorkerPool::Lab {
   Lab(int lab_number, UniqueFd end) : number(lab_number), fd(std::move(end)), lines(fd.get()) {}
   int number;
   UniqueFd fd;
@@ -61,7 +61,7 @@ std::array<UniqueFd, 2> socket_pair() {
 
 }  // namespace
 
-Labs::Labs(Main main, fs::path run_dir, const Limits& limits, const StopFd& stop)
+WorkerPool::WorkerPool(Main main, fs::path run_dir, const Limits& limits, const StopFd& stop)
     : main_(std::move(main)), run_dir_(std::move(run_dir)), limits_(limits), stop_(stop) {
   wall_offset_ns();  // computed before the fork, so that all labs convert timestamps alike
   // Start a single lab first, so that errors in the input are reported only once.
@@ -70,7 +70,7 @@ Labs::Labs(Main main, fs::path run_dir, const Limits& limits, const StopFd& stop
   if (!ready_) throw first_error_.value_or(Error(ErrorKind::infra, "the first lab did not start"));
 }
 
-Labs::~Labs() {
+WorkerPool::~WorkerPool() {
   // After finish() there is no lab left. After an exception, the supervisors of the labs clean up.
   for (const auto& lab : labs_) {
     ::kill(lab->pid, SIGTERM);
@@ -79,7 +79,7 @@ Labs::~Labs() {
   }
 }
 
-Labs::Lab& Labs::start_lab() {
+WorkerPool::Lab& WorkerPool::start_lab() {
   std::array<UniqueFd, 2> messages = socket_pair();
   std::array<UniqueFd, 2> errors;
   if (::isatty(STDERR_FILENO) == 1) errors = socket_pair();
@@ -95,11 +95,11 @@ Labs::Lab& Labs::start_lab() {
   return *labs_.emplace_back(std::move(lab));
 }
 
-bool Labs::give(Lab* lab) {
+bool WorkerPool::give(Lab* lab) {
   if (closing_ || !stopped().empty()) return false;
   std::optional<Trial> trial;
   try {
-    trial = question_->next(lab != nullptr && lab->last ? &*lab->last : nullptr);
+    trial = strategy_->next(lab != nullptr && lab->last ? &*lab->last : nullptr);
   } catch (const Error& error) {
     broken_ = error.what();
   }
@@ -112,7 +112,7 @@ bool Labs::give(Lab* lab) {
   return true;
 }
 
-void Labs::dispatch() {
+void WorkerPool::dispatch() {
   for (const auto& lab : labs_)
     if (!lab->runs && !give(lab.get())) return;
   // The number of supervisors is limited, and restarting does not help if every runner dies.
@@ -122,7 +122,7 @@ void Labs::dispatch() {
   if (labs_.empty() && stopped().empty()) broken_ = "the processes of the labs die one after another";
 }
 
-void Labs::end_stuck() {
+void WorkerPool::end_stuck() {
   constexpr Duration kAnswerToStop = 5min;
   if (stop_.raised() && !stopped_at_) stopped_at_ = Clock::now();
   for (const auto& lab : labs_) {
@@ -136,7 +136,7 @@ void Labs::end_stuck() {
   }
 }
 
-void Labs::listen() {
+void WorkerPool::listen() {
   end_stuck();
   std::vector<Lab*> heard;
   std::vector<pollfd> wake;
@@ -160,7 +160,7 @@ void Labs::listen() {
   }
 }
 
-void Labs::pass_on_stderr(Lab& lab) {
+void WorkerPool::pass_on_stderr(Lab& lab) {
   std::array<char, 4096> bytes{};
   while (lab.errors) {
     const ssize_t n = ::recv(lab.errors.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
@@ -171,7 +171,7 @@ void Labs::pass_on_stderr(Lab& lab) {
   }
 }
 
-void Labs::message(Lab& lab, const nlohmann::json& said) {
+void WorkerPool::message(Lab& lab, const nlohmann::json& said) {
   if (said.contains("doing")) {
     lab.doing = said.value("doing", "");
   } else if (said.contains("ready")) {
@@ -193,11 +193,11 @@ void Labs::message(Lab& lab, const nlohmann::json& said) {
   }
 }
 
-void Labs::ended(Lab& lab, CaseResult result) {
+void WorkerPool::ended(Lab& lab, CaseResult result) {
   line_.clear();
   lab.last = std::exchange(lab.runs, std::nullopt);
   try {
-    question_->take(*lab.last, result);
+    strategy_->take(*lab.last, result);
   } catch (const Error& error) {
     broken_ = error.what();
   }
@@ -207,7 +207,7 @@ void Labs::ended(Lab& lab, CaseResult result) {
   add(std::move(result));
 }
 
-void Labs::add(CaseResult result) {
+void WorkerPool::add(CaseResult result) {
   const auto trying = [](const auto& write) {
     try {
       write();
@@ -221,7 +221,7 @@ void Labs::add(CaseResult result) {
   result_.cases.push_back(std::move(result));
 }
 
-void Labs::lost(Lab& lab) {
+void WorkerPool::lost(Lab& lab) {
   const ExitStatus status = reap(lab.pid);
   pass_on_stderr(lab);
   if (!lab.ready) {
@@ -248,11 +248,11 @@ void Labs::lost(Lab& lab) {
   std::erase_if(labs_, [&](const auto& one) { return one.get() == &lab; });
 }
 
-bool Labs::busy() const {
+bool WorkerPool::busy() const {
   return std::any_of(labs_.begin(), labs_.end(), [](const auto& lab) { return lab->runs.has_value(); });
 }
 
-std::string Labs::at_work() const {
+std::string WorkerPool::at_work() const {
   std::string out;
   for (const auto& lab : labs_)
     if (lab->runs)
@@ -263,14 +263,14 @@ std::string Labs::at_work() const {
   return out;
 }
 
-std::string Labs::stopped() const {
+std::string WorkerPool::stopped() const {
   if (stop_.raised()) return "interrupted";
   if (!broken_.empty()) return "the lab broke: " + broken_;
   return failed_ && limits_.stop_at_failure ? "a case has failed and the run ends at the first failure" : "";
 }
 
-void Labs::work(Question& question, const std::function<bool()>& enough) {
-  question_ = &question;
+void WorkerPool::work(Strategy& strategy, const std::function<bool()>& enough) {
+  strategy_ = &strategy;
   while (!enough || !enough()) {
     dispatch();
     if (!busy()) break;
@@ -279,9 +279,9 @@ void Labs::work(Question& question, const std::function<bool()>& enough) {
   line_.clear();
 }
 
-void Labs::finish(Question& question) {
+void WorkerPool::finish(Strategy& strategy) {
   closing_ = true;
-  work(question);
+  work(strategy);
   for (const auto& lab : labs_) ::shutdown(lab->fd.get(), SHUT_WR);
   const Deadline deadline = Deadline::in(60s);
   while (!labs_.empty() && !deadline.passed()) listen();

@@ -19,7 +19,7 @@ inline constexpr Duration kLongestTrial = std::chrono::hours(1);
 
 /// The processes of a run. Each has a lab of its own: nodes, network, disks and libvirt. This process has
 /// none and must be single-threaded, because it forks.
-class Labs {
+class WorkerPool {
  public:
   struct Limits {
     int labs = 1;                      ///< at the same time
@@ -33,16 +33,16 @@ class Labs {
 
   /// Starts the first lab and waits until it is ready; throws its error if it fails. The others start when
   /// there is a trial for them.
-  Labs(Main main, fs::path run_dir, const Limits& limits, const StopFd& stop);
-  ~Labs();
-  Labs(const Labs&) = delete;
-  Labs& operator=(const Labs&) = delete;
+  WorkerPool(Main main, fs::path run_dir, const Limits& limits, const StopFd& stop);
+  ~WorkerPool();
+  WorkerPool(const WorkerPool&) = delete;
+  WorkerPool& operator=(const WorkerPool&) = delete;
 
   /// Gives trials to free labs and passes their results on, until `enough` holds, or nothing runs and the
   /// question has no further trial.
-  void work(Question& question, const std::function<bool()>& enough = {});
+  void work(Strategy& strategy, const std::function<bool()>& enough = {});
   /// Waits for the running trials and ends the labs.
-  void finish(Question& question);
+  void finish(Strategy& strategy);
   /// Adds a result to the run, its folder and the journal. work() does so for each trial.
   void add(CaseResult result);
 
@@ -50,7 +50,7 @@ class Labs {
   RunResult& result() { return result_; }
   const fs::path& run_dir() const { return run_dir_; }
   /// Writes nothing until a question that can be resumed sets it.
-  RunProgress& journal() { return journal_; }
+  Journal& journal() { return journal_; }
   /// Why no further trial starts (interrupted, a broken lab, …); empty if there is no problem.
   std::string stopped() const;
   bool interrupted() const { return stop_.raised(); }
@@ -81,9 +81,9 @@ class Labs {
   const fs::path run_dir_;
   const Limits limits_;
   const StopFd& stop_;
-  Question* question_ = nullptr;
+  Strategy* strategy_ = nullptr;
   RunResult result_;
-  RunProgress journal_;
+  Journal journal_;
   ActivityLine line_;
   std::vector<std::unique_ptr<Lab>> labs_;
   std::string broken_, unwritten_;

@@ -42,7 +42,7 @@ int fake_lab(int number, int fd, const StopFd& stop) {
   return 0;
 }
 
-class Listed : public Question {
+class Listed : public Strategy {
  public:
   Listed(std::initializer_list<const char*> names) {
     for (const char* name : names) left.push_back({.test = std::string("LabsTest.") + name});
@@ -59,7 +59,7 @@ class Listed : public Question {
     heard.push_back(result.name);
     if (on_take) on_take(trial, result);
   }
-  Answer answer(Labs&) override { return {}; }
+  Answer answer(WorkerPool&) override { return {}; }
 
   std::deque<Trial> left;
   std::vector<std::string> heard, lasts;
@@ -77,42 +77,42 @@ class LabsTest : public testing::Test {
       register_case(spec, nullptr, {});
     }
   }
-  Labs& start(const Labs::Limits& limits) {
+  WorkerPool& start(const WorkerPool::Limits& limits) {
     return labs_.emplace([this](int number, int fd) { return fake_lab(number, fd, stop_); }, dir_.path(),
                          limits, stop_);
   }
-  const std::vector<CaseResult>& run(Question& question, const Labs::Limits& limits = {}) {
-    start(limits).work(question);
-    labs_->finish(question);
+  const std::vector<CaseResult>& run(Strategy& strategy, const WorkerPool::Limits& limits = {}) {
+    start(limits).work(strategy);
+    labs_->finish(strategy);
     return labs_->result().cases;
   }
 
   TemporaryDir dir_{testing::TempDir()};
   StopFd stop_;
-  std::optional<Labs> labs_;
+  std::optional<WorkerPool> labs_;
 };
 
 TEST_F(LabsTest, RunEveryTrialAndAddUpTheirCpuTime) {
-  Listed question{"Passes", "Fails", "Other"};
-  EXPECT_EQ(run(question, {.labs = 2}).size(), 3U);
-  EXPECT_THAT(question.heard, UnorderedElementsAre("Passes", "Fails", "Other"));
+  Listed strategy{"Passes", "Fails", "Other"};
+  EXPECT_EQ(run(strategy, {.labs = 2}).size(), 3U);
+  EXPECT_THAT(strategy.heard, UnorderedElementsAre("Passes", "Fails", "Other"));
   EXPECT_EQ(labs_->stopped(), "");
   EXPECT_EQ(labs_->result().host.at("qemu_cpu_s"), "5.00");
 }
 
 TEST_F(LabsTest, NoMoreStartThanThereAreTrials) {
-  Listed question{"Passes"};
-  run(question, {.labs = 4});
+  Listed strategy{"Passes"};
+  run(strategy, {.labs = 4});
   EXPECT_EQ(labs_->result().host.at("qemu_cpu_s"), "2.50");
 }
 
 TEST_F(LabsTest, TheTrialGoesThereAndComesBackWithItsResult) {
-  Listed question{};
-  question.left.push_back({.test = "LabsTest.Passes", .repetition = 7, .kernel = "debug", .side = 3});
-  question.on_take = [](const Trial& trial, CaseResult& result) {
+  Listed strategy{};
+  strategy.left.push_back({.test = "LabsTest.Passes", .repetition = 7, .kernel = "debug", .side = 3});
+  strategy.on_take = [](const Trial& trial, CaseResult& result) {
     result.expected = std::to_string(trial.side);
   };
-  const CaseResult result = run(question, {.first_lab = 5}).at(0);
+  const CaseResult result = run(strategy, {.first_lab = 5}).at(0);
   EXPECT_EQ(result.seed, 107U);
   EXPECT_EQ(result.flavour, "debug");
   EXPECT_EQ(result.lab, 5);
@@ -121,32 +121,32 @@ TEST_F(LabsTest, TheTrialGoesThereAndComesBackWithItsResult) {
 }
 
 TEST_F(LabsTest, TheQuestionLearnsWhatALabRanLast) {
-  Listed question{"Passes", "Dies", "Other"};
-  run(question);
-  EXPECT_THAT(question.lasts, ElementsAre("new", "LabsTest.Passes", "new"));
+  Listed strategy{"Passes", "Dies", "Other"};
+  run(strategy);
+  EXPECT_THAT(strategy.lasts, ElementsAre("new", "LabsTest.Passes", "new"));
 }
 
 TEST_F(LabsTest, WorkPausesWhenThereIsEnoughAndWhatRunsStillEnds) {
-  Listed question{"Passes", "Other", "Fails"};
-  start({}).work(question, [&] { return !question.heard.empty(); });
-  labs_->finish(question);
-  EXPECT_THAT(question.heard, ElementsAre("Passes", "Other"));
+  Listed strategy{"Passes", "Other", "Fails"};
+  start({}).work(strategy, [&] { return !strategy.heard.empty(); });
+  labs_->finish(strategy);
+  EXPECT_THAT(strategy.heard, ElementsAre("Passes", "Other"));
 }
 
 TEST_F(LabsTest, LostTrialKeepsItsRoundAndAFolderOfItsOwn) {
-  Listed question{"Dies", "Dies"};
-  question.left.back().repetition = 1;
-  const auto& results = run(question);
+  Listed strategy{"Dies", "Dies"};
+  strategy.left.back().repetition = 1;
+  const auto& results = run(strategy);
   ASSERT_EQ(results.size(), 2U);
   EXPECT_EQ(results[1].seed, results[0].seed + 1);
   EXPECT_NE(results[1].folder(), results[0].folder());
 }
 
 TEST_F(LabsTest, OneThatDiesIsAnErrorOfThatTrialAndIsReplaced) {
-  Listed question{"Dies", "Passes"};
-  question.left.front().as = "Dies/05";
-  const auto& results = run(question);
-  ASSERT_THAT(question.heard, ElementsAre("Dies/05", "Passes"));
+  Listed strategy{"Dies", "Passes"};
+  strategy.left.front().as = "Dies/05";
+  const auto& results = run(strategy);
+  ASSERT_THAT(strategy.heard, ElementsAre("Dies/05", "Passes"));
   EXPECT_EQ(results[0].verdict, Verdict::error);
   EXPECT_EQ(results[0].failure, FailureClass::infra);
   EXPECT_THAT(results[0].messages.at(0).text, HasSubstr("signal 9"));
@@ -154,46 +154,46 @@ TEST_F(LabsTest, OneThatDiesIsAnErrorOfThatTrialAndIsReplaced) {
 }
 
 TEST_F(LabsTest, ThoseThatAllDieEndTheRun) {
-  Listed question{};
-  question.left.assign(50, {.test = "LabsTest.Dies"});
-  EXPECT_EQ(run(question).size(), 9U);
+  Listed strategy{};
+  strategy.left.assign(50, {.test = "LabsTest.Dies"});
+  EXPECT_EQ(run(strategy).size(), 9U);
   EXPECT_THAT(labs_->broken(), HasSubstr("die one after another"));
 }
 
 TEST_F(LabsTest, NothingStartsAfterAFailureWhenToldSo) {
-  Listed question{"Fails", "Passes"};
-  run(question, {.stop_at_failure = true});
-  EXPECT_THAT(question.heard, ElementsAre("Fails"));
+  Listed strategy{"Fails", "Passes"};
+  run(strategy, {.stop_at_failure = true});
+  EXPECT_THAT(strategy.heard, ElementsAre("Fails"));
   EXPECT_THAT(labs_->stopped(), HasSubstr("first failure"));
 }
 
 TEST_F(LabsTest, NothingStartsOnABrokenHost) {
-  Listed question{"Breaks", "Passes"};
-  EXPECT_EQ(run(question).size(), 1U);
+  Listed strategy{"Breaks", "Passes"};
+  EXPECT_EQ(run(strategy).size(), 1U);
   EXPECT_EQ(labs_->stopped(), "the lab broke: no space");
 }
 
 TEST_F(LabsTest, AnErrorOfTheQuestionEndsTheRunAndKeepsTheResults) {
-  Listed question{"Passes", "Other"};
-  question.on_take = [](const Trial&, CaseResult&) { fail(ErrorKind::infra, "cannot save"); };
-  EXPECT_EQ(run(question).size(), 1U);
+  Listed strategy{"Passes", "Other"};
+  strategy.on_take = [](const Trial&, CaseResult&) { fail(ErrorKind::infra, "cannot save"); };
+  EXPECT_EQ(run(strategy).size(), 1U);
   EXPECT_EQ(labs_->broken(), "cannot save");
 }
 
 TEST_F(LabsTest, AStopEndsWhatRunsAndStartsNothing) {
-  Listed question{"Waits", "Passes", "Other"};
-  question.on_next = [this] { stop_.raise(); };
+  Listed strategy{"Waits", "Passes", "Other"};
+  strategy.on_next = [this] { stop_.raise(); };
   const TimePoint began = Clock::now();
-  run(question);
-  EXPECT_THAT(question.heard, ElementsAre("Waits"));
+  run(strategy);
+  EXPECT_THAT(strategy.heard, ElementsAre("Waits"));
   EXPECT_LT(Clock::now() - began, 10s) << "the lab would wait for 20 s";
   EXPECT_EQ(labs_->stopped(), "interrupted");
 }
 
 TEST_F(LabsTest, OneThatDoesNotComeBackIsEnded) {
-  Listed question{"Waits", "Passes"};
+  Listed strategy{"Waits", "Passes"};
   const auto before = ::signal(SIGQUIT, SIG_IGN);  // as in a background job of a script
-  const auto& results = run(question, {.longest = 900ms});
+  const auto& results = run(strategy, {.longest = 900ms});
   ::signal(SIGQUIT, before);
   ASSERT_EQ(results.size(), 2U);
   EXPECT_EQ(results[0].failure, FailureClass::infra);
@@ -202,15 +202,15 @@ TEST_F(LabsTest, OneThatDoesNotComeBackIsEnded) {
 }
 
 TEST_F(LabsTest, TheJournalHasASkipOnlyWhileTheRunCanGoOn) {
-  Labs& labs = start({});
-  labs.journal() = RunProgress(dir_.path(), {}, labs.result());
+  WorkerPool& labs = start({});
+  labs.journal() = Journal(dir_.path(), {}, labs.result());
   for (const char* name : {"LabsTest.Passes", "LabsTest.Other"}) {
     CaseResult skipped = result_without_run(find_case(name)->spec);
     skipped.verdict = Verdict::skip;
     labs.add(skipped);
     stop_.raise();
   }
-  const RunProgress journal = RunProgress::read(dir_.path());
+  const Journal journal = Journal::read(dir_.path());
   ASSERT_EQ(journal.run().cases.size(), 1U);
   EXPECT_EQ(journal.run().cases[0].name, "Passes");
 }
@@ -221,7 +221,7 @@ TEST_F(LabsTest, WhatTheFirstCannotDoIsThrown) {
     return 3;
   };
   try {
-    const Labs labs(refuses, dir_.path(), {}, stop_);
+    const WorkerPool labs(refuses, dir_.path(), {}, stop_);
     FAIL() << "it did not throw";
   } catch (const Error& error) {
     EXPECT_EQ(error.kind(), ErrorKind::input);

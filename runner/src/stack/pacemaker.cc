@@ -118,7 +118,7 @@ void Pacemaker::standby(Node& node, bool on) {
            kCommand);
 }
 
-void Pacemaker::forgive(Node& node, const std::string& resource) {
+void Pacemaker::cleanup_resource(Node& node, const std::string& resource) {
   any().sh(fmt::format("crm_resource --cleanup --resource {} --node {}", resource, node.name()), kCommand);
 }
 

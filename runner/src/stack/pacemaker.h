@@ -102,7 +102,9 @@ class Pacemaker {
   void set_property(const std::string& name, const std::string& value);
   void standby(Node& node, bool on);
   /// Clears the failures of the resource on the node, so that Pacemaker tries it there again.
-  void forgive(Node& node, const std::string& resource);
+  void cleanup_resource(Node& node, const std::string& resource);
+  /// The name of cleanup_resource() in earlier releases.
+  void forgive(Node& node, const std::string& resource) { cleanup_resource(node, resource); }
 
   PacemakerView view();
   /// Waits until exactly these nodes are online, one is elected controller, no node is pending or unclean,

@@ -153,7 +153,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
   return result;
 }
 
-Scene CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
+AuditContext CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
   Topology topology;
   try {
     topology = lab_.topology_for(spec);
@@ -167,38 +167,39 @@ Scene CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
           topology,         lab_.runtime_dir(), case_dir};
 }
 
-void CaseAttempt::audit_passed(const CaseSpec& spec, Scene& scene, const std::function<void()>& release) {
-  scene.record.set_step("audit");
+void CaseAttempt::audit_passed(const CaseSpec& spec, AuditContext& context,
+                               const std::function<void()>& release) {
+  context.record.set_step("audit");
   live_.cluster().heal();
-  if (const std::string why = why_no_audits(spec); !why.empty()) return skip_audits(scene, why);
-  run_audits(scene, Audit::When::mounted);
+  if (const std::string why = why_no_audits(spec); !why.empty()) return skip_audits(context, why);
+  run_audits(context, Audit::When::mounted);
   wait_for_gfs2_deletes(live_.cluster(), lab_.hub());
   unmount_all(live_.cluster());
-  run_audits(scene, Audit::When::unmounted);
+  run_audits(context, Audit::When::unmounted);
   // The console line of kmemleak does not say whose memory leaked; the audit does.
-  scene.record.only_note_reports("kmemleak: ");
+  context.record.only_note_reports("kmemleak: ");
   audit_leaks(live_.cluster(), lab_.hub());
   release();
-  scene.record.set_step("audit");
-  run_audits(scene, Audit::When::released);
-  scene.record.set_step("");
+  context.record.set_step("audit");
+  run_audits(context, Audit::When::released);
+  context.record.set_step("");
 }
 
-bool CaseAttempt::audit_failed(const CaseSpec& spec, Scene& scene, bool brought_up) {
+bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool brought_up) {
   const auto nobody_to_ask = [&]() -> std::string {
     if (lab_.interrupted()) return "the run was interrupted";
     if (std::string why = why_no_audits(spec); !why.empty()) return why;
     CaseResult so_far;
-    scene.record.into(so_far);
+    context.record.into(so_far);
     if (so_far.failure == FailureClass::infra) return "the lab itself had failed";
     if (!brought_up || !live_.is_up()) return "the nodes were never brought up";
     return lab_.options().keep ? "--keep left the nodes to whoever looked at them" : "";
   };
   if (const std::string why = nobody_to_ask(); !why.empty()) {
-    skip_audits(scene, why);
+    skip_audits(context, why);
     return false;
   }
-  scene.record.set_step("audit after the failure");
+  context.record.set_step("audit after the failure");
   recording_errors([&] { live_.cluster().heal(); });
   // The lab's own hub would end every wait because the case has failed.
   WaitHub hub;
@@ -206,7 +207,7 @@ bool CaseAttempt::audit_failed(const CaseSpec& spec, Scene& scene, bool brought_
     if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
     return std::nullopt;
   });
-  Scene late = scene;
+  AuditContext late = context;
   late.hub = &hub;
   run_late_audits(late, Audit::When::mounted);
   return true;
@@ -226,12 +227,12 @@ void CaseAttempt::note_regions() {
 std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir,
                                                 bool brought_up) {
   CaseRecord& record = evidence_.record;
-  Scene scene = scene_of(spec, case_dir);
+  AuditContext context = scene_of(spec, case_dir);
   bool released = false;
   const auto release = [&] {
     if (!std::exchange(released, true)) source_.release(spec);
   };
-  if (!record.failed()) recording_errors([&] { audit_passed(spec, scene, release); });
+  if (!record.failed()) recording_errors([&] { audit_passed(spec, context, release); });
   // Check now, while the disks of the case still exist: they may be what fills the file system.
   if (record.failed()) lab_.check_space();
   const bool keeps_state = record.failed() && live_.is_up() && !lab_.interrupted();
@@ -240,11 +241,11 @@ std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::
   if (record.failed() && lab_.options().keep && !lab_.interrupted() && live_.is_up()) wait_for_user(spec);
   std::map<int, HeartbeatRegion> regions = live_.regions();
   note_regions();
-  const bool fsck_follows = record.failed() && audit_failed(spec, scene, brought_up);
+  const bool fsck_follows = record.failed() && audit_failed(spec, context, brought_up);
   release();
   if (keeps_state) bundle_.keep_volumes(live_.cluster());
   if (fsck_follows) {
-    run_late_audits(scene, Audit::When::released);
+    run_late_audits(context, Audit::When::released);
     record.set_step("");
   }
   return regions;
@@ -254,9 +255,9 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
                            const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
   CaseRecord& record = evidence_.record;
   for (const Finding& wrong : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, wrong);
-  Scene scene = scene_of(spec, case_dir);
-  scene.regions = regions;
-  if (!record.was_interrupted()) recording_errors([&] { run_audits(scene, Audit::When::ended); });
+  AuditContext context = scene_of(spec, case_dir);
+  context.regions = regions;
+  if (!record.was_interrupted()) recording_errors([&] { run_audits(context, Audit::When::ended); });
   for (const Finding& missing : record.missing()) record.fail(FailureClass::expectation, missing);
   if (!record.failed())
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);

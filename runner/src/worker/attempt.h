@@ -37,11 +37,11 @@ class CaseAttempt {
   /// Runs the audits, saves the state after a failure, and releases the nodes. Returns the heartbeat regions
   /// of the volumes. Never throws.
   std::map<int, HeartbeatRegion> end(const CaseSpec& spec, const fs::path& case_dir, bool brought_up);
-  Scene scene_of(const CaseSpec& spec, const fs::path& case_dir);
+  AuditContext scene_of(const CaseSpec& spec, const fs::path& case_dir);
   /// Audits a case that has not failed. `release` makes the nodes release the volumes. Throws.
-  void audit_passed(const CaseSpec& spec, Scene& scene, const std::function<void()>& release);
+  void audit_passed(const CaseSpec& spec, AuditContext& context, const std::function<void()>& release);
   /// Audits the nodes of a failed case. Returns true if its volumes may be audited once the nodes are off.
-  bool audit_failed(const CaseSpec& spec, Scene& scene, bool brought_up);
+  bool audit_failed(const CaseSpec& spec, AuditContext& context, bool brought_up);
   /// Records on the timeline which heartbeat region belongs to which volume. Call it while the disks exist.
   void note_regions();
   /// Determines the verdict and collects the artefacts. Call it when all reports of the case are in.

@@ -257,7 +257,7 @@ TEST_F(CaseAttemptTest, InterruptedCaseHasNoVerdict) {
 TEST(CaseExecutorTest, LabThatFailsIsTriedOnceMoreInAFolderOfItsOwn) {
   Checkout checkout;
   const StopFd stop;
-  CaseExecutor executor(checkout.options(), stop, [](const fs::path&) {
+  Worker executor(checkout.options(), stop, [](const fs::path&) {
     auto out = std::make_unique<FakeHypervisor>();
     out->before_create([](const NodeSpec&) { fail(ErrorKind::infra, "QEMU did not start"); });
     return out;

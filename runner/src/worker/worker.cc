@@ -25,7 +25,7 @@ namespace {
 /// Adds failures of GoogleTest's EXPECT_… and ASSERT_… to the record of the running case.
 class Expectations : public testing::EmptyTestEventListener {
  public:
-  explicit Expectations(CaseExecutor& lab) : lab_(lab) {
+  explicit Expectations(Worker& lab) : lab_(lab) {
     testing::UnitTest::GetInstance()->listeners().Append(this);
   }
   ~Expectations() override { testing::UnitTest::GetInstance()->listeners().Release(this); }
@@ -37,7 +37,7 @@ class Expectations : public testing::EmptyTestEventListener {
   }
 
  private:
-  CaseExecutor& lab_;
+  Worker& lab_;
 };
 
 std::optional<Trial> next_trial(JsonLines& lines, int fd, const StopFd& stop) {
@@ -58,7 +58,7 @@ int serve(const RunOptions& options, const StopFd& stop, int number, int fd) {
     RunOptions chosen = options;
     chosen.lab = number;
     chosen.on_stay = [&] { lines.send({{"stays", true}}); };
-    CaseExecutor lab(chosen, stop);
+    Worker lab(chosen, stop);
     const Expectations expectations(lab);
     lines.send({{"ready", lab.lab().result()}});
     while (const std::optional<Trial> trial = next_trial(lines, fd, stop)) {
@@ -97,25 +97,24 @@ int serve_trials(const RunOptions& options, const StopFd& stop, int number, int 
   return run_under_supervisor([&] { return serve(options, stop, number, fd); });
 }
 
-CaseExecutor::CaseExecutor(const RunOptions& options, const StopFd& stop,
-                           const LabContext::MakeHypervisor& make)
+Worker::Worker(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make)
     : lab_(options, stop, make),
       live_(lab_, evidence_),
       fresh_(lab_, live_, evidence_),
       swapped_(lab_, live_, evidence_),
       bundle_(lab_.run_dir(), options.bundles, lab_.events()) {}
 
-void CaseExecutor::expectation_failed(const std::string& text, const char* file, int line) {
+void Worker::expectation_failed(const std::string& text, const char* file, int line) {
   evidence_.record.fail(FailureClass::expectation, text, file == nullptr ? "" : file, line);
 }
 
-std::string CaseExecutor::doing() {
+std::string Worker::doing() {
   const std::string step = evidence_.record.step();
   const std::string wait = lab_.hub().longest_wait();
   return step + (step.empty() || wait.empty() ? "" : ", ") + (wait.empty() ? "" : "waits " + wait);
 }
 
-void CaseExecutor::finish() {
+void Worker::finish() {
   swapped_.power_off();
   live_.drop();
   RunResult& result = lab_.result();
@@ -126,7 +125,7 @@ void CaseExecutor::finish() {
   lab_.events().add(0, event_type::kRunEnded);
 }
 
-ClusterSource& CaseExecutor::source_for(const RegisteredCase& wanted) {
+ClusterSource& Worker::source_for(const RegisteredCase& wanted) {
   if (modules_) {
     swapped_.choose(wanted, *modules_);
     return swapped_;
@@ -135,7 +134,7 @@ ClusterSource& CaseExecutor::source_for(const RegisteredCase& wanted) {
   return fresh_;
 }
 
-fs::path CaseExecutor::new_case_dir(const std::string& name) const {
+fs::path Worker::new_case_dir(const std::string& name) const {
   const std::string dir = case_dir_name(name);
   fs::path out = lab_.run_dir() / dir;
   // Create the folder instead of checking for it: another lab of the run may run the same case.
@@ -144,8 +143,8 @@ fs::path CaseExecutor::new_case_dir(const std::string& name) const {
   return out;
 }
 
-CaseResult CaseExecutor::attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
-                                 const Schedule* replayed) {
+CaseResult Worker::attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
+                           const Schedule* replayed) {
   ClusterSource& source = source_for(wanted);
   if (!live_.is_up()) lab_.set_clock(pace_);
   bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
@@ -160,7 +159,7 @@ CaseResult CaseExecutor::attempt(const RegisteredCase& wanted, const Trial& tria
   return result;
 }
 
-CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
+CaseResult Worker::run(const RegisteredCase& asked, const Trial& trial) {
   const RunOptions& options = lab_.options();
   const RegisteredCase wanted = case_for(asked, trial);
   modules_.reset();
@@ -203,7 +202,7 @@ CaseResult CaseExecutor::run(const RegisteredCase& asked, const Trial& trial) {
   return result;
 }
 
-std::string CaseExecutor::reason_to_retry(const CaseResult& result, bool first) {
+std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
   if (!can_go_on()) return {};
   const Pace pace = lab_.clock() != nullptr ? lab_.clock()->pace() : Pace();
   std::string doubt = doubt_of_clock(result, pace, behind_);
@@ -214,8 +213,8 @@ std::string CaseExecutor::reason_to_retry(const CaseResult& result, bool first) 
   return first && result.failure == FailureClass::infra ? result.reason() : "";
 }
 
-void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
-                                 const Schedule& schedule, CaseResult& result) {
+void Worker::keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
+                           const Schedule& schedule, CaseResult& result) {
   const RunOptions& options = lab_.options();
   write_file(case_dir / "schedule.json", json_text(to_json(schedule), 2) + "\n");
   result.artefacts.push_back({"faults", (fs::relative(case_dir, lab_.run_dir()) / "schedule.json").native()});
@@ -247,8 +246,8 @@ void CaseExecutor::keep_schedule(const RegisteredCase& wanted, const Trial& tria
   result.messages.push_back({text_of_smallest(schedule, smallest, repeatable, tries, command)});
 }
 
-void CaseExecutor::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from,
-                                size_t to, CaseResult& result) {
+void Worker::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from, size_t to,
+                          CaseResult& result) {
   const CaseSpec& spec = wanted.spec;
   const RunOptions& options = lab_.options();
   try {

@@ -20,10 +20,10 @@ int serve_trials(const RunOptions& options, const StopFd& stop, int number, int 
 RegisteredCase case_for(RegisteredCase one, const Trial& trial);
 
 /// One lab. Runs cases one after another, each to its verdict.
-class CaseExecutor {
+class Worker {
  public:
   /// Throws as LabContext does.
-  CaseExecutor(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make = {});
+  Worker(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make = {});
 
   /// Runs a case. Repeats it once if the lab itself failed, and on a slower lab clock if the clock may have
   /// caused the failure. Throws only if the modules of the trial are not built.

@@ -44,19 +44,19 @@ const RegisteredCase& the_case(const std::string& name) {
 }
 
 /// NoisyBisect numbers the steps from the end that passes to the end that fails; BisectLine counts patches.
-class Bisection : public Question {
+class Bisection : public Strategy {
  public:
   Bisection(const BisectOptions& options, const StopFd& stop);
   int run();
 
-  void begin(Labs& labs) override {
+  void begin(WorkerPool& labs) override {
     RunOptions options = options_.run;
     options.topology = asked().topology;
     print_first_lines(labs, options, {{.test = case_->full_name(), .kernel = labs.result().kernel.flavour}});
   }
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(Labs& labs) override;
+  Answer answer(WorkerPool& labs) override;
 
  private:
   void read_request();
@@ -341,7 +341,7 @@ std::string Bisection::answer_text(const NoisyBisect::Answer& answer) const {
 }
 
 /// Logs and saves the answer so far, which is `line`.
-Question::Answer Bisection::conclude(std::string& line) {
+Strategy::Answer Bisection::conclude(std::string& line) {
   using Found = NoisyBisect::Found;
   const NoisyBisect::Answer found = search_->answer();
   const std::string text = answer_text(found);
@@ -362,7 +362,7 @@ Question::Answer Bisection::conclude(std::string& line) {
   return out;
 }
 
-Question::Answer Bisection::answer(Labs& labs) {
+Strategy::Answer Bisection::answer(WorkerPool& labs) {
   RunResult& result = labs.result();
   Answer out = conclude(result.answers.emplace_back());
   result.kernel.flavour = asked().kernel;
@@ -396,7 +396,7 @@ int Bisection::run() {
   options.topology = asked().topology;
   options.seed = asked().seed;
   options.shrink = 0;
-  return ask(*this, options, {}, stop_);
+  return run_trials(*this, options, {}, stop_);
 }
 
 }  // namespace

@@ -83,12 +83,12 @@ std::string build(const BisectOptions& options, const std::string& flavour, cons
 }
 
 /// Runs the case until it shows the symptom, or has passed often enough.
-class GoodOrBad : public Question {
+class GoodOrBad : public Strategy {
  public:
   GoodOrBad(std::string test, std::string kernel, const BisectOptions& options)
       : test_(std::move(test)), kernel_(std::move(kernel)), options_(options) {}
 
-  void begin(Labs& labs) override {
+  void begin(WorkerPool& labs) override {
     run_dir_ = labs.run_dir();
     print_first_lines(labs, options_.run, {{.test = test_, .kernel = kernel_}});
   }
@@ -120,7 +120,7 @@ class GoodOrBad : public Question {
     else if (passed_ >= passes_needed(options_.rate, options_.confidence))
       code_ = kGood;
   }
-  Answer answer(Labs& labs) override {
+  Answer answer(WorkerPool& labs) override {
     labs.result().statistics["sampling"] = "outcome";
     Answer out{.code = code_.value_or(kAbort),
                .files = {{kReproductionName, dump({{"case", test_}})}},
@@ -156,8 +156,8 @@ int judge_commit(const BisectOptions& options, const StopFd& stop) {
   RunOptions run_options = options.run;
   run_options.flavour = link;
   run_options.shrink = 0;
-  GoodOrBad question(one.full_name(), link, options);
-  const int code = ask(question, run_options, {}, stop);
+  GoodOrBad strategy(one.full_name(), link, options);
+  const int code = run_trials(strategy, run_options, {}, stop);
   return code == 3 ? kAbort : code;
 }
 

@@ -49,7 +49,7 @@ std::string link_of(const Bug& bug, const std::string& flavour, bool bad) {
 }
 
 /// Reproduces one bug, from building its kernels to the answer.
-class Repro : public Question {
+class Repro : public Strategy {
  public:
   Repro(const ReproOptions& options, const StopFd& stop, const Bug& bug, bool both)
       : options_(options),
@@ -61,10 +61,10 @@ class Repro : public Question {
   int run();
   const BugTrial& trial() const { return trial_; }
 
-  void begin(Labs& labs) override;
+  void begin(WorkerPool& labs) override;
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(Labs& labs) override;
+  Answer answer(WorkerPool& labs) override;
 
  private:
   void build_kernels();
@@ -92,7 +92,7 @@ void Repro::build_kernels() {
   }
 }
 
-void Repro::begin(Labs& labs) {
+void Repro::begin(WorkerPool& labs) {
   std::vector<Trial> trials{{.test = trial_.bug().case_name, .kernel = kernels_[1].flavour}};
   if (trial_.both()) trials.push_back({.test = trial_.bug().case_name, .kernel = kernels_[0].flavour});
   print_first_lines(labs, options_.run, trials);
@@ -139,7 +139,7 @@ nlohmann::json Repro::evidence(bool bad) const {
           {"other_failures", tally.other_failures}};
 }
 
-Question::Answer Repro::answer(Labs& labs) {
+Strategy::Answer Repro::answer(WorkerPool& labs) {
   if (trial_.sampling() == Sampling::outcome) labs.result().statistics["sampling"] = "outcome";
   const Bug& bug = trial_.bug();
   return {
@@ -167,7 +167,7 @@ int Repro::run() {
   run_options.flavour = link_of(bug, flavour_, true);
   run_options.bundles = 1;  // enough, as the bug's kernels are built in seconds
   run_dir_ = run_options.results / run_options.run_id;
-  return ask(*this, run_options, {.labs = options_.jobs}, stop_);
+  return run_trials(*this, run_options, {.labs = options_.jobs}, stop_);
 }
 
 /// Lists all bugs. An incomplete one does not hide the others.

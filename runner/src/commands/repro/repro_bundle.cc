@@ -83,7 +83,7 @@ RunOptions options_for(const RunOptions& given, const BundledCase& wanted, const
 }
 
 /// Whether the case fails again as it did, on the kernel of the bundle, whatever kernel the case asks for.
-class SameFailure : public Question {
+class SameFailure : public Strategy {
  public:
   SameFailure(const BundledCase& wanted, const RunOptions& options, int most)
       : wanted_(wanted),
@@ -91,7 +91,7 @@ class SameFailure : public Question {
         most_(static_cast<unsigned>(most)),
         tally_(wanted.name, wanted.failure) {}
 
-  void begin(Labs& labs) override {
+  void begin(WorkerPool& labs) override {
     print_first_lines(labs, options_, {{.test = wanted_.name, .kernel = wanted_.kernel}});
   }
   std::optional<Trial> next(const Trial*) override {
@@ -99,7 +99,7 @@ class SameFailure : public Question {
     return Trial{.test = wanted_.name, .repetition = begun_++, .kernel = wanted_.kernel};
   }
   void take(const Trial&, CaseResult& result) override { tally_.take(result); }
-  Answer answer(Labs& labs) override {
+  Answer answer(WorkerPool& labs) override {
     labs.result().statistics["sampling"] = "outcome";
     return {.code = tally_.exit_code(),
             .stands = tally_.exit_code() == 0,
@@ -181,8 +181,8 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, co
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
   require_host(options.results);
   const RunOptions of_bundle = options_for(options, wanted, root);
-  SameFailure question(wanted, of_bundle, most);
-  return ask(question, of_bundle, {}, stop);
+  SameFailure strategy(wanted, of_bundle, most);
+  return run_trials(strategy, of_bundle, {}, stop);
 }
 
 }  // namespace o2lab

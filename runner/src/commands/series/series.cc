@@ -42,17 +42,17 @@ struct SeriesOptions : CaseChoice {
 
 /// Runs cases at every prefix of the series. A lab runs a row from its first cell to its last, on the same
 /// nodes.
-class Series : public Question {
+class Series : public Strategy {
  public:
   Series(const SeriesOptions& options, const StopFd& stop)
       : options_(options), stop_(stop), say_(options.json ? stderr : stdout) {}
 
   int run();
 
-  void begin(Labs& labs) override;
+  void begin(WorkerPool& labs) override;
   std::optional<Trial> next(const Trial* last) override;
   void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(Labs& labs) override;
+  Answer answer(WorkerPool& labs) override;
 
  private:
   struct Row {
@@ -144,7 +144,7 @@ std::string Series::left_out(const MatrixRow& row, size_t prefix) const {
   return {};
 }
 
-void Series::begin(Labs& labs) {
+void Series::begin(WorkerPool& labs) {
   std::vector<Trial> trials;
   for (const Row& row : rows_)
     if (!row.left.empty())
@@ -195,7 +195,7 @@ void Series::take(const Trial& trial, CaseResult& result) {
                                                      : "");
 }
 
-Question::Answer Series::answer(Labs& labs) {
+Strategy::Answer Series::answer(WorkerPool& labs) {
   for (MatrixRow& row : matrix_.rows)
     for (MatrixCell& cell : row.cells)
       if (cell.state == MatrixCell::State::skip && cell.reason.empty()) cell.reason = labs.stopped();
@@ -238,7 +238,7 @@ int Series::run() {
   run_options.shrink = 0;
   run_options.flavour =
       prefixes_build(flavours_.contains(options_.run.flavour) ? options_.run.flavour : *flavours_.begin());
-  return ask(*this, run_options, {.labs = options_.jobs}, stop_);
+  return run_trials(*this, run_options, {.labs = options_.jobs}, stop_);
 }
 
 }  // namespace

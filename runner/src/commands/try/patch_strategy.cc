@@ -20,7 +20,7 @@ namespace o2lab {
 
 namespace {
 
-std::vector<PatchMemory::Candidate> candidates_of(const PatchQuestion::Options& options) {
+std::vector<PatchMemory::Candidate> candidates_of(const PatchStrategy::Options& options) {
   std::vector<PatchMemory::Candidate> out;
   for (const RegisteredCase* one : options.cases) {
     const auto known = options.durations.find(one->full_name());
@@ -46,7 +46,7 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
                      read_file_or_empty(run.repository / one.spec.file));
 }
 
-PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds,
+PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, PatchBuilds& builds,
                              PatchAnswer& answer, const StopFd& stop)
     : options_(options),
       run_(run),
@@ -70,11 +70,11 @@ PatchQuestion::PatchQuestion(const Options& options, const RunOptions& run, Patc
   fs::create_directory_symlink(dir, link);
 }
 
-const RegisteredCase& PatchQuestion::case_named(const std::string& test) const {
+const RegisteredCase& PatchStrategy::case_named(const std::string& test) const {
   return **std::ranges::find(options_.cases, test, &RegisteredCase::full_name);
 }
 
-void PatchQuestion::begin(Labs& labs) {
+void PatchStrategy::begin(WorkerPool& labs) {
   const RunResult& run = labs.result();
   run_dir_ = labs.run_dir();
   const std::string run_key =
@@ -96,7 +96,7 @@ void PatchQuestion::begin(Labs& labs) {
   fmt::print(stderr, "o2lab: cases: {}, known to pass without the patch: {}\n", options_.cases.size(), kept);
 }
 
-std::optional<Trial> PatchQuestion::next(const Trial*) {
+std::optional<Trial> PatchStrategy::next(const Trial*) {
   const auto fits = [this](const std::string& test) { return fits_(running_, case_named(test)); };
   while (const std::optional<PatchTrial> trial = trials_.next(fits)) {
     const bool looks = trial->step == PatchTrial::Step::look;
@@ -123,7 +123,7 @@ std::optional<Trial> PatchQuestion::next(const Trial*) {
   return std::nullopt;
 }
 
-void PatchQuestion::take(const Trial& trial, CaseResult& result) {
+void PatchStrategy::take(const Trial& trial, CaseResult& result) {
   const PatchTrial& ours = begun_.at(static_cast<size_t>(trial.side));
   running_.erase(std::ranges::find(running_, &case_named(trial.test)));
   result.flavour = trial.kernel;  // also if the lab died
@@ -138,7 +138,7 @@ void PatchQuestion::take(const Trial& trial, CaseResult& result) {
 }
 
 /// The steps of a short script; otherwise how to try the patch on this case alone.
-std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
+std::vector<std::string> PatchStrategy::way_to(const Difference& difference) {
   const CaseSpec& spec = case_named(difference.test).spec;
   if (options_.is_suite) return {};
   const bool is_script = spec.file.ends_with(".sh");
@@ -154,7 +154,7 @@ std::vector<std::string> PatchQuestion::way_to(const Difference& difference) {
   return {typed_program() + " " + shell_line(words)};
 }
 
-Question::Answer PatchQuestion::answer(Labs& labs) {
+Strategy::Answer PatchStrategy::answer(WorkerPool& labs) {
   answer_.findings = trials_.findings();
   answer_.lines = probes_.runs();
   answer_.interrupted = labs.interrupted();

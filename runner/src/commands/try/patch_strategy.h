@@ -19,7 +19,7 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one);
 
 /// What does a posting break or mend? Turns the trials of PatchTrials into those of labs, and fills in the
 /// answer.
-class PatchQuestion : public Question {
+class PatchStrategy : public Strategy {
  public:
   struct Options {
     PatchTrials::Options trials;
@@ -29,13 +29,13 @@ class PatchQuestion : public Question {
     std::vector<std::string> words_to_try_case = {};  ///< see the function of that name
   };
   /// The kernels without and with all patches must compile.
-  PatchQuestion(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer,
+  PatchStrategy(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer,
                 const StopFd& stop);
 
-  void begin(Labs& labs) override;
+  void begin(WorkerPool& labs) override;
   std::optional<Trial> next(const Trial*) override;
   void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(Labs& labs) override;
+  Answer answer(WorkerPool& labs) override;
 
  private:
   const RegisteredCase& case_named(const std::string& test) const;

@@ -158,7 +158,7 @@ int run_try(const TryArguments& own, const StopFd& stop) {
   for (const RegisteredCase* one : wanted_cases(options)) usual.push_back(one->full_name());
   TrySetup setup{.run = options.run,
                  .limits = limits_of(options),
-                 .question = {.trials = own.trials,
+                 .strategy = {.trials = own.trials,
                               .cases = {},
                               .durations = last_durations(options.run.results),
                               .is_suite = suite.has_value()},

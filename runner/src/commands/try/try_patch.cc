@@ -110,7 +110,7 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
     if (setup.unattended && !path.ends_with(".c") && !path.ends_with(".h")) answer.held_back = path;
   if (!answer.held_back.empty()) return answer;
 
-  PatchQuestion::Options options = setup.question;
+  PatchStrategy::Options options = setup.strategy;
   options.trials.patches = answer.posting.titles.size();
   options.trials.seed = run.seed;
   options.words_to_try_case = words_to_try_case(setup, inputs);
@@ -136,8 +136,8 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
   answer.further_cases = chosen.further;
   // A smaller schedule of faults does not help to tell two kernels apart.
   run.shrink = 0;
-  PatchQuestion question(options, run, builds, answer, stop);
-  ask(question, run, setup.limits, stop);
+  PatchStrategy strategy(options, run, builds, answer, stop);
+  run_trials(strategy, run, setup.limits, stop);
   return answer;
 }
 

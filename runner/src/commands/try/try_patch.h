@@ -20,8 +20,8 @@ inline constexpr const char* kUsualBase = "stock@none";
 /// How postings are tried.
 struct TrySetup {
   RunOptions run;
-  Labs::Limits limits;
-  PatchQuestion::Options question;
+  WorkerPool::Limits limits;
+  PatchStrategy::Options strategy;
   std::string base;
   bool whole = false;       ///< compile whole kernels
   bool unattended = false;  ///< do not build what changes the build itself
