@@ -135,7 +135,7 @@ class Row {
  private:
   static bool is_idle(const Event& event, int peer) {
     const std::string text = event.fields.value("text", "");
-    return event.kind == event_type::kConsoleLine.kind &&
+    return event.is(event_type::kConsoleLine) &&
            text.find(fmt::format("(num {})", peer)) != std::string::npos &&
            text.find("has been idle for") != std::string::npos;
   }

@@ -135,7 +135,7 @@ size_t times_idle(Lab& lab, size_t position, int observer, int peer) {
       .since(position,
              [&](const Event& e) {
                const std::string text = e.fields.value("text", "");
-               return e.node == observer && e.kind == event_type::kConsoleLine.kind &&
+               return e.node == observer && e.is(event_type::kConsoleLine) &&
                       text.find(fmt::format("(num {})", peer)) != std::string::npos &&
                       text.find("has been idle for") != std::string::npos;
              })

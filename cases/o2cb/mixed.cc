@@ -127,7 +127,7 @@ LAB_CASE(
   // Nodes connect to lower numbers and both sides compare, so either may log the refusal.
   lab.wait_event("a refusal that names the versions", before, 20s, [](const Event& event) {
     const std::string text = event.fields.value("text", "");
-    return event.kind == event_type::kConsoleLine.kind &&
+    return event.is(event_type::kConsoleLine) &&
            (text.find("protocol version 11 but 12 is required") != std::string::npos ||
             text.find("protocol version 12 but 11 is required") != std::string::npos);
   });

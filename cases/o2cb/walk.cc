@@ -24,11 +24,11 @@ void check_turns(Lab& lab, Node& node, size_t since) {
   for (const Event& event : lab.events().since(since, [&](const Event& e) {
          return e.node == node.number() && e.source == event_source::kTrace &&
                 (e.is(event_type::kMembershipChange) ||
-                 (e.kind == event_type::kConsoleLine.kind &&
+                 (e.is(event_type::kTraceLine) &&
                   e.fields.value("text", "").find("LOST") != std::string::npos));
        })) {
     // The trace buffer overflowed, so nothing can be concluded.
-    if (event.kind == event_type::kConsoleLine.kind)
+    if (event.is(event_type::kTraceLine))
       return lab.step("events were lost: " + event.fields.value("text", ""));
     ++events;
     const std::string key = fmt::format("{} \"{}\" node {}", event.fields.value("class", ""),

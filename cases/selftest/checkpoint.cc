@@ -41,7 +41,7 @@ LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
             (event.is(event_type::kCaseStarted) || event.is(event_type::kCaseBody))) ||
            event.is(event_type::kCheckpointRestored);
   });
-  const bool restored = begun.size() >= 3 && begun[begun.size() - 2].kind == "restored";
+  const bool restored = begun.size() >= 3 && begun[begun.size() - 2].is(event_type::kCheckpointRestored);
   const Event& from = restored ? begun[begun.size() - 3] : begun.back();
   const std::vector<Event> changes = lab.events().since(0, [&](const Event& event) {
     const std::string what = event.fields.value("event", "");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/topology.h"
+#include "stack/topology_file.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/refusal_for_test.h"
-#include "stack/topology_file.h"
+#include "cluster/topology.h"
 
 namespace o2lab {
 namespace topology_test {

@@ -95,8 +95,8 @@ void build_for_lab(const RunOptions& run, const CaseSpec& spec, const StopFd& st
     ensure_kernel_built(run.repository, kernel, stop, stderr);
 }
 
-/// Answer of the lab process to the process that the user started, in a line that begins with kAnswer. All
-/// other lines are for the user: stderr of the lab while it comes up.
+/// Answer of the lab process to the process that the user started, in a line that begins with kReplyMarker.
+/// All other lines are for the user: stderr of the lab while it comes up.
 constexpr char kReplyMarker = '\1';
 struct Answer {
   int code = 0;
