@@ -26,15 +26,15 @@ void acknowledge_withdraws(const char* gfs2_dir) {
       continue;
     }
     snprintf(path, sizeof(path), "%s/%s/lock_module/withdraw", gfs2_dir, entry->d_name);
-    /* EINVAL: lock_nolock waits for no acknowledgement. */
-    if (poke(path, "1") != 0 && errno != EINVAL) {
-      say("cannot acknowledge the withdraw of GFS2: %s: %s", path, strerror(errno));
+    /* EINVAL means that the file system uses lock_nolock, which needs no acknowledgement. */
+    if (write_attribute(path, "1") != 0 && errno != EINVAL) {
+      log_message("cannot acknowledge the withdraw of GFS2: %s: %s", path, strerror(errno));
     }
   }
   closedir(dir);
 }
 
-/* Returns the mode that a server gives to the device of this name, or 0 if no rule applies to it. */
+/* Returns the mode that Debian's udev rules give to the named device, or 0 if no rule applies to it. */
 static mode_t mode_of_dlm_device(const char* name) {
   if (strcmp(name, "dlm-control") == 0 || strcmp(name, "dlm-monitor") == 0) {
     return 0666;
@@ -76,7 +76,7 @@ void link_dlm_devices(const char* dev_dir) {
     fchmodat(dirfd(dev), entry->d_name, mode, 0);
     mkdirat(dirfd(dev), "misc", 0755);
     if (symlinkat(target, dirfd(dev), link) != 0 && errno != EEXIST) {
-      say("cannot make %s/%s: %s", dev_dir, link, strerror(errno));
+      log_message("cannot create %s/%s: %s", dev_dir, link, strerror(errno));
     }
   }
   closedir(dev);

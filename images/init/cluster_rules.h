@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#pragma once
-
 /* Does the work of the udev rules that Debian's gfs2-utils, dlm-controld and ocfs2-tools install. Both
- * functions act on the current state and not on one event, so that a lost uevent does no harm. */
+ * functions act on the current state and not on a single event, so a lost uevent does no harm. */
+#pragma once
 
 /* Acknowledges the withdraw of every withdrawn file system below `gfs2_dir` (/sys/fs/gfs2). Until then
  * gfs2_withdraw() keeps the node in the lockspace, and the other nodes wait for its locks. */

@@ -11,16 +11,16 @@
 #include "../check.h"
 #include "files.h"
 
-static void put(const char* path, const char* text) {
+static void create_file(const char* path, const char* text) {
   CHECK(write_file(path, text, strlen(text), 0600) == 0);
 }
 
-static int holds(const char* path, const char* text) {
+static int file_contains(const char* path, const char* text) {
   char found[16];
   return read_text(path, found, sizeof(found)) >= 0 && strcmp(found, text) == 0;
 }
 
-/* Returns 0 if the path leads to no file. */
+/* Returns the permission bits of a file, or 0 if the file does not exist. */
 static mode_t mode_of(const char* path) {
   struct stat status;
   return stat(path, &status) == 0 ? status.st_mode & 0777 : 0;
@@ -32,23 +32,23 @@ static void acknowledges_only_withdrawn_file_systems(void) {
   for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++) {
     mkdir(dirs[i], 0755);
   }
-  put("gfs2/lab:a/withdraw", "0\n");
-  put("gfs2/lab:b/withdraw", "1\n");
-  put("gfs2/lab:a/lock_module/withdraw", "");
-  put("gfs2/lab:b/lock_module/withdraw", "");
+  create_file("gfs2/lab:a/withdraw", "0\n");
+  create_file("gfs2/lab:b/withdraw", "1\n");
+  create_file("gfs2/lab:a/lock_module/withdraw", "");
+  create_file("gfs2/lab:b/lock_module/withdraw", "");
   acknowledge_withdraws("gfs2");
-  CHECK(holds("gfs2/lab:a/lock_module/withdraw", ""));
-  CHECK(holds("gfs2/lab:b/lock_module/withdraw", "1"));
+  CHECK(file_contains("gfs2/lab:a/lock_module/withdraw", ""));
+  CHECK(file_contains("gfs2/lab:b/lock_module/withdraw", "1"));
 }
 
 static void links_follow_the_devices(void) {
   mkdir("dev", 0755);
-  put("dev/watchdog", "");
+  create_file("dev/watchdog", "");
   link_dlm_devices("dev");
   CHECK(mode_of("dev/misc") == 0);
-  put("dev/dlm-control", "");
-  put("dev/dlm_space", "");
-  put("dev/ocfs2_control", "");
+  create_file("dev/dlm-control", "");
+  create_file("dev/dlm_space", "");
+  create_file("dev/ocfs2_control", "");
   link_dlm_devices("dev");
   CHECK(mode_of("dev/misc/dlm-control") == 0666);
   CHECK(mode_of("dev/misc/dlm_space") == 0660);
@@ -63,9 +63,9 @@ static void links_follow_the_devices(void) {
 static void keeps_the_devices_if_misc_is_a_link_to_dev(void) {
   mkdir("linked", 0755);
   CHECK(symlink(".", "linked/misc") == 0);
-  put("linked/dlm-control", "device");
+  create_file("linked/dlm-control", "device");
   link_dlm_devices("linked");
-  CHECK(holds("linked/misc/dlm-control", "device") && mode_of("linked/dlm-control") == 0666);
+  CHECK(file_contains("linked/misc/dlm-control", "device") && mode_of("linked/dlm-control") == 0666);
 }
 
 static int remove_entry(const char* path, const struct stat* status, int type, struct FTW* position) {

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int parse_int(const char* text, int low, int high, int* out) {
+static int parse_int(const char* text, int min, int max, int* out) {
   char* end;
   long value = strtol(text, &end, 10);
-  if (end == text || *end != '\0' || value < low || value > high) {
+  if (end == text || *end != '\0' || value < min || value > max) {
     return -1;
   }
   *out = (int)value;
@@ -42,12 +42,12 @@ static int parse_name(const char* text, char* out, size_t size) {
   return 0;
 }
 
-static int parse_word(const char* word, struct boot_args* args) {
-  static const char ours[] = "o2lab.";
-  if (strncmp(word, ours, sizeof(ours) - 1) != 0) {
+static int parse_parameter(const char* parameter, struct boot_args* args) {
+  static const char prefix[] = "o2lab.";
+  if (strncmp(parameter, prefix, sizeof(prefix) - 1) != 0) {
     return 0;
   }
-  const char* key = word + sizeof(ours) - 1;
+  const char* key = parameter + sizeof(prefix) - 1;
   const char* value = strchr(key, '=');
   if (value == NULL) {
     return 0;
@@ -66,23 +66,23 @@ static int parse_word(const char* word, struct boot_args* args) {
   if (length == 8 && memcmp(key, "loglevel", length) == 0) {
     return parse_int(value, 1, 8, &args->loglevel);
   }
-  return 0; /* keys of a newer runner are not an error */
+  return 0; /* Unknown keys are ignored, because a newer runner may pass them. */
 }
 
 int parse_cmdline(const char* text, struct boot_args* args) {
   *args = (struct boot_args){.name = "node"};
   int malformed = 0;
-  const char* at = text;
-  while (*at != '\0') {
-    size_t length = strcspn(at, " \t\n");
-    char word[128];
-    if (length > 0 && length < sizeof(word)) {
-      memcpy(word, at, length);
-      word[length] = '\0';
-      malformed += parse_word(word, args) != 0;
+  const char* position = text;
+  while (*position != '\0') {
+    size_t length = strcspn(position, " \t\n");
+    char parameter[128];
+    if (length > 0 && length < sizeof(parameter)) {
+      memcpy(parameter, position, length);
+      parameter[length] = '\0';
+      malformed += parse_parameter(parameter, args) != 0;
     }
-    at += length;
-    at += strspn(at, " \t\n");
+    position += length;
+    position += strspn(position, " \t\n");
   }
   return malformed;
 }

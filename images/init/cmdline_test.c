@@ -6,7 +6,7 @@
 
 #include "../check.h"
 
-static void reads_what_the_runner_writes(void) {
+static void parses_all_parameters(void) {
   struct boot_args args;
   CHECK(parse_cmdline(
             "console=ttyS0 quiet o2lab.node=3 o2lab.name=node3 o2lab.ip=10.77.0.3/24 o2lab.loglevel=7\n",
@@ -18,7 +18,7 @@ static void reads_what_the_runner_writes(void) {
   CHECK(args.loglevel == 7);
 }
 
-static void keeps_defaults(void) {
+static void absent_parameters_keep_defaults(void) {
   struct boot_args args;
   CHECK(parse_cmdline("", &args) == 0);
   CHECK(args.node == 0 && args.address.s_addr == 0 && args.loglevel == 0);
@@ -27,7 +27,7 @@ static void keeps_defaults(void) {
   CHECK(args.node == 0);
 }
 
-static void counts_malformed_words(void) {
+static void counts_malformed_parameters(void) {
   struct boot_args args;
   CHECK(parse_cmdline("o2lab.node=0", &args) == 1);
   CHECK(parse_cmdline("o2lab.node=two o2lab.ip=10.77.0.1 o2lab.name=", &args) == 3);
@@ -38,7 +38,7 @@ static void counts_malformed_words(void) {
   CHECK(strcmp(args.name, "node") == 0);
 }
 
-static void reads_prefixes(void) {
+static void parses_address_with_prefix_length(void) {
   struct in_addr address;
   struct in_addr netmask;
   CHECK(parse_prefix("192.168.1.2/32", &address, &netmask) == 0 && netmask.s_addr == 0xffffffff);
@@ -51,9 +51,9 @@ static void reads_prefixes(void) {
 }
 
 int main(void) {
-  reads_what_the_runner_writes();
-  keeps_defaults();
-  counts_malformed_words();
-  reads_prefixes();
+  parses_all_parameters();
+  absent_parameters_keep_defaults();
+  counts_malformed_parameters();
+  parses_address_with_prefix_length();
   return RESULT();
 }

@@ -30,19 +30,19 @@ static void make_node(const struct device_node* node) {
   *slash = '\0';
   mkdir(path, 0755);
   *slash = '/';
-  /* EEXIST: the driver is built in. */
+  /* EEXIST means that the driver is built in, so devtmpfs already has the node. */
   if (mknod(path, node->type | 0600, makedev(node->major, node->minor)) != 0 && errno != EEXIST) {
-    say("cannot make %s: %s", path, strerror(errno));
+    log_message("cannot create %s: %s", path, strerror(errno));
   }
 }
 
 void make_device_nodes(void) {
   struct utsname kernel;
-  char list[128];
+  char list_path[128];
   char line[256];
   uname(&kernel);
-  snprintf(list, sizeof(list), "/lib/modules/%.64s/modules.devname", kernel.release);
-  FILE* file = fopen(list, "re");
+  snprintf(list_path, sizeof(list_path), "/lib/modules/%.64s/modules.devname", kernel.release);
+  FILE* file = fopen(list_path, "re");
   if (file == NULL) {
     return;
   }
@@ -56,7 +56,7 @@ void make_device_nodes(void) {
 }
 
 void make_loop_devices(void) {
-  /* Opening the node loads the module, which creates the devices. */
+  /* Opening /dev/loop-control loads the loop module, which creates the devices. */
   int fd = open("/dev/loop-control", O_RDONLY | O_CLOEXEC);
   if (fd >= 0) {
     close(fd);

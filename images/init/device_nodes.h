@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Creates the static device nodes that udev would create, so that modules are loaded on demand. */
 #pragma once
 
 #include <sys/types.h>
 
 /* A line of modules.devname (depmod(8)), e.g. "loop loop-control c10:237". */
 struct device_node {
-  char path[64]; /* below /dev */
+  char path[64]; /* relative to /dev */
   mode_t type;   /* S_IFCHR or S_IFBLK */
   unsigned int major;
   unsigned int minor;
 };
 
-/* Returns 0, or -1 for a comment or a malformed line. */
+/* Parses one line of modules.devname. Returns 0, or -1 for a comment or a malformed line. */
 int parse_device_node(const char* line, struct device_node* node);
 
-/* Makes the device nodes whose modules are loaded when somebody opens them, as udev does elsewhere:
+/* Creates the device nodes listed in modules.devname. Opening such a node loads its module. For example,
  * losetup needs /dev/loop-control. */
 void make_device_nodes(void);
 

@@ -6,7 +6,7 @@
 
 #include "../check.h"
 
-static void reads_the_list_of_depmod(void) {
+static void parses_modules_devname_lines(void) {
   struct device_node node;
   CHECK(parse_device_node("loop loop-control c10:237\n", &node) == 0);
   CHECK(strcmp(node.path, "loop-control") == 0 && node.type == S_IFCHR);
@@ -15,7 +15,7 @@ static void reads_the_list_of_depmod(void) {
   CHECK(parse_device_node("floppy fd0 b2:0\n", &node) == 0 && node.type == S_IFBLK);
 }
 
-static void leaves_out_other_lines(void) {
+static void rejects_comments_and_malformed_lines(void) {
   struct device_node node;
   CHECK(parse_device_node("# Device nodes to trigger on-demand module loading.\n", &node) == -1);
   CHECK(parse_device_node("\n", &node) == -1);
@@ -25,7 +25,7 @@ static void leaves_out_other_lines(void) {
 }
 
 int main(void) {
-  reads_the_list_of_depmod();
-  leaves_out_other_lines();
+  parses_modules_devname_lines();
+  rejects_comments_and_malformed_lines();
   return RESULT();
 }

@@ -12,13 +12,13 @@
 #include "files.h"
 #include "log.h"
 
-static int is_name(const char* text) {
+static int is_valid_serial(const char* text) {
   static const char letters[] = "abcdefghijklmnopqrstuvwxyz";
-  static const char others[] = "abcdefghijklmnopqrstuvwxyz0123456789_-";
-  return text[0] != '\0' && strchr(letters, text[0]) != NULL && text[strspn(text, others)] == '\0';
+  static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789_-";
+  return text[0] != '\0' && strchr(letters, text[0]) != NULL && text[strspn(text, allowed)] == '\0';
 }
 
-int parse_serial(const unsigned char* page, size_t size, char* out, size_t room) {
+int parse_serial(const unsigned char* page, size_t size, char* out, size_t capacity) {
   if (size < 4 || page[1] != 0x80) {
     return -1;
   }
@@ -34,21 +34,21 @@ int parse_serial(const unsigned char* page, size_t size, char* out, size_t room)
     text++;
     length--;
   }
-  if (length >= room) {
+  if (length >= capacity) {
     return -1;
   }
   memcpy(out, text, length);
   out[length] = '\0';
-  return strlen(out) == length && is_name(out) ? 0 : -1;
+  return strlen(out) == length && is_valid_serial(out) ? 0 : -1;
 }
 
 static int link_disk(const char* disk, const char* serial) {
   char path[64];
   char target[64] = "";
-  struct stat there;
+  struct stat existing;
   snprintf(path, sizeof(path), "/dev/%s", serial);
-  if (lstat(path, &there) == 0) {
-    if (!S_ISLNK(there.st_mode)) {
+  if (lstat(path, &existing) == 0) {
+    if (!S_ISLNK(existing.st_mode)) {
       return 0;
     }
     ssize_t length = readlink(path, target, sizeof(target) - 1);
@@ -58,33 +58,33 @@ static int link_disk(const char* disk, const char* serial) {
     unlink(path);
   }
   if (symlink(disk, path) != 0) {
-    say("cannot link %s to %s: %s", path, disk, strerror(errno));
+    log_message("cannot link %s to %s: %s", path, disk, strerror(errno));
     return 0;
   }
   return 1;
 }
 
-static int read_serial(const char* disk, char* serial, size_t room) {
+static int read_serial(const char* disk, char* serial, size_t capacity) {
   char path[64];
   unsigned char page[256];
   snprintf(path, sizeof(path), "/sys/block/%.15s/device/vpd_pg80", disk);
   ssize_t size = read_file(path, page, sizeof(page));
-  return size > 0 ? parse_serial(page, (size_t)size, serial, room) : -1;
+  return size > 0 ? parse_serial(page, (size_t)size, serial, capacity) : -1;
 }
 
-#define MOST_DISKS 32
+#define MAX_DISKS 32
 
 struct disk {
-  char block[16];  /* sda */
-  char serial[48]; /* shared0 */
+  char block[16];  /* kernel name, e.g. sda */
+  char serial[48]; /* serial number, e.g. shared0 */
 };
 
-/* Finds the SCSI disks whose serial number is a plain name. */
-static size_t find_disks(struct disk disks[MOST_DISKS]) {
+/* Finds the SCSI disks whose serial number parse_serial() accepts. Returns their number. */
+static size_t find_disks(struct disk disks[MAX_DISKS]) {
   size_t count = 0;
   DIR* blocks = opendir("/sys/block");
   struct dirent* entry;
-  while (blocks != NULL && count < MOST_DISKS && (entry = readdir(blocks)) != NULL) {
+  while (blocks != NULL && count < MAX_DISKS && (entry = readdir(blocks)) != NULL) {
     struct disk* disk = &disks[count];
     if (strncmp(entry->d_name, "sd", 2) == 0 && strlen(entry->d_name) < sizeof(disk->block) &&
         read_serial(entry->d_name, disk->serial, sizeof(disk->serial)) == 0) {
@@ -99,7 +99,7 @@ static size_t find_disks(struct disk disks[MOST_DISKS]) {
 }
 
 int link_disks(void) {
-  struct disk disks[MOST_DISKS];
+  struct disk disks[MAX_DISKS];
   size_t count = find_disks(disks);
   int linked = 0;
   for (size_t i = 0; i < count; i++) {
@@ -108,17 +108,17 @@ int link_disks(void) {
   return linked;
 }
 
-static int by_block(const void* a, const void* b) {
+static int compare_block_names(const void* a, const void* b) {
   return strcmp(((const struct disk*)a)->block, ((const struct disk*)b)->block);
 }
 
-static int by_serial(const void* a, const void* b) {
+static int compare_serials(const void* a, const void* b) {
   return strverscmp(((const struct disk*)a)->serial, ((const struct disk*)b)->serial);
 }
 
-void order_disks(void) {
-  struct disk disks[MOST_DISKS];
-  char devices[MOST_DISKS][32]; /* 0:0:0:0 */
+void sort_shared_disks(void) {
+  struct disk disks[MAX_DISKS];
+  char devices[MAX_DISKS][32]; /* SCSI addresses, e.g. 0:0:0:0 */
   size_t found = find_disks(disks);
   size_t count = 0;
   int in_order = 1;
@@ -127,32 +127,33 @@ void order_disks(void) {
       disks[count++] = disks[i];
     }
   }
-  qsort(disks, count, sizeof(disks[0]), by_block);
+  qsort(disks, count, sizeof(disks[0]), compare_block_names);
   for (size_t i = 1; i < count; i++) {
-    in_order = in_order && by_serial(&disks[i - 1], &disks[i]) < 0;
+    in_order = in_order && compare_serials(&disks[i - 1], &disks[i]) < 0;
   }
   if (in_order) {
     return;
   }
-  say("%s is %s: binding the shared disks again, in order", disks[0].block, disks[0].serial);
-  qsort(disks, count, sizeof(disks[0]), by_serial);
+  log_message("the shared disks were probed out of order (%s is %s); rebinding them in order", disks[0].block,
+              disks[0].serial);
+  qsort(disks, count, sizeof(disks[0]), compare_serials);
   for (size_t i = 0; i < count; i++) {
     char path[64];
     char target[256] = "";
     snprintf(path, sizeof(path), "/sys/block/%s/device", disks[i].block);
     ssize_t length = readlink(path, target, sizeof(target) - 1);
     snprintf(devices[i], sizeof(devices[i]), "%.31s", length > 0 ? strrchr(target, '/') + 1 : "");
-    poke("/sys/bus/scsi/drivers/sd/unbind", devices[i]);
+    write_attribute("/sys/bus/scsi/drivers/sd/unbind", devices[i]);
   }
   for (size_t i = 0; i < count; i++) {
-    if (poke("/sys/bus/scsi/drivers/sd/bind", devices[i]) != 0) {
-      say("cannot bind %s again: %s", disks[i].serial, strerror(errno));
+    if (write_attribute("/sys/bus/scsi/drivers/sd/bind", devices[i]) != 0) {
+      log_message("cannot rebind disk %s: %s", disks[i].serial, strerror(errno));
     }
   }
 }
 
-/* Calls visit for every entry of a directory until it returns something else than 0, and returns that. */
-static int each_entry(const char* path, int (*visit)(const char* name)) {
+/* Calls `visit` for each entry of a directory. Stops at the first nonzero result and returns it. */
+static int for_each_entry(const char* path, int (*visit)(const char* name)) {
   DIR* dir = opendir(path);
   int result = 0;
   struct dirent* entry;
@@ -170,8 +171,8 @@ static int each_entry(const char* path, int (*visit)(const char* name)) {
 static int scan_host(const char* host) {
   char path[64];
   snprintf(path, sizeof(path), "/sys/class/scsi_host/%.16s/scan", host);
-  if (poke(path, "0 0 -") != 0) {
-    say("cannot scan %s: %s", host, strerror(errno));
+  if (write_attribute(path, "0 0 -") != 0) {
+    log_message("cannot scan %s: %s", host, strerror(errno));
   }
   return 0;
 }
@@ -180,21 +181,21 @@ void scan_disks(void) {
   char mode[16];
   if (read_text("/sys/module/scsi_mod/parameters/scan", mode, sizeof(mode)) > 0 &&
       strcmp(mode, "manual") == 0) {
-    each_entry("/sys/class/scsi_host", scan_host);
+    for_each_entry("/sys/class/scsi_host", scan_host);
   }
 }
 
-static int is_pending(const char* device) {
+static int lacks_block_device(const char* device) {
   char path[80];
   char type[8];
   snprintf(path, sizeof(path), "/sys/bus/scsi/devices/%.20s/type", device);
   if (read_text(path, type, sizeof(type)) <= 0 || strcmp(type, "0") != 0) {
-    return 0; /* a host or a target, or no disk */
+    return 0; /* not a disk: a SCSI host, a target or another device type */
   }
   snprintf(path, sizeof(path), "/sys/bus/scsi/devices/%.20s/block", device);
   return access(path, F_OK) != 0;
 }
 
-int disks_pending(void) {
-  return each_entry("/sys/bus/scsi/devices", is_pending);
+int has_pending_disks(void) {
+  return for_each_entry("/sys/bus/scsi/devices", lacks_block_device);
 }

@@ -13,17 +13,17 @@ ssize_t read_file(const char* path, void* buffer, size_t size) {
   }
   size_t used = 0;
   while (used < size) {
-    ssize_t got = read(fd, (char*)buffer + used, size - used);
-    if (got < 0) {
+    ssize_t bytes_read = read(fd, (char*)buffer + used, size - used);
+    if (bytes_read < 0) {
       int error = errno;
       close(fd);
       errno = error;
       return -1;
     }
-    if (got == 0) {
+    if (bytes_read == 0) {
       break;
     }
-    used += (size_t)got;
+    used += (size_t)bytes_read;
   }
   close(fd);
   return (ssize_t)used;
@@ -49,14 +49,14 @@ static int write_all(const char* path, int flags, mode_t mode, const void* data,
   }
   size_t done = 0;
   while (done < size) {
-    ssize_t put = write(fd, (const char*)data + done, size - done);
-    if (put < 0) {
+    ssize_t written = write(fd, (const char*)data + done, size - done);
+    if (written < 0) {
       int error = errno;
       close(fd);
       errno = error;
       return -1;
     }
-    done += (size_t)put;
+    done += (size_t)written;
   }
   return close(fd);
 }
@@ -65,6 +65,6 @@ int write_file(const char* path, const void* data, size_t size, mode_t mode) {
   return write_all(path, O_CREAT | O_TRUNC, mode, data, size);
 }
 
-int poke(const char* path, const char* text) {
+int write_attribute(const char* path, const char* text) {
   return write_all(path, 0, 0, text, strlen(text));
 }

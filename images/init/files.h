@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Reads and writes small files with a single function call. */
 #pragma once
 
 #include <stddef.h>
 #include <sys/types.h>
 
-/* Reads at most size bytes of a file. Returns the number read, or -1 with errno. Not zero-terminated. */
+/* Reads at most `size` bytes of a file, without adding a terminating zero. Returns the number of bytes
+ * read, or -1 with errno set. */
 ssize_t read_file(const char* path, void* buffer, size_t size);
 
-/* Like read_file with room kept for a zero byte, which is added; trailing newlines are removed. */
+/* Like read_file(), but removes trailing newlines and adds a terminating zero, which counts towards
+ * `size`. */
 ssize_t read_text(const char* path, char* buffer, size_t size);
 
-/* Writes a file anew with the given mode. Returns 0, or -1 with errno. */
+/* Creates a file with the given mode, or truncates it, and writes `data`. Returns 0, or -1 with errno set. */
 int write_file(const char* path, const void* data, size_t size, mode_t mode);
 
-/* Writes a string to an existing file (sysfs, procfs): never creates. Returns 0, or -1 with errno. */
-int poke(const char* path, const char* text);
+/* Writes a string to an existing file in sysfs, procfs or tracefs. Returns 0, or -1 with errno set. */
+int write_attribute(const char* path, const char* text);

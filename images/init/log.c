@@ -9,21 +9,21 @@
 
 static const char prefix[] = "o2lab: ";
 
-void say(const char* format, ...) {
+void log_message(const char* format, ...) {
   char line[512];
   size_t used = sizeof(prefix) - 1;
   memcpy(line, prefix, used);
   va_list args;
   va_start(args, format);
-  int wanted = vsnprintf(line + used, sizeof(line) - used - 1, format, args);
+  int length = vsnprintf(line + used, sizeof(line) - used - 1, format, args);
   va_end(args);
-  if (wanted > 0) {
-    size_t room = sizeof(line) - used - 2;
-    used += (size_t)wanted < room ? (size_t)wanted : room;
+  if (length > 0) {
+    size_t capacity = sizeof(line) - used - 2;
+    used += (size_t)length < capacity ? (size_t)length : capacity;
   }
   line[used++] = '\n';
   if (write(STDERR_FILENO, line, used) < 0) {
-    return; /* a dead console must not stop PID 1 */
+    return; /* A broken console must not stop PID 1. */
   }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* /sbin/o2lab-init: PID 1 of every node. Static, no shell: its time is part of every start of a node.
- * The order is by what Dropbear needs, so that it loads while the rest is set up. */
+/* /sbin/o2lab-init is PID 1 of every node. It is linked statically and runs no shell, because its run time
+ * adds to every boot. Dropbear is started as early as possible, so that it loads while init sets up the
+ * rest. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,50 +24,51 @@
 #include "trace.h"
 #include "uevents.h"
 
-#define SSHD_LIMIT_MS 30000
+#define SSHD_TIMEOUT_MS 30000
 
 static void boot(void) {
-  survive_faults();
+  install_crash_handlers();
   umask(022);
   mount_overlay_root();
-  mount_first();
-  take_fwcfg();
+  mount_early_filesystems();
+  install_fwcfg_files();
   int uevents = open_uevents();
-  int watch = watch_sshd();
+  int sshd_watch = watch_sshd();
   pid_t sshd = start_sshd();
 
-  char text[4096];
+  char cmdline[4096];
   struct boot_args args;
-  read_text("/proc/cmdline", text, sizeof(text));
-  if (parse_cmdline(text, &args) != 0) {
-    say("malformed o2lab.* word on the command line: %s", text);
+  read_text("/proc/cmdline", cmdline, sizeof(cmdline));
+  if (parse_cmdline(cmdline, &args) != 0) {
+    log_message("malformed o2lab.* parameter on the kernel command line: %s", cmdline);
   }
   set_up_network(&args);
-  mount_rest();
+  mount_remaining_filesystems();
   make_device_nodes();
   make_loop_devices();
   scan_disks();
-  start_trace();
+  start_trace_stream();
   if (args.loglevel > 0) {
     char level[12];
     snprintf(level, sizeof(level), "%d", args.loglevel);
-    poke("/proc/sys/kernel/printk", level);
+    write_attribute("/proc/sys/kernel/printk", level);
   }
-  int ready = wait_ready(watch, uevents, SSHD_LIMIT_MS);
-  close(watch);
+  int ready = wait_until_ready(sshd_watch, uevents, SSHD_TIMEOUT_MS);
+  close(sshd_watch);
   if (ready == 0) {
-    say("ready node=%d boot=%.3f", args.node, uptime());
+    log_message("ready node=%d boot=%.3f", args.node, uptime());
   } else {
-    say("not ready: port 22 does not listen after %d s; see /run/sshd.log", SSHD_LIMIT_MS / 1000);
+    log_message("not ready: the SSH server is not listening on port 22 after %d s; see /run/sshd.log",
+                SSHD_TIMEOUT_MS / 1000);
   }
   supervise(sshd, uevents);
 }
 
 static int usage(FILE* out, int status) {
   fputs(
-      "usage: o2lab-init --links   link /dev/<serial> to each shared disk\n"
-      "       o2lab-init --probe   set a probe in place of tracepoints that fs/ocfs2 has not\n"
-      "As PID 1 it boots a node of o2lab. As poweroff, reboot or halt ([-f] [-n]) it ends one.\n",
+      "usage: o2lab-init --links   create the symlink /dev/<serial> for each shared disk\n"
+      "       o2lab-init --probe   install a kprobe that replaces the o2cb tracepoints if the kernel lacks them\n"
+      "As PID 1, this program boots an o2lab node. As poweroff, reboot or halt [-f] [-n], it shuts the node down.\n",
       out);
   return status;
 }
@@ -75,7 +77,7 @@ int main(int argc, char* argv[]) {
   if (getpid() == 1) {
     boot();
   }
-  int status = power_command(argc, argv);
+  int status = run_power_command(argc, argv);
   if (status >= 0) {
     return status;
   }
@@ -84,7 +86,7 @@ int main(int argc, char* argv[]) {
     return link_disks() > 0 ? 0 : 1;
   }
   if (argc == 2 && strcmp(argv[1], "--probe") == 0) {
-    set_mlog_probe();
+    install_mlog_probe();
     return 0;
   }
   if (argc == 2 && strcmp(argv[1], "--help") == 0) {

@@ -4,115 +4,124 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NAME "o2cb_mlog: ("
-#define VALUES 7
+#define PROBE_EVENT_NAME "o2cb_mlog: ("
+#define RECORDED_ARGUMENTS 7
 
-/* void __mlog_printk(const u64 *mask, const char *func, int line, const char *fmt, ...): all values that
- * matter are ints. The format ends in a newline, and therefore the record with it. */
+/* The probed function is
+ * void __mlog_printk(const u64 *mask, const char *func, int line, const char *fmt, ...).
+ * All format arguments of interest are ints. The format string is recorded last because it ends in a
+ * newline, which ends the record's line in trace_pipe. */
 const char mlog_probe[] =
     "p:o2cb/o2cb_mlog ocfs2_nodemanager:__mlog_printk mask=+0($arg1):x64 func=+0($arg2):string task=$comm v0=$arg5:s32 v1=$arg6:s32 v2=$arg7:s32 v3=$arg8:s32 v4=$arg9:s32 v5=$arg10:s32 v6=$arg11:s32 text=+0($arg4):string";
 const char mlog_filter[] = "mask & 0x6008";
 
+/* One hit of the kprobe, parsed from a line of trace_pipe. */
 struct record {
-  int prefix; /* length of what stands before the event's name */
+  int prefix_length; /* length of the text before the event name */
   char function[48];
   char thread[32];
-  int value[VALUES];
+  int value[RECORDED_ARGUMENTS];
   const char* text;
 };
 
-static bool parse(const char* line, struct record* record) {
-  const char* name = strstr(line, NAME);
+static bool parse_record(const char* line, struct record* record) {
+  const char* name = strstr(line, PROBE_EVENT_NAME);
   const char* function = name == NULL ? NULL : strstr(name, " func=\"");
   const char* text = function == NULL ? NULL : strstr(function, " text=\"");
   if (text == NULL) {
     return false;
   }
   int* v = record->value;
-  record->prefix = (int)(name - line);
+  record->prefix_length = (int)(name - line);
   record->text = text + strlen(" text=\"");
   return sscanf(function, " func=\"%47[^\"]\" task=\"%31[^\"]\" v0=%d v1=%d v2=%d v3=%d v4=%d v5=%d v6=%d",
                 record->function, record->thread, &v[0], &v[1], &v[2], &v[3], &v[4], &v[5],
-                &v[6]) == VALUES + 2;
+                &v[6]) == RECORDED_ARGUMENTS + 2;
 }
 
-static bool says(const struct record* record, const char* text) {
+static bool format_starts_with(const struct record* record, const char* text) {
   return strncmp(record->text, text, strlen(text)) == 0;
 }
 
-static bool from(const struct record* record, const char* function) {
+static bool is_from_function(const struct record* record, const char* function) {
   return strcmp(record->function, function) == 0;
 }
 
-static int region_event(const struct record* record, find_region find, const char* event, char* out,
-                        size_t size) {
-  const struct region* region = find(record->thread, false);
+static int format_region_event(const struct record* record, find_region_fn lookup_region, const char* event,
+                               char* out, size_t size) {
+  const struct region* region = lookup_region(record->thread, false);
   return snprintf(out, size, "o2hb_node_event: region=%s node=%d event=%s class=region\n", region->name,
                   record->value[0], event);
 }
 
-static int heartbeat(struct mlog_state* state, const struct record* record, find_region find, char* out,
-                     size_t size) {
-  if (says(record, "hb thread running")) {
-    find(record->thread, true);
-  } else if (says(record, "Node %d (id 0x%llx) joined my region")) {
-    return region_event(record, find, "up", out, size);
-  } else if (says(record, "Node %d left my region") || says(record, "Shutdown, node %d leaves region")) {
-    return region_event(record, find, "down", out, size);
-  } else if (says(record, "start = %lld, end = %lld, msec = %u, ret = %d")) {
-    const struct region* region = find(record->thread, false);
+static int translate_heartbeat(struct mlog_state* state, const struct record* record,
+                               find_region_fn lookup_region, char* out, size_t size) {
+  if (format_starts_with(record, "hb thread running")) {
+    lookup_region(record->thread, true);
+  } else if (format_starts_with(record, "Node %d (id 0x%llx) joined my region")) {
+    return format_region_event(record, lookup_region, "up", out, size);
+  } else if (format_starts_with(record, "Node %d left my region") ||
+             format_starts_with(record, "Shutdown, node %d leaves region")) {
+    return format_region_event(record, lookup_region, "down", out, size);
+  } else if (format_starts_with(record, "start = %lld, end = %lld, msec = %u, ret = %d")) {
+    const struct region* region = lookup_region(record->thread, false);
     return snprintf(out, size, "o2hb_beat: region=%s dev=%s node=%d elapsed_ms=%d errno=%d\n", region->name,
                     region->device, state->self, record->value[2], record->value[3]);
   }
   return 0;
 }
 
-static int connection(int node, const char* event, int error, char* out, size_t size) {
+static int format_connection_event(int node, const char* event, int error, char* out, size_t size) {
   return snprintf(out, size, "o2net_connection: node=%d event=%s errno=%d\n", node, event, error);
 }
 
-/* o2net_set_nn_state(): "node %u sc: %p -> %p, valid %u -> %u, err %d -> %d" */
-static int connection_changes(struct mlog_state* state, const struct record* record, char* out, size_t size) {
+/* Translates this message of o2net_set_nn_state(): "node %u sc: %p -> %p, valid %u -> %u, err %d -> %d". */
+static int translate_connection_change(struct mlog_state* state, const struct record* record, char* out,
+                                       size_t size) {
   const int node = record->value[0];
   const bool was_valid = record->value[3] != 0;
   const bool valid = record->value[4] != 0;
-  const int was_error = record->value[5];
+  const int old_error = record->value[5];
   const int error = record->value[6];
   state->connected[node] = valid;
   if (was_valid != valid) {
     state->idle[node] = false;
-    return connection(node, valid ? "up" : "down", error, out, size);
+    return format_connection_event(node, valid ? "up" : "down", error, out, size);
   }
-  return !valid && was_error == 0 && error != 0 ? connection(node, "failed", error, out, size) : 0;
+  return !valid && old_error == 0 && error != 0 ? format_connection_event(node, "failed", error, out, size)
+                                                : 0;
 }
 
-/* What quorum hears of a node. Heartbeat tells it first of all of what it tells everybody. */
-static int quorum_hears(struct mlog_state* state, const struct record* record, char* out, size_t size) {
+/* Translates the calls that report a node's heartbeat or connection state to the quorum code. The quorum
+ * code is the first listener to receive each global heartbeat event, so its calls stand in for those
+ * events. */
+static int translate_quorum_input(struct mlog_state* state, const struct record* record, char* out,
+                                  size_t size) {
   const int node = record->value[0];
-  const bool up = from(record, "o2quo_hb_up");
-  if (up || from(record, "o2quo_hb_down")) {
+  const bool up = is_from_function(record, "o2quo_hb_up");
+  if (up || is_from_function(record, "o2quo_hb_down")) {
     state->heartbeating[node] = up;
     return snprintf(out, size, "o2hb_node_event: region= node=%d event=%s class=global\n", node,
                     up ? "up" : "down");
   }
-  if (from(record, "o2quo_hb_still_up")) {
-    return connection(node, "still_up", 0, out, size);
+  if (is_from_function(record, "o2quo_hb_still_up")) {
+    return format_connection_event(node, "still_up", 0, out, size);
   }
-  if (from(record, "o2quo_conn_up")) {
+  if (is_from_function(record, "o2quo_conn_up")) {
     const bool recovered = state->idle[node];
     state->reachable[node] = true;
     state->idle[node] = false;
-    if (!state->connected[node]) { /* without a connection there is only the node itself */
+    if (!state->connected[node]) { /* Only the local node is reachable without a connection. */
       state->self = node;
     }
-    return recovered ? connection(node, "recovered", 0, out, size) : 0;
+    return recovered ? format_connection_event(node, "recovered", 0, out, size) : 0;
   }
-  if (from(record, "o2quo_conn_err")) {
+  if (is_from_function(record, "o2quo_conn_err")) {
     state->reachable[node] = false;
-    /* A connection that ended has been told before. */
+    /* A closed connection has already been reported as "down", so only an open one is idle. */
     if (state->connected[node] && !state->idle[node]) {
       state->idle[node] = true;
-      return connection(node, "idle", 0, out, size);
+      return format_connection_event(node, "idle", 0, out, size);
     }
   }
   return 0;
@@ -126,71 +135,77 @@ struct decision {
   int needed;
 };
 
-static int print_decision(const struct mlog_state* state, const struct decision* d, char* out, size_t size) {
-  const int lowest = state->lowest;
+static int format_decision(const struct mlog_state* state, const struct decision* decision, char* out,
+                           size_t size) {
+  const int lowest = state->lowest_node;
   return snprintf(
       out, size,
       "o2quo_decision: verdict=%s reason=%s heartbeating=%d connected=%d needed=%d lowest=%d lowest_reachable=%d\n",
-      d->verdict, d->reason, d->heartbeating, d->connected, d->needed, lowest,
-      lowest >= 0 && lowest < MLOG_NODES && state->reachable[lowest]);
+      decision->verdict, decision->reason, decision->heartbeating, decision->connected, decision->needed,
+      lowest, lowest >= 0 && lowest < MLOG_MAX_NODES && state->reachable[lowest]);
 }
 
-static int stays(const struct mlog_state* state, int heartbeating, int connected, char* out, size_t size) {
-  struct decision d = {"stay", "majority", heartbeating, connected, (heartbeating + 1) / 2};
+static int format_stay_decision(const struct mlog_state* state, int heartbeating, int connected, char* out,
+                                size_t size) {
+  struct decision decision = {"stay", "majority", heartbeating, connected, (heartbeating + 1) / 2};
   if (!state->heartbeating[state->self]) {
-    d.reason = "not_heartbeating";
-    d.needed = 0;
+    decision.reason = "not_heartbeating";
+    decision.needed = 0;
   } else if (heartbeating == 1) {
-    d.reason = "alone";
-    d.needed = 0;
-  } else if (heartbeating % 2 == 0 && connected == d.needed) {
-    d.reason = "half_with_lowest";
+    decision.reason = "alone";
+    decision.needed = 0;
+  } else if (heartbeating % 2 == 0 && connected == decision.needed) {
+    decision.reason = "half_with_lowest";
   }
-  return print_decision(state, &d, out, size);
+  return format_decision(state, &decision, out, size);
 }
 
-static int quorum_decides(struct mlog_state* state, const struct record* record, char* out, size_t size) {
+static int translate_quorum_decision(struct mlog_state* state, const struct record* record, char* out,
+                                     size_t size) {
   const int* v = record->value;
-  if (says(record, "heartbeating: %d, connected: %d, lowest: %d")) {
-    state->lowest = v[2];
-  } else if (says(record, "not fencing this node, heartbeating: %d, connected: %d")) {
-    return stays(state, v[0], v[1], out, size);
-  } else if (says(record, "fencing this node because it is only connected to %u nodes and %u is needed")) {
-    const struct decision d = {"fence", "minority", v[2], v[0], v[1]};
-    return print_decision(state, &d, out, size);
-  } else if (says(record, "fencing this node because it is connected to a half-quorum of %u out of %u")) {
-    const struct decision d = {"fence", "half_without_lowest", v[1], v[0], v[0]};
-    return print_decision(state, &d, out, size);
+  if (format_starts_with(record, "heartbeating: %d, connected: %d, lowest: %d")) {
+    state->lowest_node = v[2];
+  } else if (format_starts_with(record, "not fencing this node, heartbeating: %d, connected: %d")) {
+    return format_stay_decision(state, v[0], v[1], out, size);
+  } else if (format_starts_with(
+                 record, "fencing this node because it is only connected to %u nodes and %u is needed")) {
+    const struct decision decision = {"fence", "minority", v[2], v[0], v[1]};
+    return format_decision(state, &decision, out, size);
+  } else if (format_starts_with(
+                 record, "fencing this node because it is connected to a half-quorum of %u out of %u")) {
+    const struct decision decision = {"fence", "half_without_lowest", v[1], v[0], v[0]};
+    return format_decision(state, &decision, out, size);
   }
   return 0;
 }
 
-bool is_mlog(const char* line) {
-  return strstr(line, NAME) != NULL;
+bool is_mlog_record(const char* line) {
+  return strstr(line, PROBE_EVENT_NAME) != NULL;
 }
 
-size_t mlog_event(struct mlog_state* state, const char* line, find_region find, char* out, size_t size) {
+size_t translate_mlog_record(struct mlog_state* state, const char* line, find_region_fn lookup_region,
+                             char* out, size_t size) {
   struct record record;
-  if (!parse(line, &record) || (size_t)record.prefix >= size) {
+  if (!parse_record(line, &record) || (size_t)record.prefix_length >= size) {
     return 0;
   }
-  char* event = out + record.prefix;
-  const size_t room = size - (size_t)record.prefix;
-  const bool of_node = record.value[0] >= 0 && record.value[0] < MLOG_NODES;
+  char* event = out + record.prefix_length;
+  const size_t capacity = size - (size_t)record.prefix_length;
+  const bool has_node_number = record.value[0] >= 0 && record.value[0] < MLOG_MAX_NODES;
   int length = 0;
   if (strncmp(record.thread, "o2hb-", 5) == 0 && strncmp(record.function, "o2hb_", 5) == 0) {
-    length = heartbeat(state, &record, find, event, room);
-  } else if (from(&record, "o2quo_make_decision")) {
-    length = quorum_decides(state, &record, event, room);
-  } else if (of_node && from(&record, "o2net_set_nn_state") &&
-             says(&record, "node %u sc: %p -> %p, valid %u -> %u")) {
-    length = connection_changes(state, &record, event, room);
-  } else if (of_node && says(&record, "node %u")) {
-    length = quorum_hears(state, &record, event, room);
+    length = translate_heartbeat(state, &record, lookup_region, event, capacity);
+  } else if (is_from_function(&record, "o2quo_make_decision")) {
+    length = translate_quorum_decision(state, &record, event, capacity);
+  } else if (has_node_number && is_from_function(&record, "o2net_set_nn_state") &&
+             format_starts_with(&record, "node %u sc: %p -> %p, valid %u -> %u")) {
+    length = translate_connection_change(state, &record, event, capacity);
+  } else if (has_node_number && format_starts_with(&record, "node %u")) {
+    length = translate_quorum_input(state, &record, event, capacity);
   }
-  if (length <= 0 || (size_t)length >= room) {
+  if (length <= 0 || (size_t)length >= capacity) {
     return 0;
   }
-  memcpy(out, line, (size_t)record.prefix);
-  return (size_t)(record.prefix + length);
+  memcpy(out, line, (size_t)record.prefix_length);
+  return (size_t)(record.prefix_length + length);
 }

@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Emulates the o2cb tracepoints on kernels that lack them. o2hb, o2net and the quorum code call mlog() at
+ * every decision, even if the message is not printed. This file defines a kprobe on mlog() and translates
+ * each of its records into the line that the tracepoint would have printed. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Where fs/ocfs2 has no tracepoints of the group o2cb, a probe on its mlog() tells the same: every decision
- * of o2hb, o2net and quorum is followed by one, whether it is printed or not. This file knows what the probe
- * has to record, and makes of each record the line that the tracepoint would have printed. */
-
-/* For /sys/kernel/tracing/kprobe_events, once ocfs2_nodemanager is loaded. */
+/* The probe definition, to be written to /sys/kernel/tracing/kprobe_events once ocfs2_nodemanager is
+ * loaded. */
 extern const char mlog_probe[];
-/* For the event's filter: ML_HEARTBEAT, ML_CONN and ML_QUORUM of fs/ocfs2/cluster/masklog.h, or every lock
- * would leave records. */
+/* The event filter. It selects ML_HEARTBEAT, ML_CONN and ML_QUORUM of fs/ocfs2/cluster/masklog.h. Without
+ * the filter, every lock operation would produce records. */
 extern const char mlog_filter[];
 
-#define MLOG_NODES 255 /* O2NM_MAX_NODES */
+#define MLOG_MAX_NODES 255 /* O2NM_MAX_NODES */
 
-/* What earlier records have told. */
+/* The cluster state, as reconstructed from the records so far. The arrays are indexed by node number. */
 struct mlog_state {
-  int self; /* number of this node */
-  int lowest;
-  bool heartbeating[MLOG_NODES + 1];
-  bool reachable[MLOG_NODES + 1]; /* as quorum counts them */
-  bool connected[MLOG_NODES + 1];
-  bool idle[MLOG_NODES + 1];
+  int self;        /* number of the local node */
+  int lowest_node; /* lowest heartbeating node at the last quorum decision */
+  bool heartbeating[MLOG_MAX_NODES + 1];
+  bool reachable[MLOG_MAX_NODES + 1]; /* connected in the view of the quorum code */
+  bool connected[MLOG_MAX_NODES + 1];
+  bool idle[MLOG_MAX_NODES + 1];
 };
 
 /* A region of this node's disk heartbeat. */
@@ -32,13 +32,15 @@ struct region {
   char device[16]; /* 8:0 */
 };
 
-/* Finds the region of a heartbeat thread, named o2hb- and as much of the region as fits. `anew`: it may be
- * another than the last of that name. */
-typedef const struct region* (*find_region)(const char* thread, bool anew);
+/* Returns the region of a heartbeat thread. The thread's name is "o2hb-" followed by a prefix of the
+ * region name. `refresh` bypasses any cache, because a new thread may have the name of an earlier one. */
+typedef const struct region* (*find_region_fn)(const char* thread, bool refresh);
 
-/* Whether this line of trace_pipe is a record of the probe. Each has a second line, with a quotation mark
- * alone. */
-bool is_mlog(const char* line);
+/* Returns true if this line of trace_pipe is a record of the probe. Each record is followed by a second
+ * line that holds only the closing quotation mark. */
+bool is_mlog_record(const char* line);
 
-/* Writes the tracepoint's line, or nothing where there is none for this record. Returns its length. */
-size_t mlog_event(struct mlog_state* state, const char* line, find_region find, char* out, size_t size);
+/* Writes the tracepoint line for a record to `out` and returns its length. Returns 0 if no tracepoint
+ * corresponds to the record. */
+size_t translate_mlog_record(struct mlog_state* state, const char* line, find_region_fn find, char* out,
+                             size_t size);

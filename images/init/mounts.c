@@ -10,7 +10,7 @@
 
 #include "log.h"
 
-/* Both exist in every Debian root and are empty there. */
+/* Mount points for building the overlay. Both directories exist and are empty in every Debian root. */
 #define UPPER "/mnt"
 #define MERGED "/media"
 
@@ -19,79 +19,81 @@
 
 struct mount_entry {
   const char* type;
-  const char* where;
+  const char* mount_point;
   unsigned long flags;
   const char* options;
 };
 
-/* EBUSY: an initrd mounted it already. ENOENT, ENODEV: this kernel was built without it. */
+/* Mounts each entry. Ignores EBUSY (an initrd has already mounted it), and ENOENT and ENODEV (the kernel
+ * was built without the file system). */
 static void mount_all(const struct mount_entry* entries, size_t count) {
   for (size_t i = 0; i < count; i++) {
     const struct mount_entry* e = &entries[i];
-    if (mount(e->type, e->where, e->type, e->flags, e->options) != 0 && errno != EBUSY && errno != ENODEV &&
-        errno != ENOENT) {
-      say("cannot mount %s on %s: %s", e->type, e->where, strerror(errno));
+    if (mount(e->type, e->mount_point, e->type, e->flags, e->options) != 0 && errno != EBUSY &&
+        errno != ENODEV && errno != ENOENT) {
+      log_message("cannot mount %s on %s: %s", e->type, e->mount_point, strerror(errno));
     }
   }
 }
 
-static int fail(const char* what) {
-  say("root stays read-only: %s: %s", what, strerror(errno));
+static int log_overlay_failure(const char* step) {
+  log_message("the root file system stays read-only: %s: %s", step, strerror(errno));
   return -1;
 }
 
 int mount_overlay_root(void) {
   if (mount("tmpfs", UPPER, "tmpfs", 0, "mode=0755") != 0) {
-    return fail("tmpfs for changes");
+    return log_overlay_failure("cannot mount the tmpfs for the overlay");
   }
   if (mkdir(UPPER "/upper", 0755) != 0 || mkdir(UPPER "/work", 0755) != 0) {
-    return fail("directories for changes");
+    return log_overlay_failure("cannot create the upper and work directories");
   }
   if (mount("overlay", MERGED, "overlay", 0, "lowerdir=/,upperdir=" UPPER "/upper,workdir=" UPPER "/work") !=
       0) {
-    return fail("overlay");
+    return log_overlay_failure("cannot mount the overlay");
   }
   if (mount("/dev", MERGED "/dev", NULL, MS_MOVE, NULL) != 0 &&
       mount("dev", MERGED "/dev", "devtmpfs", MS_NOSUID, NULL) != 0) {
-    say("no /dev: %s", strerror(errno));
+    log_message("cannot mount /dev: %s", strerror(errno));
   }
   if (chdir(MERGED) != 0 || mount(".", "/", NULL, MS_MOVE, NULL) != 0 || chroot(".") != 0 ||
       chdir("/") != 0) {
-    return fail("change of root");
+    return log_overlay_failure("cannot switch to the new root");
   }
   return 0;
 }
 
-void mount_first(void) {
-  static const struct mount_entry first[] = {
+void mount_early_filesystems(void) {
+  static const struct mount_entry entries[] = {
       {"proc", "/proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL},
       {"sysfs", "/sys", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL},
       {"tmpfs", "/run", MS_NOSUID | MS_NODEV, "mode=0755"},
   };
-  mount_all(first, sizeof(first) / sizeof(first[0]));
+  mount_all(entries, sizeof(entries) / sizeof(entries[0]));
 }
 
-/* udev makes these elsewhere; bash needs /dev/fd for <(…). */
+/* Creates /dev/fd, /dev/stdin, /dev/stdout and /dev/stderr, as udev does on a server. bash needs /dev/fd
+ * for process substitution. */
 static void link_descriptors(void) {
   static const char* const links[][2] = {
       {"/proc/self/fd", "/dev/fd"}, {"fd/0", "/dev/stdin"}, {"fd/1", "/dev/stdout"}, {"fd/2", "/dev/stderr"}};
   for (size_t i = 0; i < sizeof(links) / sizeof(links[0]); i++) {
     if (symlink(links[i][0], links[i][1]) != 0) {
-      say("cannot make %s: %s", links[i][1], strerror(errno));
+      log_message("cannot create %s: %s", links[i][1], strerror(errno));
     }
   }
 }
 
-/* systemd makes these on a server. /var/lock is a link to /run/lock. */
+/* Creates the directories that systemd creates on a server. /var/lock is a symlink to /run/lock. */
 static void make_run_directories(void) {
   if (mkdir("/run/lock", 0) != 0 || chmod("/run/lock", 01777) != 0 || mkdir("/run/lock/subsys", 0755) != 0 ||
       symlink("/dev/shm", "/run/shm") != 0) {
-    say("cannot make /run/lock and /run/shm: %s", strerror(errno));
+    log_message("cannot create /run/lock and /run/shm: %s", strerror(errno));
   }
 }
 
-void mount_rest(void) {
-  static const struct mount_entry rest[] = {
+void mount_remaining_filesystems(void) {
+  static const struct mount_entry entries[] = {
       {"devpts", "/dev/pts", MS_NOSUID | MS_NOEXEC, "gid=5,mode=620,ptmxmode=666"},
       {"tmpfs", "/dev/shm", MS_NOSUID | MS_NODEV, "mode=1777"},
       {"configfs", "/sys/kernel/config", MS_NOSUID | MS_NODEV | MS_NOEXEC, NULL},
@@ -101,9 +103,10 @@ void mount_rest(void) {
   link_descriptors();
   mkdir("/dev/pts", 0755);
   mkdir("/dev/shm", 01777);
-  mount_all(rest, sizeof(rest) / sizeof(rest[0]));
+  mount_all(entries, sizeof(entries) / sizeof(entries[0]));
   make_run_directories();
   if (mount(MODULES_DISK, MODULES_DIR, "erofs", MS_RDONLY, NULL) != 0) {
-    say("no kernel modules: " MODULES_DISK " on " MODULES_DIR ": %s", strerror(errno));
+    log_message("kernel modules are unavailable: cannot mount %s on %s: %s", MODULES_DISK, MODULES_DIR,
+                strerror(errno));
   }
 }

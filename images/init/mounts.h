@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Mounts the node's root overlay and its pseudo file systems. */
 #pragma once
 
-/* Makes the read-only root writable: a RAM overlay over it becomes "/", and the kernel's devtmpfs is kept at
- * /dev. Returns 0; on failure says why, returns -1 and leaves the node on the read-only root. */
+/* Makes the read-only root writable by switching to a tmpfs-backed overlay of it. devtmpfs stays mounted
+ * on /dev. Returns 0. On failure, logs the error, returns -1 and leaves the node on the read-only root. */
 int mount_overlay_root(void);
 
-/* Mounts proc, sysfs and run: what the rest of the boot reads and writes. */
-void mount_first(void);
+/* Mounts /proc, /sys and /run, which the rest of the boot needs. */
+void mount_early_filesystems(void);
 
-/* Mounts everything else a session or a case expects (devpts, shm, tmp, configfs, debugfs, tracefs) and the
- * kernel's modules from the second virtio disk onto /lib/modules. */
-void mount_rest(void);
+/* Mounts devpts, /dev/shm, configfs, debugfs and tracefs. Also mounts the second virtio disk, which holds
+ * the kernel modules, on /lib/modules. */
+void mount_remaining_filesystems(void);

@@ -32,21 +32,22 @@ static int bring_up(int fd, const char* name) {
   return ioctl(fd, SIOCSIFFLAGS, &req);
 }
 
-static void configure(int fd, const char* name, struct in_addr address, struct in_addr netmask) {
+static void configure_interface(int fd, const char* name, struct in_addr address, struct in_addr netmask) {
   char path[96];
   snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/disable_ipv6", name);
-  poke(path, "1");
+  write_attribute(path, "1");
   if (set_address(fd, SIOCSIFADDR, name, address) != 0 ||
       set_address(fd, SIOCSIFNETMASK, name, netmask) != 0 || bring_up(fd, name) != 0) {
-    say("cannot configure %s: %s", name, strerror(errno));
+    log_message("cannot configure %s: %s", name, strerror(errno));
   }
 }
 
-/* Finds the interface whose MAC begins with these four bytes. Returns 0 and fills name, or -1. */
+/* Finds the interface whose MAC address begins with the four bytes of `mac`. Returns 0 and fills `name`,
+ * or returns -1. */
 static int find_interface(int fd, const unsigned char mac[4], char name[IF_NAMESIZE]) {
-  struct if_nameindex* all = if_nameindex();
+  struct if_nameindex* interfaces = if_nameindex();
   int found = -1;
-  for (struct if_nameindex* i = all; i != NULL && i->if_name != NULL && found != 0; i++) {
+  for (struct if_nameindex* i = interfaces; i != NULL && i->if_name != NULL && found != 0; i++) {
     struct ifreq req = {0};
     snprintf(req.ifr_name, sizeof(req.ifr_name), "%s", i->if_name);
     if (ioctl(fd, SIOCGIFHWADDR, &req) == 0 && req.ifr_hwaddr.sa_family == ARPHRD_ETHER &&
@@ -55,33 +56,33 @@ static int find_interface(int fd, const unsigned char mac[4], char name[IF_NAMES
       found = 0;
     }
   }
-  if_freenameindex(all);
+  if_freenameindex(interfaces);
   return found;
 }
 
 void set_up_network(const struct boot_args* args) {
   if (sethostname(args->name, strlen(args->name)) != 0) {
-    say("cannot set the host name: %s", strerror(errno));
+    log_message("cannot set the host name: %s", strerror(errno));
   }
   int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   if (fd < 0) {
-    say("no network: %s", strerror(errno));
+    log_message("cannot configure the network: socket: %s", strerror(errno));
     return;
   }
   bring_up(fd, "lo");
   char name[IF_NAMESIZE];
   if (find_interface(fd, management_mac, name) == 0) {
-    struct in_addr address = {htonl(0x0a00020f)}; /* what QEMU's user-mode network forwards to */
+    struct in_addr address = {htonl(0x0a00020f)}; /* 10.0.2.15, the guest in QEMU's user network */
     struct in_addr netmask = {htonl(0xffffff00)};
-    configure(fd, name, address, netmask);
+    configure_interface(fd, name, address, netmask);
   } else {
-    say("no management interface (MAC 52:54:00:aa:*)");
+    log_message("cannot find the management interface (MAC 52:54:00:aa:*)");
   }
   if (args->address.s_addr != 0) {
     if (find_interface(fd, cluster_mac, name) == 0) {
-      configure(fd, name, args->address, args->netmask);
+      configure_interface(fd, name, args->address, args->netmask);
     } else {
-      say("no cluster interface (MAC 52:54:00:cc:*)");
+      log_message("cannot find the cluster interface (MAC 52:54:00:cc:*)");
     }
   }
   close(fd);

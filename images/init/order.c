@@ -10,18 +10,18 @@
 
 struct order parse_order(const char* line) {
   struct order order = {0, ORDER_NONE, 0};
-  char word[16];
+  char name[16];
   char value[24];
-  char rest;
-  if (sscanf(line, "order=%u %15[a-z_]=%23s %c", &order.number, word, value, &rest) != 3) {
+  char trailing;
+  if (sscanf(line, "order=%u %15[a-z_]=%23s %c", &order.number, name, value, &trailing) != 3) {
     return order;
   }
-  if (strcmp(word, "sysrq") == 0 && value[1] == '\0') {
+  if (strcmp(name, "sysrq") == 0 && value[1] == '\0') {
     order.kind = ORDER_SYSRQ;
     order.value = value[0];
-  } else if (sscanf(value, "%ld%c", &order.value, &rest) == 1) {
-    order.kind = strcmp(word, "clock_step") == 0   ? ORDER_CLOCK_STEP
-                 : strcmp(word, "clock_tick") == 0 ? ORDER_CLOCK_TICK
+  } else if (sscanf(value, "%ld%c", &order.value, &trailing) == 1) {
+    order.kind = strcmp(name, "clock_step") == 0   ? ORDER_CLOCK_STEP
+                 : strcmp(name, "clock_tick") == 0 ? ORDER_CLOCK_TICK
                                                    : ORDER_NONE;
   }
   return order;
@@ -36,7 +36,7 @@ static int step_clock(long seconds) {
   return clock_settime(CLOCK_REALTIME, &now);
 }
 
-int carry_out(const struct order* order) {
+int execute_order(const struct order* order) {
   switch (order->kind) {
     case ORDER_CLOCK_STEP:
       return step_clock(order->value);
@@ -46,7 +46,7 @@ int carry_out(const struct order* order) {
     }
     case ORDER_SYSRQ: {
       const char key[2] = {(char)order->value, '\0'};
-      return poke("/proc/sysrq-trigger", key);
+      return write_attribute("/proc/sysrq-trigger", key);
     }
     case ORDER_NONE:
       break;

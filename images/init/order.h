@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Parses and executes orders, which are fault injection commands that the host sends through the trace port.
+ * Orders bypass SSH, so they also reach a node whose network or shell does not work. */
 #pragma once
 
-/* What the host may ask of a node past its SSH: faults that must reach one whose network or shell is not to
- * be trusted. */
 enum order_kind {
   ORDER_NONE,
-  ORDER_CLOCK_STEP, /* value: seconds that the time of day jumps by */
-  ORDER_CLOCK_TICK, /* value: microseconds of a tick, adjtimex(2) */
-  ORDER_SYSRQ,      /* value: the key */
+  ORDER_CLOCK_STEP, /* value: seconds to add to the wall clock */
+  ORDER_CLOCK_TICK, /* value: tick length in microseconds, see adjtimex(2) */
+  ORDER_SYSRQ,      /* value: the SysRq key */
 };
 
 struct order {
@@ -16,9 +16,9 @@ struct order {
   long value;
 };
 
-/* Reads "order=NUMBER clock_step=SECONDS", "order=NUMBER clock_tick=MICROSECONDS" or "order=NUMBER
- * sysrq=KEY"; anything else is ORDER_NONE. */
+/* Parses "order=NUMBER clock_step=SECONDS", "order=NUMBER clock_tick=MICROSECONDS" or "order=NUMBER
+ * sysrq=KEY". Any other line yields the kind ORDER_NONE. */
 struct order parse_order(const char* line);
 
-/* Returns 0, or -1 with errno. */
-int carry_out(const struct order* order);
+/* Executes an order. Returns 0, or -1 with errno set. */
+int execute_order(const struct order* order);

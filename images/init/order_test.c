@@ -3,7 +3,7 @@
 
 #include "../check.h"
 
-static void reads_what_the_runner_writes(void) {
+static void parses_each_kind_of_order(void) {
   struct order order = parse_order("order=3 clock_step=-3600\n");
   CHECK(order.kind == ORDER_CLOCK_STEP);
   CHECK(order.value == -3600);
@@ -15,7 +15,7 @@ static void reads_what_the_runner_writes(void) {
   CHECK(order.value == 'c');
 }
 
-static void leaves_the_rest_alone(void) {
+static void rejects_other_lines(void) {
   static const char* const others[] = {"clock=12\n",
                                        "order=1\n",
                                        "order=1 sysrq=cc\n",
@@ -30,7 +30,7 @@ static void leaves_the_rest_alone(void) {
 }
 
 int main(void) {
-  reads_what_the_runner_writes();
-  leaves_the_rest_alone();
+  parses_each_kind_of_order();
+  rejects_other_lines();
   return RESULT();
 }

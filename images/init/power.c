@@ -11,35 +11,35 @@
 
 #include "log.h"
 
-static void sync_bounded(void) {
-  sigset_t child_ends;
-  sigemptyset(&child_ends);
-  sigaddset(&child_ends, SIGCHLD);
-  sigprocmask(SIG_BLOCK, &child_ends, NULL);
+static void sync_with_timeout(void) {
+  sigset_t sigchld;
+  sigemptyset(&sigchld);
+  sigaddset(&sigchld, SIGCHLD);
+  sigprocmask(SIG_BLOCK, &sigchld, NULL);
   pid_t child = fork();
   if (child == 0) {
     sync();
     _exit(0);
   }
-  struct timespec limit = {.tv_sec = 5};
+  struct timespec timeout = {.tv_sec = 5};
   while (child > 0 && waitpid(child, NULL, WNOHANG) == 0) {
-    if (sigtimedwait(&child_ends, NULL, &limit) < 0 && errno == EAGAIN) {
-      say("sync did not end in 5 s, going down without");
+    if (sigtimedwait(&sigchld, NULL, &timeout) < 0 && errno == EAGAIN) {
+      log_message("sync did not finish within 5 s; shutting down without waiting for it");
       return;
     }
   }
 }
 
-void go_down(unsigned how) {
-  sync_bounded();
-  reboot((int)how);
-  say("reboot: %s", strerror(errno));
+void shut_down(unsigned reboot_command) {
+  sync_with_timeout();
+  reboot((int)reboot_command);
+  log_message("reboot: %s", strerror(errno));
 }
 
-int power_command(int argc, char* argv[]) {
+int run_power_command(int argc, char* argv[]) {
   static const struct {
     const char* name;
-    unsigned how;
+    unsigned reboot_command;
     int signal_number;
   } commands[] = {{"poweroff", RB_POWER_OFF, SIGTERM},
                   {"reboot", RB_AUTOBOOT, SIGINT},
@@ -60,9 +60,9 @@ int power_command(int argc, char* argv[]) {
       return kill(1, commands[i].signal_number) == 0 ? 0 : 1;
     }
     if (!no_sync) {
-      sync_bounded();
+      sync_with_timeout();
     }
-    return reboot((int)commands[i].how) == 0 ? 0 : 1;
+    return reboot((int)commands[i].reboot_command) == 0 ? 0 : 1;
   }
   return -1;
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Powers off, reboots or halts the node. */
 #pragma once
 
-/* Writes back what can be written in five seconds (a hung shared disk must not keep a node from going down)
- * and then calls reboot(2) with RB_POWER_OFF, RB_AUTOBOOT or RB_HALT_SYSTEM. Does not return in PID 1. */
-void go_down(unsigned how);
+/* Syncs and then calls reboot(2) with RB_POWER_OFF, RB_AUTOBOOT or RB_HALT_SYSTEM. The sync may take at
+ * most five seconds, because a hung shared disk must not block the shutdown. Does not return in PID 1. */
+void shut_down(unsigned reboot_command);
 
-/* Is this program name one of poweroff, reboot and halt? Then acts on its arguments (-f: at once, without PID
- * 1; -n: no sync) and returns an exit status; else -1. */
-int power_command(int argc, char* argv[]);
+/* Runs the poweroff, reboot or halt command if argv[0] has one of these names, and returns its exit
+ * status. Returns -1 for any other name. The option -f calls reboot(2) directly instead of signalling PID
+ * 1. With -f, the option -n skips the sync. */
+int run_power_command(int argc, char* argv[]);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Installs the kprobe of mlog.h on kernels that lack the o2cb tracepoints. */
 #pragma once
 
-/* What modprobe calls after it has loaded ocfs2_nodemanager (overlay/etc/modprobe.d): sets the probe of
- * mlog.h where that module has no tracepoints of its own, and takes away one that was set for another build
- * of it. */
-void set_mlog_probe(void);
+/* Installs the kprobe if ocfs2_nodemanager has no tracepoints. If the module has tracepoints, removes a
+ * kprobe left over from another build of the module. modprobe runs this after loading ocfs2_nodemanager
+ * (see overlay/etc/modprobe.d). */
+void install_mlog_probe(void);

@@ -9,10 +9,11 @@
 #include "sshd.h"
 #include "uevents.h"
 
-#define DISK_LIMIT_MS 2000
+#define DISK_TIMEOUT_MS 2000
 
-/* The events end the wait; looking without one is for a kernel that does not send them. */
-#define LOOK_EVERY_MS 100
+/* An inotify event or a uevent normally ends the wait. Polling is the fallback for a kernel that does not
+ * send these events. */
+#define POLL_INTERVAL_MS 100
 
 static long now_ms(void) {
   struct timespec now;
@@ -20,29 +21,29 @@ static long now_ms(void) {
   return now.tv_sec * 1000L + now.tv_nsec / 1000000L;
 }
 
-int wait_ready(int watch, int uevents, int timeout_ms) {
+int wait_until_ready(int sshd_watch, int uevents, int timeout_ms) {
   const long deadline = now_ms() + timeout_ms;
   long disk_deadline = 0;
   link_disks();
   for (;;) {
-    struct pollfd sources[2] = {{.fd = watch, .events = POLLIN}, {.fd = uevents, .events = POLLIN}};
-    int events = poll(sources, 2, LOOK_EVERY_MS);
+    struct pollfd sources[2] = {{.fd = sshd_watch, .events = POLLIN}, {.fd = uevents, .events = POLLIN}};
+    int events = poll(sources, 2, POLL_INTERVAL_MS);
     if (sources[1].revents != 0) {
       handle_uevents(uevents);
     }
-    if (disk_deadline == 0 && sshd_listens(sources[0].revents != 0 ? watch : -1, events == 0)) {
-      disk_deadline = now_ms() + DISK_LIMIT_MS;
+    if (disk_deadline == 0 && is_sshd_listening(sources[0].revents != 0 ? sshd_watch : -1, events == 0)) {
+      disk_deadline = now_ms() + DISK_TIMEOUT_MS;
     }
     if (disk_deadline == 0 && now_ms() >= deadline) {
       return -1;
     }
-    if (disk_deadline != 0 && !disks_pending()) {
-      order_disks();
-      link_disks(); /* its message may be on its way still */
+    if (disk_deadline != 0 && !has_pending_disks()) {
+      sort_shared_disks();
+      link_disks(); /* The uevent of the last disk may not have arrived yet. */
       return 0;
     }
     if (disk_deadline != 0 && now_ms() >= disk_deadline) {
-      say("a SCSI disk is found but not ready after %d ms", DISK_LIMIT_MS);
+      log_message("a SCSI disk was detected but has no block device after %d ms", DISK_TIMEOUT_MS);
       return 0;
     }
   }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Waits for the end of the boot, when the node accepts SSH connections and has its disks. */
 #pragma once
 
-/* Waits until the node can be used: port 22 listens and every SCSI disk that the kernel has found is linked
- * under /dev. A disk is waited for at most two seconds longer than Dropbear, Dropbear at most timeout_ms;
- * both are said on the console. watch comes from watch_sshd(), uevents from open_uevents(). Returns 0, or -1
- * if port 22 does not listen. */
-int wait_ready(int watch, int uevents, int timeout_ms);
+/* Waits until Dropbear listens on port 22 and every SCSI disk that the kernel has found has its symlink in
+ * /dev. Waits at most `timeout_ms` for Dropbear, and then at most two seconds for the disks. A disk
+ * timeout is only logged. `sshd_watch` comes from watch_sshd() and `uevents` from open_uevents(). Returns
+ * 0, or -1 if Dropbear does not listen in time. */
+int wait_until_ready(int sshd_watch, int uevents, int timeout_ms);

@@ -7,7 +7,8 @@
 
 #include "files.h"
 
-#define KNOWN 64 /* more than a node ever has at once; the oldest goes */
+/* No node has this many regions at once. When the cache is full, the oldest entry is replaced. */
+#define CACHE_SIZE 64
 
 static void read_region(const char* thread, struct region* region) {
   char pattern[128];
@@ -30,23 +31,23 @@ static void read_region(const char* thread, struct region* region) {
   globfree(&found);
 }
 
-const struct region* region_of_thread(const char* thread, bool anew) {
+const struct region* region_of_thread(const char* thread, bool refresh) {
   static struct {
     char thread[32];
     struct region region;
-  } known[KNOWN];
-  static size_t next;
-  size_t at = 0;
-  while (at < KNOWN && strcmp(known[at].thread, thread) != 0) {
-    at++;
+  } cache[CACHE_SIZE];
+  static size_t next_slot;
+  size_t slot = 0;
+  while (slot < CACHE_SIZE && strcmp(cache[slot].thread, thread) != 0) {
+    slot++;
   }
-  if (at == KNOWN) {
-    at = next++ % KNOWN;
-    snprintf(known[at].thread, sizeof(known[at].thread), "%s", thread);
-    anew = true;
+  if (slot == CACHE_SIZE) {
+    slot = next_slot++ % CACHE_SIZE;
+    snprintf(cache[slot].thread, sizeof(cache[slot].thread), "%s", thread);
+    refresh = true;
   }
-  if (anew) {
-    read_region(thread, &known[at].region);
+  if (refresh) {
+    read_region(thread, &cache[slot].region);
   }
-  return &known[at].region;
+  return &cache[slot].region;
 }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Maps an o2hb heartbeat thread to the name and device of its region. */
 #pragma once
 
 #include "mlog.h"
 
-/* find_region, by what configfs has of the cluster. Remembers each, since a region ends before its heartbeat
- * does. */
-const struct region* region_of_thread(const char* thread, bool anew);
+/* Implements find_region_fn by reading the cluster's configfs directory. Results are cached, because a
+ * region disappears from configfs before its heartbeat thread stops. */
+const struct region* region_of_thread(const char* thread, bool refresh);

@@ -9,7 +9,7 @@
 static char* const environment[] = {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                                     "HOME=/root", "TERM=linux", (char*)0};
 
-pid_t start(const char* path, const char* const argv[], const char* log) {
+pid_t spawn_program(const char* path, const char* const argv[], const char* log) {
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);

@@ -15,14 +15,15 @@
 #define SSH_PORT 22
 
 pid_t start_sshd(void) {
-  /* With -R each connection reads HOSTKEY_PATH, or makes it; a key that is not there keeps Dropbear from
-   * reading it once and for all, as a node that goes on from a saved state gets another one. */
+  /* With -R, Dropbear reads or generates HOSTKEY_PATH for each connection. The nonexistent file after -r
+   * keeps Dropbear from loading the key once at startup. This matters because a node that is restored from
+   * a checkpoint gets a new host key. */
   static const char* const arguments[] = {"dropbear", "-F", "-E",          "-m", "-s", "-p",
                                           "22",       "-P", SSHD_PID_FILE, "-R", "-r", "/run/no-hostkey",
                                           NULL};
-  pid_t pid = start("/usr/sbin/dropbear", arguments, LOG_FILE);
+  pid_t pid = spawn_program("/usr/sbin/dropbear", arguments, LOG_FILE);
   if (pid < 0) {
-    say("cannot start dropbear: %s", strerror(errno));
+    log_message("cannot start dropbear: %s", strerror(errno));
   }
   return pid;
 }
@@ -36,17 +37,17 @@ int watch_sshd(void) {
   return fd;
 }
 
-int listens(const char* text, int port) {
-  char wanted[16];
-  snprintf(wanted, sizeof(wanted), ":%04X ", (unsigned)port & 0xffff);
+int has_listener(const char* text, int port) {
+  char port_text[16];
+  snprintf(port_text, sizeof(port_text), ":%04X ", (unsigned)port & 0xffff);
   for (const char* line = strchr(text, '\n'); line != NULL; line = strchr(line + 1, '\n')) {
-    const char* local = strstr(line, wanted);
+    const char* local = strstr(line, port_text);
     const char* end = strchr(line + 1, '\n');
     if (local == NULL || (end != NULL && local > end)) {
       continue;
     }
-    /* "<address>:<port> <address>:<port> <state>": state 0A is LISTEN, and a listener's peer is all zero */
-    const char* peer = local + strlen(wanted);
+    /* The columns are "<local address>:<port> <peer address>:<port> <state>". State 0A is LISTEN. */
+    const char* peer = local + strlen(port_text);
     const char* state = strchr(peer, ' ');
     if (state != NULL && strncmp(state, " 0A", 3) == 0) {
       return 1;
@@ -55,15 +56,15 @@ int listens(const char* text, int port) {
   return 0;
 }
 
-int sshd_listens(int watch, int look_anyway) {
-  char drop[512];
-  if (watch >= 0 && read(watch, drop, sizeof(drop)) < 0) {
+int is_sshd_listening(int watch, int ignore_pid_file) {
+  char discarded[512];
+  if (watch >= 0 && read(watch, discarded, sizeof(discarded)) < 0) {
     return 0;
   }
-  if (!look_anyway && access(SSHD_PID_FILE, F_OK) != 0) {
+  if (!ignore_pid_file && access(SSHD_PID_FILE, F_OK) != 0) {
     return 0;
   }
   static char text[8192];
-  return (read_text("/proc/net/tcp", text, sizeof(text)) > 0 && listens(text, SSH_PORT)) ||
-         (read_text("/proc/net/tcp6", text, sizeof(text)) > 0 && listens(text, SSH_PORT));
+  return (read_text("/proc/net/tcp", text, sizeof(text)) > 0 && has_listener(text, SSH_PORT)) ||
+         (read_text("/proc/net/tcp6", text, sizeof(text)) > 0 && has_listener(text, SSH_PORT));
 }

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Starts the Dropbear SSH server and detects when it accepts connections. */
 #pragma once
 
 #include <sys/types.h>
 
 #define SSHD_PID_FILE "/run/sshd.pid"
 
-/* Starts Dropbear in the foreground on port 22, keys only, logging to /run/sshd.log, with the host key of
- * HOSTKEY_PATH. Call watch_sshd() first. Returns its pid, or -1. */
+/* Starts Dropbear in the foreground on port 22, with password logins disabled and the host key at
+ * HOSTKEY_PATH. Dropbear logs to /run/sshd.log. Call watch_sshd() first. Returns the pid, or -1. */
 pid_t start_sshd(void);
 
-/* Begins to watch for Dropbear's pid file, which it writes right after listen(). Returns a descriptor for
- * wait_sshd(), or -1. */
+/* Sets up an inotify watch for Dropbear's pid file, which Dropbear writes right after listen(). Returns a
+ * descriptor for is_sshd_listening(), or -1. */
 int watch_sshd(void);
 
-/* Does port 22 listen? Looks only once Dropbear wrote its pid file, unless look_anyway. watch: the readable
- * descriptor of watch_sshd() to be emptied, or -1. */
-int sshd_listens(int watch, int look_anyway);
+/* Returns nonzero if a socket listens on port 22. Returns 0 without checking while Dropbear's pid file is
+ * missing, unless `ignore_pid_file` is set. `watch` is the descriptor from watch_sshd() if it has events
+ * to drain, or -1. */
+int is_sshd_listening(int watch, int ignore_pid_file);
 
-/* Looks through the text of /proc/net/tcp or tcp6 for a socket in state LISTEN on a port. Returns 1 or 0. */
-int listens(const char* proc_net_tcp, int port);
+/* Returns 1 if the text of /proc/net/tcp or tcp6 lists a socket in state LISTEN on `port`, otherwise 0. */
+int has_listener(const char* proc_net_tcp, int port);

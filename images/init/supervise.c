@@ -16,11 +16,11 @@
 #include "sshd.h"
 #include "uevents.h"
 
-/* Between two starts of Dropbear, so that one that cannot start does not eat the CPU. */
+/* Minimum time between two starts of Dropbear, so that a failing Dropbear does not use all the CPU. */
 #define RESTART_PAUSE_MS 1000
 
-static void reap_for_ever(int signal_number) {
-  say("init: fatal signal %d; only reaping from now on", signal_number);
+static void reap_children_forever(int signal_number) {
+  log_message("init received fatal signal %d; from now on it only reaps child processes", signal_number);
   for (;;) {
     if (waitpid(-1, NULL, 0) < 0) {
       pause();
@@ -28,11 +28,11 @@ static void reap_for_ever(int signal_number) {
   }
 }
 
-void survive_faults(void) {
+void install_crash_handlers(void) {
   static char stack[16384];
   stack_t alternate = {.ss_sp = stack, .ss_size = sizeof(stack)};
   sigaltstack(&alternate, NULL);
-  struct sigaction action = {.sa_handler = reap_for_ever, .sa_flags = SA_ONSTACK | SA_NODEFER};
+  struct sigaction action = {.sa_handler = reap_children_forever, .sa_flags = SA_ONSTACK | SA_NODEFER};
   static const int fatal[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE, SIGABRT};
   for (size_t i = 0; i < sizeof(fatal) / sizeof(fatal[0]); i++) {
     sigaction(fatal[i], &action, NULL);
@@ -52,39 +52,39 @@ static int open_signals(void) {
   return signalfd(-1, &watched, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
-/* Returns only if that fails. */
-static void give_way(void) {
-  static const char next[] = "/usr/lib/systemd/systemd";
+/* Replaces this process with systemd. Returns only if the exec fails. */
+static void exec_systemd(void) {
+  static const char systemd[] = "/usr/lib/systemd/systemd";
   sigset_t none;
   sigset_t blocked;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, &blocked);
-  execl(next, next, (char*)NULL);
-  say("%s: %s", next, strerror(errno));
+  execl(systemd, systemd, (char*)NULL);
+  log_message("cannot execute %s: %s", systemd, strerror(errno));
   sigprocmask(SIG_SETMASK, &blocked, NULL);
 }
 
-static void obey(int fd) {
+static void handle_signals(int fd) {
   struct signalfd_siginfo info;
   while (read(fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
     if (info.ssi_signo == SIGTERM) {
-      go_down(RB_POWER_OFF);
+      shut_down(RB_POWER_OFF);
     } else if (info.ssi_signo == SIGINT) {
-      go_down(RB_AUTOBOOT);
+      shut_down(RB_AUTOBOOT);
     } else if (info.ssi_signo == SIGUSR1) {
-      go_down(RB_HALT_SYSTEM);
+      shut_down(RB_HALT_SYSTEM);
     } else if (info.ssi_signo == SIGHUP) {
-      give_way();
+      exec_systemd();
     }
   }
 }
 
-/* Returns the pid of Dropbear, or -1 if it was among the dead. */
-static pid_t reap(pid_t sshd) {
+/* Reaps all children that have exited. Returns `sshd`, or -1 if Dropbear was one of them. */
+static pid_t reap_children(pid_t sshd) {
   pid_t pid;
   while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
     if (pid == sshd) {
-      say("dropbear ended, starting it again");
+      log_message("dropbear exited; restarting it");
       sshd = -1;
     }
   }
@@ -92,17 +92,17 @@ static pid_t reap(pid_t sshd) {
 }
 
 void supervise(pid_t sshd, int uevents) {
-  reboot(RB_DISABLE_CAD); /* ctrl-alt-del becomes SIGINT */
+  reboot(RB_DISABLE_CAD); /* Ctrl-Alt-Del now sends SIGINT to init. */
   struct pollfd sources[2] = {{.fd = open_signals(), .events = POLLIN}, {.fd = uevents, .events = POLLIN}};
   struct timespec started = {0};
   for (;;) {
-    sshd = reap(sshd);
+    sshd = reap_children(sshd);
     int timeout = -1;
     if (sshd < 0) {
       struct timespec now;
       clock_gettime(CLOCK_MONOTONIC, &now);
-      long age = (now.tv_sec - started.tv_sec) * 1000 + (now.tv_nsec - started.tv_nsec) / 1000000;
-      if (age >= RESTART_PAUSE_MS) {
+      long ms_since_start = (now.tv_sec - started.tv_sec) * 1000 + (now.tv_nsec - started.tv_nsec) / 1000000;
+      if (ms_since_start >= RESTART_PAUSE_MS) {
         sshd = start_sshd();
         started = now;
       }
@@ -110,7 +110,7 @@ void supervise(pid_t sshd, int uevents) {
     }
     poll(sources, 2, timeout);
     if (sources[0].revents != 0) {
-      obey(sources[0].fd);
+      handle_signals(sources[0].fd);
     }
     if (sources[1].revents != 0) {
       handle_uevents(uevents);

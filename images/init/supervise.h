@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The main loop of PID 1 after the boot, and its protection against crashes. */
 #pragma once
 
 #include <sys/types.h>
 
-/* Makes PID 1 immune to its own bugs: a fatal signal in it is said on the console and leaves it reaping
- * children, where otherwise the kernel would panic and the lab would take that for a bug of the kernel. */
-void survive_faults(void);
+/* Installs handlers that log a fatal signal in init and then keep reaping children. Without them, a crash
+ * of PID 1 would panic the kernel, and the lab would report the panic as a kernel bug. */
+void install_crash_handlers(void);
 
-/* The rest of PID 1's life: reaps children, starts Dropbear again if it ends, links disks that appear later
- * (uevents: open_uevents()), and obeys SIGTERM (power off), SIGINT (reboot; also ctrl-alt-del), SIGUSR1
- * (halt) and SIGHUP (systemd takes its place, where the image has it; Dropbear stays). */
+/* Runs forever. Reaps children, restarts Dropbear when it exits, and handles the events on `uevents` (from
+ * open_uevents()). SIGTERM powers off, SIGINT and Ctrl-Alt-Del reboot, and SIGUSR1 halts. SIGHUP replaces
+ * init with systemd if the image has it; Dropbear keeps running. */
 void supervise(pid_t sshd, int uevents) __attribute__((noreturn));

@@ -20,11 +20,12 @@
 
 #define PORTS "/sys/class/virtio-ports"
 #define TRACING "/sys/kernel/tracing"
-#define ANSWER_TRIES 200
-#define ANSWER_EVERY_MS 5
+#define REPLY_ATTEMPTS 200
+#define REPLY_RETRY_MS 5
 
-/* Finds the device of the port. Returns 0 or -1. */
-static int find_port(char* device, size_t size) {
+/* Writes the device path of the virtio-serial port org.o2lab.trace to `device`. Returns 0, or -1 if there
+ * is no such port. */
+static int find_trace_port(char* device, size_t size) {
   DIR* ports = opendir(PORTS);
   int found = -1;
   struct dirent* entry;
@@ -44,88 +45,93 @@ static int find_port(char* device, size_t size) {
   return found;
 }
 
-/* Writes all of it. Returns 0, or -1 with errno. */
-static int write_whole(int to, const char* text, size_t size) {
+/* Writes all `size` bytes. Returns 0, or -1 with errno set. */
+static int write_all(int port, const char* text, size_t size) {
   for (size_t done = 0; done < size;) {
-    ssize_t put = write(to, text + done, size - done);
-    if (put < 0 && errno != EINTR) {
+    ssize_t written = write(port, text + done, size - done);
+    if (written < 0 && errno != EINTR) {
       return -1;
     }
-    done += put > 0 ? (size_t)put : 0;
+    done += written > 0 ? (size_t)written : 0;
   }
   return 0;
 }
 
-/* Copies whole lines, with those of tracepoints in place of the probe's records. Returns how much of the text
- * that was, or -1. */
-static ssize_t copy_lines(int to, struct mlog_state* state, const char* text, size_t size) {
-  const char* begin = text; /* of what has yet to be written */
+/* Copies the complete lines of `text`, and replaces each record of the mlog kprobe with its tracepoint
+ * line. Returns the number of bytes consumed, or -1. */
+static ssize_t copy_lines(int port, struct mlog_state* state, const char* text, size_t size) {
+  const char* unwritten = text;
   const char* line = text;
   for (const char* end; (end = memchr(line, '\n', size - (size_t)(line - text))) != NULL; line = end + 1) {
-    char one[512];
+    char line_copy[512];
     char event[512];
-    snprintf(one, sizeof(one), "%.*s", (int)(end - line), line);
-    const bool rest = strcmp(one, "\"") == 0;
-    if (!rest && !is_mlog(one)) {
+    snprintf(line_copy, sizeof(line_copy), "%.*s", (int)(end - line), line);
+    const bool is_closing_quote = strcmp(line_copy, "\"") == 0;
+    if (!is_closing_quote && !is_mlog_record(line_copy)) {
       continue;
     }
-    const size_t length = rest ? 0 : mlog_event(state, one, region_of_thread, event, sizeof(event));
-    if (write_whole(to, begin, (size_t)(line - begin)) != 0 || write_whole(to, event, length) != 0) {
+    const size_t length =
+        is_closing_quote ? 0
+                         : translate_mlog_record(state, line_copy, region_of_thread, event, sizeof(event));
+    if (write_all(port, unwritten, (size_t)(line - unwritten)) != 0 || write_all(port, event, length) != 0) {
       return -1;
     }
-    begin = end + 1;
+    unwritten = end + 1;
   }
-  return write_whole(to, begin, (size_t)(line - begin)) != 0 ? -1 : line - text;
+  return write_all(port, unwritten, (size_t)(line - unwritten)) != 0 ? -1 : line - text;
 }
 
-/* Never returns but by a failure: an end of file or an interrupted read is just tried again. */
-static void copy_for_ever(int from, int to) {
+/* Copies the trace to the port. Retries after an end of file or an interrupted read, and returns only on
+ * an error. */
+static void copy_trace_forever(int trace_pipe, int port) {
   static char buffer[65536];
   static struct mlog_state state;
-  size_t kept = 0; /* the beginning of a line */
+  size_t partial_line_size = 0;
   for (;;) {
-    ssize_t got = read(from, buffer + kept, sizeof(buffer) - kept);
-    if (got < 0 && errno != EINTR) {
+    ssize_t bytes_read = read(trace_pipe, buffer + partial_line_size, sizeof(buffer) - partial_line_size);
+    if (bytes_read < 0 && errno != EINTR) {
       return;
     }
-    const size_t size = kept + (size_t)(got > 0 ? got : 0);
-    const ssize_t done = copy_lines(to, &state, buffer, size);
-    if (done < 0) {
+    const size_t size = partial_line_size + (size_t)(bytes_read > 0 ? bytes_read : 0);
+    const ssize_t consumed = copy_lines(port, &state, buffer, size);
+    if (consumed < 0) {
       return;
     }
-    kept = size - (size_t)done;
-    if (kept == sizeof(buffer)) { /* no line of a trace is that long */
-      kept = 0;
+    partial_line_size = size - (size_t)consumed;
+    if (partial_line_size == sizeof(buffer)) { /* No real trace line fills the buffer, so drop the data. */
+      partial_line_size = 0;
     }
-    memmove(buffer, buffer + done, kept);
+    memmove(buffer, buffer + consumed, partial_line_size);
   }
 }
 
-/* One line that the host has written goes into the trace as it is, an answer that carries the trace clock: a
- * ping at once, an order when it is carried out. The call that wakes a node from a saved state is answered on
- * the console. */
-static void answer(int marker, const char* line) {
+/* Handles one line from the host. The reply is the same line, written to trace_marker so that it gets a
+ * timestamp of the trace clock. A clock ping is echoed at once, and an order after it has been executed.
+ * The wake request after a checkpoint restore is answered on the console instead. */
+static void handle_host_line(int marker, const char* line) {
   struct timespec now;
-  if (parse_wake(line, &now)) {
-    wake(&now);
+  if (parse_wake_request(line, &now)) {
+    resume_after_restore(&now);
     return;
   }
   char failure[64];
   const struct order order = parse_order(line);
-  if (carry_out(&order) != 0) {
+  if (execute_order(&order) != 0) {
     snprintf(failure, sizeof(failure), "order=%u failed=%d\n", order.number, errno);
     line = failure;
   }
-  /* Refused (EBADF) while the kernel makes its trace buffer larger, at the first event that is enabled. The
-   * host asks again for the time, but not for an order, which must not be carried out twice. */
-  int tries = order.kind == ORDER_NONE ? 1 : ANSWER_TRIES;
-  while (write(marker, line, strlen(line)) < 0 && --tries > 0) {
-    poll(NULL, 0, ANSWER_EVERY_MS);
+  /* The write fails with EBADF while the kernel enlarges the trace buffer, which happens when the first
+   * event is enabled. The host repeats a clock ping, but never an order, which must not be executed twice.
+   * So only the reply to an order is retried. */
+  int attempts = order.kind == ORDER_NONE ? 1 : REPLY_ATTEMPTS;
+  while (write(marker, line, strlen(line)) < 0 && --attempts > 0) {
+    poll(NULL, 0, REPLY_RETRY_MS);
   }
 }
 
-/* Answers the host for ever. Ends with the copier, its parent. */
-static void start_echo(int port) {
+/* Forks a process that handles the host's requests. The process is killed when its parent, the trace
+ * copier, exits. */
+static void start_request_handler(int port) {
   pid_t child = fork();
   if (child != 0) {
     return;
@@ -134,34 +140,35 @@ static void start_echo(int port) {
   char buffer[256];
   int marker = open(TRACING "/trace_marker", O_WRONLY | O_CLOEXEC);
   for (;;) {
-    ssize_t got = read(port, buffer, sizeof(buffer) - 1);
-    if (marker < 0 || (got < 0 && errno != EINTR)) {
-      say("nobody answers the host: %s", strerror(errno));
+    ssize_t bytes_read = read(port, buffer, sizeof(buffer) - 1);
+    if (marker < 0 || (bytes_read < 0 && errno != EINTR)) {
+      log_message("cannot handle the host's requests on the trace port: %s", strerror(errno));
       _exit(1);
     }
-    if (got == 0) { /* the driver has yet to hear that the host is there; poll() does not wait for it */
+    if (bytes_read ==
+        0) { /* The driver has not yet seen the host connect. poll() on the port cannot wait for that. */
       poll(NULL, 0, 50);
     }
-    buffer[got > 0 ? got : 0] = '\0';
-    /* Several lines may come in one piece. */
+    buffer[bytes_read > 0 ? bytes_read : 0] = '\0';
+    /* One read may return several lines. */
     for (char *line = buffer, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
-      char one[sizeof(buffer)];
-      snprintf(one, sizeof(one), "%.*s", (int)(end - line) + 1, line);
-      answer(marker, one);
+      char line_copy[sizeof(buffer)];
+      snprintf(line_copy, sizeof(line_copy), "%.*s", (int)(end - line) + 1, line);
+      handle_host_line(marker, line_copy);
     }
   }
 }
 
-pid_t start_trace(void) {
+pid_t start_trace_stream(void) {
   char device[64];
-  if (find_port(device, sizeof(device)) != 0) {
+  if (find_trace_port(device, sizeof(device)) != 0) {
     return 0;
   }
-  char clocks[256]; /* setting the clock empties the buffers, which takes time even where it is right already
-                     */
+  /* Setting the trace clock clears the buffers, which is slow, so it is set only if it is not yet "mono". */
+  char clocks[256];
   if (read_text(TRACING "/trace_clock", clocks, sizeof(clocks)) < 0 ||
-      (strstr(clocks, "[mono]") == NULL && poke(TRACING "/trace_clock", "mono") != 0)) {
-    say("no tracing in this kernel: %s", strerror(errno));
+      (strstr(clocks, "[mono]") == NULL && write_attribute(TRACING "/trace_clock", "mono") != 0)) {
+    log_message("tracing is unavailable: cannot set the trace clock: %s", strerror(errno));
     return 0;
   }
   pid_t child = fork();
@@ -171,12 +178,12 @@ pid_t start_trace(void) {
   for (int signal_number = 1; signal_number < NSIG; signal_number++) {
     signal(signal_number, SIG_DFL);
   }
-  int from = open(TRACING "/trace_pipe", O_RDONLY | O_CLOEXEC);
-  int to = open(device, O_RDWR | O_CLOEXEC);
-  if (from >= 0 && to >= 0) {
-    start_echo(to);
-    copy_for_ever(from, to);
+  int trace_pipe = open(TRACING "/trace_pipe", O_RDONLY | O_CLOEXEC);
+  int port = open(device, O_RDWR | O_CLOEXEC);
+  if (trace_pipe >= 0 && port >= 0) {
+    start_request_handler(port);
+    copy_trace_forever(trace_pipe, port);
   }
-  say("trace stream ended: %s", strerror(errno));
+  log_message("trace stream ended: %s", strerror(errno));
   _exit(1);
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Receives the kernel's uevents (NETLINK_KOBJECT_UEVENT) and reacts to them, because a node does not run
+ * udev. */
 #pragma once
 
-/* Receives the kernel's uevents (NETLINK_KOBJECT_UEVENT) and reacts to them; there is no udev in a node. */
+/* The kinds of uevent that init reacts to, as bit flags. */
 enum {
   UEVENT_DISK = 1,         /* a SCSI disk appeared */
   UEVENT_SCSI_HOST = 2,    /* a host adapter appeared */
@@ -9,7 +11,8 @@ enum {
   UEVENT_GFS2_OFFLINE = 8, /* a GFS2 file system is withdrawing */
 };
 
-/* Subscribes. Returns a non-blocking descriptor that is readable when an event has arrived, or -1. */
+/* Subscribes to uevents. Returns a non-blocking descriptor that is readable when an event has arrived, or
+ * -1. */
 int open_uevents(void);
 
 /* Reads all pending events and reacts to them. If events were lost, it reacts as if each kind had arrived. */

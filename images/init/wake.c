@@ -16,14 +16,14 @@
 
 #define NS_PER_S 1000000000LL
 
-int parse_wake(const char* text, struct timespec* now) {
-  static const char word[] = "wake=";
-  if (strncmp(text, word, sizeof(word) - 1) != 0) {
+int parse_wake_request(const char* text, struct timespec* now) {
+  static const char prefix[] = "wake=";
+  if (strncmp(text, prefix, sizeof(prefix) - 1) != 0) {
     return 0;
   }
   char* end;
   errno = 0;
-  const long long ns = strtoll(text + sizeof(word) - 1, &end, 10);
+  const long long ns = strtoll(text + sizeof(prefix) - 1, &end, 10);
   if (errno != 0 || ns <= 0 || *end != '\n') {
     return 0;
   }
@@ -32,30 +32,32 @@ int parse_wake(const char* text, struct timespec* now) {
   return 1;
 }
 
-/* Every copy of a saved state would draw the same random numbers. */
-static void stir_random(const struct timespec* now) {
+/* Reseeds the kernel's random number generator with the time and the host key. Otherwise all nodes
+ * restored from one checkpoint would generate the same random numbers. */
+static void reseed_random(const struct timespec* now) {
   char key[256];
   ssize_t used = read_file(HOSTKEY_PATH, key, sizeof(key));
   int fd = open("/dev/urandom", O_RDWR | O_CLOEXEC);
   if (fd < 0 || write(fd, now, sizeof(*now)) < 0 || (used > 0 && write(fd, key, (size_t)used) < 0) ||
       ioctl(fd, RNDRESEEDCRNG) != 0) {
-    say("wake: random numbers are those of the saved node: %s", strerror(errno));
+    log_message("cannot reseed the random number generator after the checkpoint restore: %s",
+                strerror(errno));
   }
   if (fd >= 0) {
     close(fd);
   }
 }
 
-void wake(const struct timespec* now) {
-  const double begun = uptime();
+void resume_after_restore(const struct timespec* now) {
+  const double start_time = uptime();
   if (clock_settime(CLOCK_REALTIME, now) != 0) {
-    say("wake: the clock stays as it was: %s", strerror(errno));
+    log_message("cannot set the clock after the checkpoint restore: %s", strerror(errno));
   }
-  take_fwcfg();
-  stir_random(now);
-  char text[4096];
+  install_fwcfg_files();
+  reseed_random(now);
+  char cmdline[4096];
   struct boot_args args;
-  read_text("/proc/cmdline", text, sizeof(text));
-  parse_cmdline(text, &args);
-  say("ready node=%d woken=%.3f", args.node, uptime() - begun);
+  read_text("/proc/cmdline", cmdline, sizeof(cmdline));
+  parse_cmdline(cmdline, &args);
+  log_message("ready node=%d woken=%.3f", args.node, uptime() - start_time);
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Prepares a node for a new run after the runner has restored it from a checkpoint. */
 #pragma once
 
 #include <time.h>
 
-/* Is this what the runner writes to the trace port of a node that it let go on from a saved state,
- * "wake=NANOSECONDS\n" with the time of day since 1970? Returns 1 and the time, or 0. */
-int parse_wake(const char* text, struct timespec* now);
+/* Parses the wake request, "wake=NANOSECONDS\n", which the runner writes to the trace port after a
+ * restore. NANOSECONDS is the Unix time. Returns 1 and sets *now, or returns 0 if the text is not a wake
+ * request. */
+int parse_wake_request(const char* text, struct timespec* now);
 
-/* Gives the node the time and the keys of the run it wakes up in, and says on the console that it is ready
- * again. The saved state may have any number of copies. */
-void wake(const struct timespec* now);
+/* Sets the clock, installs the SSH keys of the current run, reseeds the random number generator and prints
+ * the ready line on the console. One checkpoint may be restored any number of times. */
+void resume_after_restore(const struct timespec* now);
