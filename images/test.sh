@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests what the image's own programs decide, on this host, with address and undefined-behaviour checks, in seconds. That a node
-# boots with them is the lab's own test. Prints what failed and "N passed, N failed"; exit 1 if anything failed.
+# Tests the image's own programs on the host, with AddressSanitizer and UndefinedBehaviorSanitizer. Boots no node; `make lab-test`
+# does that. Prints each failure and "N passed, N failed". Exits with 1 if a test failed.
 set -euo pipefail
 
 unset CDPATH
@@ -18,7 +18,8 @@ build() { # OUTPUT SOURCE...
     -Werror -o "$output" "$@"
 }
 
-unit_tests() { # DIRECTORY: every *_test.c there against the directory's sources; each program counts as one test
+# Builds each *_test.c in DIRECTORY with the directory's sources and runs it. Each program counts as one test.
+unit_tests() { # DIRECTORY
   local dir=$1 test sources name
   mapfile -t sources < <(find "$dir" -name '*.c' ! -name '*_test.c' ! -name main.c)
   for test in "$dir"/*_test.c; do
@@ -54,7 +55,7 @@ expect 2 'from 1 to 255' "$o2work" append "$work/f" --node 0
 expect 3 'No such file' "$o2work" check "$work/none"
 expect 0 '^now [0-9]+$' "$o2work" now
 
-# two nodes append to one file in turns; then one record is torn, then one is lost
+# append and check: two nodes append to one file, and check detects a torn, a truncated and a missing record.
 expect 0 'ack 3 [0-9]+' "$o2work" append "$work/log" --node 1 --records 3
 expect 0 'ack 2 [0-9]+' "$o2work" append "$work/log" --node 2 --records 2 --interval-ms 1
 expect 0 'ack 4 [0-9]+' "$o2work" append "$work/log" --node 1 --records 1 --first 4
@@ -69,7 +70,7 @@ expect 1 'torn=1' "$o2work" check "$work/cut"
 tail -c +129 "$work/log" >"$work/lost"
 expect 1 'node=1 last=4 missing=1' "$o2work" check "$work/lost"
 
-# adjacent sectors: two nodes, then a neighbour's write takes one back in time
+# sectors: two nodes write adjacent sectors, and --check detects a wrong round and a zeroed sector.
 truncate -s 1M "$work/disk"
 sectors=("$o2work" sectors "$work/disk" --buffered --first 8 --stride 2 --count 16 --rounds 3)
 expect 0 'checked=48 lost=0' "${sectors[@]}" --index 0
@@ -81,10 +82,10 @@ expect 1 'lost=1.*first sector=12 wanted round=3 found no whole stamp' "${sector
 expect 2 'must be less than' "${sectors[@]}" --index 2
 expect 0 'lost=0' "$o2work" sectors "$work/disk" --buffered --block 4096 --count 4
 
-# a lock that is held is seen as busy at once, and at the time limit; it is free when the holder's input ends
+# lock: a held lock is reported as busy with --try and with --timeout-ms. The holder releases it at EOF on its input.
 expect 0 'unlocked [0-9]+' "$o2work" lock "$work/lock"
 coproc holder { "$o2work" lock "$work/lock" --hold; }
-# bash forgets the descriptors when the holder ends
+# bash closes the descriptors of a coprocess when it exits, so keep copies.
 exec {from_holder}<&"${holder[0]}" {to_holder}>&"${holder[1]}"
 holder_in=${holder[1]}
 until read -r -t 10 word _ <&"$from_holder" && [ "$word" = locked ]; do :; done
@@ -94,7 +95,8 @@ exec {to_holder}>&- {holder_in}>&-
 expect 0 'unlocked [0-9]+' "$o2work" lock "$work/lock" --timeout-ms 10000
 expect 0 'writes=[1-9][0-9]* longest_ms=[0-9]+ at=[0-9]+' "$o2work" stall "$work/f" --seconds 1 --interval-ms 10
 
-# a workload with a history: files made, told back, and what is torn told as such (O_DIRECT is not for every file system)
+# history: history-state reports the files that history created, and -1 for a torn block. Skipped if the file system does not
+# support O_DIRECT.
 if dd if=/dev/zero of="$work/direct" bs=4096 count=1 oflag=direct status=none 2>/dev/null; then
   expect 0 '^ready [0-9]+' "$o2work" history "$work/history" --node 1 --threads 2
   expect 0 'state region-1-2-7 [0-9]+' "$o2work" history-state "$work/history"
@@ -106,7 +108,7 @@ fi
 expect 3 'No such file' "$o2work" history-state "$work/none"
 expect 2 'from 1 to 16' "$o2work" history "$work/history" --threads 17
 
-# what is in a folder, wherever it stands; what cannot be read is told and does not hide the rest
+# sums: prints the checksums of a directory tree. An unreadable file is reported and does not stop the walk.
 mkdir -p "$work/tree/sub"
 printf '123456789' >"$work/tree/sub/check value"
 ln -s nowhere "$work/tree/link"
@@ -116,7 +118,7 @@ expect 0 "e3069283 9 $work/tree/sub/check value" "$o2work" sums "$work/tree"
 expect 0 "00000000 0 $work/tree/empty" "$o2work" sums "$work/tree"
 expect 0 '^2$' sh -c "'$o2work' sums '$work/tree' | wc -l"
 [ ! -e /sys/bus/cpu/drivers_probe ] || expect 0 'cannot read /sys/bus/cpu/drivers_probe: ' "$o2work" sums /sys/bus/cpu
-# all that a node knows of them, in columns that no name can shift
+# sums --facts: prints the metadata in tab-separated columns, and escapes tabs in file names.
 mkfifo "$work/tree/a$(printf '\t')pipe"
 chmod 600 "$work/tree/empty"
 expect 0 "$work/tree/empty.checksum=00000000.type=file.inode=[0-9]+.mode=0600.owner=[0-9]+:[0-9]+.link count=1.size=0" "$o2work" sums --facts "$work/tree"
@@ -128,7 +130,7 @@ printf x | dd of="$work/tree/large" bs=1 seek=$(((17 << 20) - 1)) conv=notrunc s
 expect 1 "" test "$before" = "$(large)"
 expect 3 'No such file' "$o2work" sums "$work/none"
 
-# names that nodes race for: each is made once, and removed once; a listing that lacks a name
+# race: each name is created once and removed once. listing: a missing name is detected.
 mkdir "$work/race" "$work/list"
 expect 0 11111111 "$o2work" race "$work/race" --node 1 --count 8
 expect 0 00000000 "$o2work" race "$work/race" --node 2 --count 8
@@ -143,7 +145,7 @@ expect 2 'turns needs --node' "$o2work" turns "$work/turns"
 printf 'aaa\0\0\377' >"$work/runs"
 expect 0 '^3\*61.2\*00.1\*ff$' "$o2work" runs "$work/runs"
 
-# single calls tell their errno, whatever it is
+# call: prints the errno and exits with 0, even if the system call fails.
 expect 0 "^ok$" "$o2work" call mkdir "$work/dir"
 expect 0 "^EEXIST$" "$o2work" call mkdir "$work/dir"
 expect 0 "^ok$" "$o2work" call ln "$work/dir" "$work/dir/a link"
@@ -151,17 +153,17 @@ expect 0 "^ENOTEMPTY$" "$o2work" call rmdir "$work/dir"
 expect 0 "^EISDIR$" "$o2work" call write "$work/dir" text
 expect 0 "^ok$" "$o2work" call rm "$work/dir/a link"
 expect 0 "^ENOENT$" "$o2work" call rm "$work/dir/a link"
-# an allocation that is to fail, on a kernel that cannot make one: said, and the call not made
+# On a kernel without fault injection, --fail-nth reports an error and does not make the call.
 if [ ! -e /proc/thread-self/fail-nth ]; then
   expect 3 "fail-nth" "$o2work" call --fail-nth 1 mkdir "$work/never"
   expect 1 "" test -e "$work/never"
 fi
 expect 2 "call: ln" "$o2work" call ln "$work/dir"
 expect 2 "call: frob" "$o2work" call frob "$work/dir"
-expect 2 "go together" "$o2work" walk --volume /dev/shared0
+expect 2 "must be given together" "$o2work" walk --volume /dev/shared0
 expect 2 "from 1 to 16" "$o2work" walk --walkers 17
 
-# the fence agent tells the fencer what it is, and fails where there is no switch to ask
+# fence_o2lab: prints valid metadata, and fails on a machine without the power control port.
 fence=$here/overlay-stack/usr/sbin/fence_o2lab
 expect 0 '<resource-agent name="fence_o2lab"' "$fence" metadata
 schema=/usr/share/cluster/relaxng/metadata.rng
@@ -173,10 +175,10 @@ if ! grep -qs org.o2lab.power /sys/class/virtio-ports/*/name; then
   expect 1 'has no port org.o2lab.power' "$fence" off node1
   expect 1 'has no port org.o2lab.power' "$fence" monitor
 fi
-expect 1 'off: which node' "$fence" off
+expect 1 'off: no node name given' "$fence" off
 expect 1 'no such action: frob' "$fence" frob node1
 
-# the image that the bench compares with
+# The command line of the script that builds the benchmark's comparison image.
 expect 0 'usage: build.sh' "$here/cloud/build.sh" --help
 expect 2 'unknown argument frob' "$here/cloud/build.sh" frob
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work append` appends checksummed records to a file and acknowledges each one after fsync. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -19,12 +20,12 @@ int run_append(int argc, char* argv[]) {
       {"first", &first, 1, INT64_MAX / 2, NULL},
       {"interval-ms", &interval_ms, 0, 3600000, NULL},
   };
-  const char* path = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+  const char* path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (fd < 0) {
     die_errno(path);
   }
-  int64_t next = now_ns();
+  int64_t next_write_ns = now_ns();
   for (int64_t seq = first; records == 0 || seq < first + records; seq++) {
     char record[RECORD_SIZE];
     make_record(record, node, seq, now_ns());
@@ -34,10 +35,10 @@ int run_append(int argc, char* argv[]) {
     if (fsync(fd) != 0) {
       die_errno("fsync");
     }
-    line("ack %" PRId64 " %" PRId64, seq, now_ns());
+    print_line("ack %" PRId64 " %" PRId64, seq, now_ns());
     if (interval_ms > 0) {
-      next += interval_ms * 1000000;
-      pace_until(next);
+      next_write_ns += interval_ms * 1000000;
+      sleep_until(next_write_ns);
     }
   }
   return close(fd) == 0 ? 0 : EXIT_SYSTEM;

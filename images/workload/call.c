@@ -25,45 +25,40 @@ static int write_text(const char* file, const char* text) {
     return errno;
   }
   ssize_t size = (ssize_t)strlen(text);
-  ssize_t put = write(fd, text, (size_t)size);
-  int error = put < 0 ? errno : put != size ? EIO : 0;
+  ssize_t written = write(fd, text, (size_t)size);
+  int error = written < 0 ? errno : written != size ? EIO : 0;
   close(fd);
   return error;
 }
 
-static int ln(const char* target, const char* link) {
+static int call_symlink(const char* target, const char* link) {
   return symlink(target, link) == 0 ? 0 : errno;
 }
-static int rm(const char* link, const char* none) {
-  return (void)none, unlink(link) == 0 ? 0 : errno;
+static int call_unlink(const char* link, const char* unused) {
+  return (void)unused, unlink(link) == 0 ? 0 : errno;
 }
-static int make(const char* dir, const char* none) {
-  return (void)none, mkdir(dir, 0755) == 0 ? 0 : errno;
+static int call_mkdir(const char* dir, const char* unused) {
+  return (void)unused, mkdir(dir, 0755) == 0 ? 0 : errno;
 }
-static int clear(const char* dir, const char* none) {
-  return (void)none, rmdir(dir) == 0 ? 0 : errno;
+static int call_rmdir(const char* dir, const char* unused) {
+  return (void)unused, rmdir(dir) == 0 ? 0 : errno;
 }
-static int attach(const char* device, const char* dir) {
+static int call_mount(const char* device, const char* dir) {
   return mount(device, dir, "ocfs2", 0, "heartbeat=local") == 0 ? 0 : errno;
 }
-static int detach(const char* dir, const char* none) {
-  return (void)none, umount(dir) == 0 ? 0 : errno;
+static int call_umount(const char* dir, const char* unused) {
+  return (void)unused, umount(dir) == 0 ? 0 : errno;
 }
 
 static const struct {
   const char* name;
-  int arguments;
-  int (*make)(const char* first, const char* second);
-} calls[] = {{"ln", 2, ln},
-             {"rm", 1, rm},
-             {"mkdir", 1, make},
-             {"rmdir", 1, clear},
-             {"write", 2, write_text},
-             {"mount", 2, attach},
-             {"umount", 1, detach},
-             {"reflink", 2, reflink_file}};
+  int argument_count;
+  int (*invoke)(const char* first, const char* second);
+} calls[] = {{"ln", 2, call_symlink},    {"rm", 1, call_unlink},      {"mkdir", 1, call_mkdir},
+             {"rmdir", 1, call_rmdir},   {"write", 2, write_text},    {"mount", 2, call_mount},
+             {"umount", 1, call_umount}, {"reflink", 2, reflink_file}};
 
-static int find(const char* name) {
+static int find_call(const char* name) {
   for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
     if (strcmp(calls[i].name, name) == 0) {
       return (int)i;
@@ -72,14 +67,14 @@ static int find(const char* name) {
   return -1;
 }
 
-int call_arguments(const char* name) {
-  int found = find(name);
-  return found < 0 ? 0 : calls[found].arguments;
+int call_argument_count(const char* name) {
+  int found = find_call(name);
+  return found < 0 ? 0 : calls[found].argument_count;
 }
 
 int make_call(const struct call* call) {
-  int found = find(call->name);
-  return found < 0 ? CALL_UNKNOWN : calls[found].make(call->first, call->second);
+  int found = find_call(call->name);
+  return found < 0 ? CALL_UNKNOWN : calls[found].invoke(call->first, call->second);
 }
 
 const char* errno_text(int error) {
@@ -92,16 +87,17 @@ const char* errno_text(int error) {
   return name;
 }
 
-static void mark(int fd, const char* number, const char* what) {
+static void write_trace_marker(int fd, const char* mark, const char* phase) {
   char text[96];
-  int size = snprintf(text, sizeof(text), "o2work: mark=%s %s", number, what);
+  int size = snprintf(text, sizeof(text), "o2work: mark=%s %s", mark, phase);
   if (write(fd, text, (size_t)size) != size) {
     die_errno(TRACE_MARKER);
   }
 }
 
-/* Makes the N-th allocation of this thread from now on fail, N = 0: none (Documentation/fault-injection). */
-static int arm(const char* nth) {
+/* Makes the nth memory allocation of this thread from now on fail. 0 disables the injection. See the
+ * kernel's Documentation/fault-injection. Returns the descriptor for disarm_fail_nth(). */
+static int arm_fail_nth(const char* nth) {
   int fd = open(FAIL_NTH, O_RDWR | O_CLOEXEC);
   if (fd < 0 || write(fd, nth, strlen(nth)) < 0) {
     die_errno(FAIL_NTH);
@@ -109,44 +105,44 @@ static int arm(const char* nth) {
   return fd;
 }
 
-/* Whether the allocation was come to. */
-static bool disarm(int fd) {
-  char left[16] = "";
-  if (pread(fd, left, sizeof(left) - 1, 0) < 0 || pwrite(fd, "0", 1, 0) < 0) {
+/* Disables the injection. Returns true if the failure was injected. */
+static bool disarm_fail_nth(int fd) {
+  char countdown[16] = "";
+  if (pread(fd, countdown, sizeof(countdown) - 1, 0) < 0 || pwrite(fd, "0", 1, 0) < 0) {
     die_errno(FAIL_NTH);
   }
   close(fd);
-  return atoi(left) == 0;
+  return atoi(countdown) == 0;
 }
 
 int run_call(int argc, char* argv[]) {
-  const char* number = NULL;
+  const char* mark = NULL;
   const char* nth = NULL;
   while (argc > 2 && (strcmp(argv[1], "--mark") == 0 || strcmp(argv[1], "--fail-nth") == 0)) {
-    *(argv[1][2] == 'm' ? &number : &nth) = argv[2];
+    *(argv[1][2] == 'm' ? &mark : &nth) = argv[2];
     argc -= 2;
     argv += 2;
   }
-  int arguments = argc > 1 ? call_arguments(argv[1]) : 0;
-  if (arguments == 0 || argc != 2 + arguments) {
-    die_usage("call: %s", argc > 1 ? argv[1] : "which one?");
+  int argument_count = argc > 1 ? call_argument_count(argv[1]) : 0;
+  if (argument_count == 0 || argc != 2 + argument_count) {
+    die_usage("call: %s: unknown call or wrong number of arguments", argc > 1 ? argv[1] : "(none)");
   }
-  const struct call call = {argv[1], argv[2], arguments == 2 ? argv[3] : NULL};
+  const struct call call = {argv[1], argv[2], argument_count == 2 ? argv[3] : NULL};
   int marker = -1;
-  if (number != NULL) {
+  if (mark != NULL) {
     marker = open(TRACE_MARKER, O_WRONLY | O_CLOEXEC);
     if (marker < 0) {
       die_errno(TRACE_MARKER);
     }
-    mark(marker, number, "phase=begin");
+    write_trace_marker(marker, mark, "phase=begin");
   }
-  int failing = nth == NULL ? -1 : arm(nth);
+  int fail_nth_fd = nth == NULL ? -1 : arm_fail_nth(nth);
   int error = make_call(&call);
-  bool failed = failing >= 0 && disarm(failing);
+  bool injected = fail_nth_fd >= 0 && disarm_fail_nth(fail_nth_fd);
   const char* result = errno_text(error);
   if (marker >= 0) {
-    mark(marker, number, "phase=end");
+    write_trace_marker(marker, mark, "phase=end");
   }
-  line("%s%s", failed ? "injected " : "", result);
+  print_line("%s%s", injected ? "injected " : "", result);
   return 0;
 }

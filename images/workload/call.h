@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Makes a single system call, selected by name, and returns the kernel's errno unchanged. There are no
+ * retries and no checks beforehand. Shells and coreutils are unsuitable for this, because they check paths
+ * first and hide which call failed. */
 #pragma once
 
-/* System calls by name, on absolute paths, each with the errno as the kernel gave it: no retries, no checks
- * of our own. Shells and coreutils look before they call and hide which call failed. */
-
-/* A call that is not there. */
+/* The result of make_call() for an unknown call name. */
 #define CALL_UNKNOWN (-1)
 
-/* What one call takes: the second argument is NULL for those that take one. */
+/* A call with its arguments. Paths are absolute. The calls are: ln TARGET LINK, rm LINK, mkdir DIR,
+ * rmdir DIR, write FILE TEXT, mount DEVICE DIR, umount DIR and reflink FILE COPY. */
 struct call {
-  const char*
-      name; /* ln TARGET LINK, rm LINK, mkdir DIR, rmdir DIR, write FILE TEXT, mount DEVICE DIR, umount DIR */
+  const char* name;
   const char* first;
-  const char* second;
+  const char* second; /* NULL if the call takes one argument */
 };
 
-/* Makes the call. Returns 0, the errno, or CALL_UNKNOWN. write() gets TEXT in one piece with nothing added;
- * fewer bytes taken than given counts as EIO. mount() is of type ocfs2 with "heartbeat=local", as mount.ocfs2
+/* Makes the call. Returns 0, the errno, or CALL_UNKNOWN. "write" passes TEXT to a single write() without a
+ * newline, and a short write counts as EIO. "mount" mounts ocfs2 with "heartbeat=local", as mount.ocfs2
  * does. */
 int make_call(const struct call* call);
 
-/* Number of arguments of a call: 1 or 2, 0 when there is no such call. */
-int call_arguments(const char* name);
+/* Returns the number of arguments that a call takes (1 or 2), or 0 for an unknown call. */
+int call_argument_count(const char* name);
 
-/* "ok" for 0, otherwise errno's name ("EBUSY"), or its number when it has none. The text lives until the next
- * call of the same thread. */
+/* Returns "ok" for 0, otherwise the name of the errno ("EBUSY"), or its number if it has no name. The text
+ * is valid until the same thread calls this function again. */
 const char* errno_text(int error);

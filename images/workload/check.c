@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work check` verifies the records that `o2work append` wrote. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -8,45 +9,45 @@
 #include "options.h"
 #include "record.h"
 
-/* Fills the buffer as far as the file goes. */
-static size_t read_slot(int fd, char slot[RECORD_SIZE]) {
+/* Reads the next record. Returns the number of bytes read, which is less than RECORD_SIZE only at EOF. */
+static size_t read_next_record(int fd, char record[RECORD_SIZE]) {
   size_t used = 0;
   while (used < RECORD_SIZE) {
-    ssize_t got = read(fd, slot + used, RECORD_SIZE - used);
-    if (got < 0) {
+    ssize_t bytes_read = read(fd, record + used, RECORD_SIZE - used);
+    if (bytes_read < 0) {
       die_errno("read");
     }
-    if (got == 0) {
+    if (bytes_read == 0) {
       break;
     }
-    used += (size_t)got;
+    used += (size_t)bytes_read;
   }
   return used;
 }
 
 int run_check(int argc, char* argv[]) {
-  const char* path = read_options(argc, argv, NULL, 0);
+  const char* path = parse_options(argc, argv, NULL, 0);
   int fd = open(path, O_RDONLY | O_CLOEXEC);
   if (fd < 0) {
     die_errno(path);
   }
-  static struct census census;
-  begin_census(&census);
-  char slot[RECORD_SIZE];
+  static struct record_stats stats;
+  init_record_stats(&stats);
+  char record[RECORD_SIZE];
   size_t size;
-  for (int64_t offset = 0; (size = read_slot(fd, slot)) > 0; offset += RECORD_SIZE) {
-    count_record(&census, offset, slot, size);
+  for (int64_t offset = 0; (size = read_next_record(fd, record)) > 0; offset += RECORD_SIZE) {
+    count_record(&stats, offset, record, size);
   }
   close(fd);
-  line("records=%" PRId64 " torn=%" PRId64 " zero=%" PRId64 " repeated=%" PRId64, census.whole, census.torn,
-       census.zero, census.repeated);
+  print_line("records=%" PRId64 " torn=%" PRId64 " zero=%" PRId64 " repeated=%" PRId64, stats.valid,
+             stats.torn, stats.zero, stats.repeated);
   for (int node = 1; node <= MAX_NODES; node++) {
-    if (census.last[node] > 0) {
-      line("node=%d last=%" PRId64 " missing=%" PRId64, node, census.last[node], census.missing[node]);
+    if (stats.last[node] > 0) {
+      print_line("node=%d last=%" PRId64 " missing=%" PRId64, node, stats.last[node], stats.missing[node]);
     }
   }
-  if (census.first_bad >= 0) {
-    line("first bad record at byte %" PRId64, census.first_bad);
+  if (stats.first_bad >= 0) {
+    print_line("first bad record at byte %" PRId64, stats.first_bad);
   }
-  return census_is_clean(&census) ? 0 : EXIT_NOT_SO;
+  return are_records_intact(&stats) ? 0 : EXIT_CHECK_FAILED;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Declares the subcommands of o2work. argv[0] is the name of the subcommand, and each function returns the
+ * exit status. */
 #pragma once
 
-/* The subcommands; argv[0] is the subcommand's name. Each returns the exit status. */
 int run_sectors(int argc, char* argv[]);
 int run_append(int argc, char* argv[]);
 int run_check(int argc, char* argv[]);

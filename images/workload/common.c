@@ -15,7 +15,7 @@ int64_t now_ns(void) {
   return (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
 }
 
-void line(const char* format, ...) {
+void print_line(const char* format, ...) {
   char text[512];
   va_list args;
   va_start(args, format);
@@ -46,16 +46,16 @@ void die_usage(const char* format, ...) {
   exit(EXIT_USAGE);
 }
 
-void pace_until(int64_t at_ns) {
+void sleep_until(int64_t at_ns) {
   struct timespec at = {.tv_sec = at_ns / 1000000000, .tv_nsec = at_ns % 1000000000};
   while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL) == EINTR) {
   }
 }
 
-void hold_till_eof(void) {
-  char drop[256];
-  ssize_t got;
+void wait_for_stdin_eof(void) {
+  char discarded[256];
+  ssize_t bytes_read;
   do {
-    got = read(STDIN_FILENO, drop, sizeof(drop));
-  } while (got > 0 || (got < 0 && errno == EINTR));
+    bytes_read = read(STDIN_FILENO, discarded, sizeof(discarded));
+  } while (bytes_read > 0 || (bytes_read < 0 && errno == EINTR));
 }

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-/* table[n][b]: what byte b adds to the checksum once n more bytes have followed. Eight bytes a step: bit by
- * bit, checksums were most of what a workload cost a guest under TCG. */
+/* Tables for the slicing-by-8 algorithm: table[n][b] is the contribution of byte b when n more bytes
+ * follow it. A bitwise CRC would use most of a workload's CPU time under TCG. */
 static uint32_t table[8][256];
 
 __attribute__((constructor)) static void fill_table(void) {
@@ -17,8 +17,8 @@ __attribute__((constructor)) static void fill_table(void) {
   }
   for (int n = 1; n < 8; n++) {
     for (int byte = 0; byte < 256; byte++) {
-      const uint32_t before = table[n - 1][byte];
-      table[n][byte] = before >> 8 ^ table[0][before & 0xff];
+      const uint32_t previous = table[n - 1][byte];
+      table[n][byte] = previous >> 8 ^ table[0][previous & 0xff];
     }
   }
 }

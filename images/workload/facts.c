@@ -15,8 +15,8 @@
 
 #include "crc32c.h"
 
-/* Longer values are told by their checksum. */
-#define SHORT_VALUE 40
+/* A longer xattr value is printed as its size and checksum. */
+#define MAX_PRINTED_VALUE_SIZE 40
 
 static const char access_acl[] = "system.posix_acl_access";
 static const char default_acl[] = "system.posix_acl_default";
@@ -32,7 +32,7 @@ void print_escaped(const char* text) {
   }
 }
 
-static const char* type_of(mode_t mode) {
+static const char* file_type_name(mode_t mode) {
   switch (mode & S_IFMT) {
     case S_IFREG:
       return "file";
@@ -55,7 +55,7 @@ static void print_time(const char* name, const struct timespec* time) {
   printf("\t%s=%" PRId64 ".%09ld", name, (int64_t)time->tv_sec, time->tv_nsec);
 }
 
-static void print_target(const char* path) {
+static void print_symlink_target(const char* path) {
   char target[4096];
   const ssize_t size = readlink(path, target, sizeof(target) - 1);
   target[size > 0 ? size : 0] = '\0';
@@ -63,8 +63,8 @@ static void print_target(const char* path) {
   print_escaped(size < 0 ? strerror(errno) : target);
 }
 
-/* The flags of chattr; only files and directories have them. */
-static void print_flags(const char* path) {
+/* Prints the inode flags that chattr sets. Only regular files and directories have them. */
+static void print_chattr_flags(const char* path) {
   const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   int flags = 0;
   if (fd >= 0 && ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0) {
@@ -75,16 +75,16 @@ static void print_flags(const char* path) {
   }
 }
 
-/* As getfacl -n has it: "user::rw- user:7:r-- …". */
+/* Prints the entries of an ACL in the format of getfacl -n: "user::rw- user:7:r-- ...". */
 static void print_acl_entries(const char* value, size_t size) {
   struct posix_acl_xattr_entry entry;
   for (size_t at = sizeof(struct posix_acl_xattr_header); at + sizeof(entry) <= size; at += sizeof(entry)) {
     memcpy(&entry, value + at, sizeof(entry));
     const int tag = entry.e_tag;
-    const int named = tag == 0x02 || tag == 0x08; /* ACL_USER, ACL_GROUP */
-    const char* who = tag <= 0x02 ? "user" : tag <= 0x08 ? "group" : tag == 0x10 ? "mask" : "other";
-    printf(at == sizeof(struct posix_acl_xattr_header) ? "%s:" : " %s:", who);
-    if (named) {
+    const int has_id = tag == 0x02 || tag == 0x08; /* ACL_USER, ACL_GROUP */
+    const char* tag_name = tag <= 0x02 ? "user" : tag <= 0x08 ? "group" : tag == 0x10 ? "mask" : "other";
+    printf(at == sizeof(struct posix_acl_xattr_header) ? "%s:" : " %s:", tag_name);
+    if (has_id) {
       printf("%" PRIu32, entry.e_id);
     }
     printf(":%c%c%c", entry.e_perm & 4 ? 'r' : '-', entry.e_perm & 2 ? 'w' : '-',
@@ -92,14 +92,15 @@ static void print_acl_entries(const char* value, size_t size) {
   }
 }
 
-/* Asked for whether it is listed or not: a node keeps ACLs in a cache of their own. */
-static void print_acl(const char* path, const char* name, const char* words) {
+/* Reads the ACL even if listxattr() does not list it, because the kernel caches ACLs separately from other
+ * xattrs. */
+static void print_acl(const char* path, const char* name, const char* label) {
   char value[4096];
   const ssize_t size = lgetxattr(path, name, value, sizeof(value));
   if (size < 0 && (errno == ENODATA || errno == EOPNOTSUPP)) {
     return;
   }
-  printf("\t%s=", words);
+  printf("\t%s=", label);
   if (size < 0) {
     fputs(strerror(errno), stdout);
   } else {
@@ -107,17 +108,17 @@ static void print_acl(const char* path, const char* name, const char* words) {
   }
 }
 
-static void print_attribute(const char* path, const char* name) {
+static void print_xattr(const char* path, const char* name) {
   static char value[XATTR_SIZE_MAX + 1];
   const ssize_t size = lgetxattr(path, name, value, XATTR_SIZE_MAX);
   fputs("\tattribute ", stdout);
-  for (const char* c = name; *c != '\0'; c++) { /* the name ends at the first "=" */
+  for (const char* c = name; *c != '\0'; c++) { /* "=" separates the name from the value, so it is masked. */
     putchar(*c == '=' || (unsigned char)*c < ' ' ? '?' : *c);
   }
   putchar('=');
   if (size < 0) {
     fputs(strerror(errno), stdout);
-  } else if (size <= SHORT_VALUE && memchr(value, '\0', (size_t)size) == NULL) {
+  } else if (size <= MAX_PRINTED_VALUE_SIZE && memchr(value, '\0', (size_t)size) == NULL) {
     value[size] = '\0';
     print_escaped(value);
   } else {
@@ -125,7 +126,7 @@ static void print_attribute(const char* path, const char* name) {
   }
 }
 
-static void print_attributes(const char* path) {
+static void print_xattrs(const char* path) {
   static char names[XATTR_LIST_MAX];
   const ssize_t size = llistxattr(path, names, sizeof(names));
   if (size < 0 && errno != EOPNOTSUPP) {
@@ -133,30 +134,30 @@ static void print_attributes(const char* path) {
   }
   for (ssize_t at = 0; at < size; at += (ssize_t)strlen(names + at) + 1) {
     if (strcmp(names + at, access_acl) != 0 && strcmp(names + at, default_acl) != 0) {
-      print_attribute(path, names + at);
+      print_xattr(path, names + at);
     }
   }
 }
 
-void print_facts(const char* path, const struct stat* is) {
+void print_metadata(const char* path, const struct stat* status) {
   printf("\ttype=%s\tinode=%ju\tmode=%04o\towner=%u:%u\tlink count=%ju\tsize=%jd\tblocks=%jd",
-         type_of(is->st_mode), (uintmax_t)is->st_ino, is->st_mode & 07777U, is->st_uid, is->st_gid,
-         (uintmax_t)is->st_nlink, (intmax_t)is->st_size, (intmax_t)is->st_blocks);
-  if (S_ISCHR(is->st_mode) || S_ISBLK(is->st_mode)) {
-    printf("\tdevice=0x%jx", (uintmax_t)is->st_rdev);
+         file_type_name(status->st_mode), (uintmax_t)status->st_ino, status->st_mode & 07777U, status->st_uid,
+         status->st_gid, (uintmax_t)status->st_nlink, (intmax_t)status->st_size, (intmax_t)status->st_blocks);
+  if (S_ISCHR(status->st_mode) || S_ISBLK(status->st_mode)) {
+    printf("\tdevice=0x%jx", (uintmax_t)status->st_rdev);
   }
-  print_time("mtime", &is->st_mtim);
-  print_time("ctime", &is->st_ctim);
-  if (S_ISLNK(is->st_mode)) {
-    print_target(path);
+  print_time("mtime", &status->st_mtim);
+  print_time("ctime", &status->st_ctim);
+  if (S_ISLNK(status->st_mode)) {
+    print_symlink_target(path);
   } else {
     print_acl(path, access_acl, "ACL");
   }
-  if (S_ISDIR(is->st_mode)) {
+  if (S_ISDIR(status->st_mode)) {
     print_acl(path, default_acl, "default ACL");
   }
-  if (S_ISDIR(is->st_mode) || S_ISREG(is->st_mode)) {
-    print_flags(path);
+  if (S_ISDIR(status->st_mode) || S_ISREG(status->st_mode)) {
+    print_chattr_flags(path);
   }
-  print_attributes(path);
+  print_xattrs(path);
 }

@@ -17,209 +17,218 @@
 #include "options.h"
 #include "record.h"
 
-static enum way some_way(struct worker* worker) {
-  return (enum way)(number(worker) % WAYS);
+static enum io_method random_io_method(struct worker* worker) {
+  return (enum io_method)(random_number(worker) % IO_METHOD_COUNT);
 }
 
-void begin(struct worker* worker, const char* kind, const char* object, int64_t version) {
-  line("begin %" PRId64 " %" PRId64 " %s %s %" PRId64 " %" PRId64, worker->thread, ++worker->operation, kind,
-       object, version, now_ns());
+void log_begin(struct worker* worker, const char* kind, const char* object, int64_t version) {
+  print_line("begin %" PRId64 " %" PRId64 " %s %s %" PRId64 " %" PRId64, worker->thread, ++worker->operation,
+             kind, object, version, now_ns());
 }
 
-void end(const struct worker* worker, int error, int64_t version, int64_t seen, int64_t board) {
-  line("end %" PRId64 " %" PRId64 " %s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64, worker->thread,
-       worker->operation, errno_text(error), version, seen, board, now_ns());
+void log_end(const struct worker* worker, int error, int64_t version, int64_t seen, int64_t board) {
+  print_line("end %" PRId64 " %" PRId64 " %s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64, worker->thread,
+             worker->operation, errno_text(error), version, seen, board, now_ns());
 }
 
-void end_look(const struct worker* worker, int error, const char* object, int64_t seen, int64_t board) {
-  line("end %" PRId64 " %" PRId64 " %s -1 %" PRId64 " %" PRId64 " %" PRId64 " %s", worker->thread,
-       worker->operation, errno_text(error), seen, board, now_ns(), object);
+void log_look_end(const struct worker* worker, int error, const char* object, int64_t seen,
+                  int64_t min_version) {
+  print_line("end %" PRId64 " %" PRId64 " %s -1 %" PRId64 " %" PRId64 " %" PRId64 " %s", worker->thread,
+             worker->operation, errno_text(error), seen, min_version, now_ns(), object);
 }
 
-static void append(struct worker* worker) {
+static void append_record(struct worker* worker) {
   char object[64];
   char record[RECORD_SIZE];
   snprintf(object, sizeof(object), "append-%" PRId64 "-%" PRId64, worker->node, worker->thread);
-  make_record(record, worker->node, ++worker->appended, now_ns());
-  begin(worker, "append", object, worker->appended);
-  const ssize_t put = write(worker->log, record, sizeof(record));
-  const int error = put < 0 ? errno : put != sizeof(record) ? EIO : fsync(worker->log) != 0 ? errno : 0;
-  end(worker, error, worker->appended, -1, -1);
+  make_record(record, worker->node, ++worker->append_count, now_ns());
+  log_begin(worker, "append", object, worker->append_count);
+  const ssize_t written = write(worker->append_fd, record, sizeof(record));
+  const int error = written < 0                     ? errno
+                    : written != sizeof(record)     ? EIO
+                    : fsync(worker->append_fd) != 0 ? errno
+                                                    : 0;
+  log_end(worker, error, worker->append_count, -1, -1);
 }
 
-static void region(struct worker* worker) {
+static void access_private_block(struct worker* worker) {
   char object[64];
   char kind[32];
-  const int block = (int)(number(worker) % HISTORY_REGIONS);
-  const enum way way = some_way(worker);
-  const int reads = number(worker) % 4 == 0;
+  const int block = (int)(random_number(worker) % HISTORY_PRIVATE_BLOCKS);
+  const enum io_method method = random_io_method(worker);
+  const int is_read = random_number(worker) % 4 == 0;
   snprintf(object, sizeof(object), "region-%" PRId64 "-%" PRId64 "-%d", worker->node, worker->thread, block);
-  snprintf(kind, sizeof(kind), "%s_%s", reads ? "read" : "write", way_name(way));
-  if (reads) {
+  snprintf(kind, sizeof(kind), "%s_%s", is_read ? "read" : "write", io_method_name(method));
+  if (is_read) {
     int64_t seen = -1;
-    begin(worker, kind, object, -1);
-    const int error = get_block(&worker->regions, way, block, &seen);
-    end(worker, error, -1, seen, -1);
+    log_begin(worker, kind, object, -1);
+    const int error = read_block_version(&worker->private_file, method, block, &seen);
+    log_end(worker, error, -1, seen, -1);
     return;
   }
   const int64_t version = ++worker->versions[block];
-  begin(worker, kind, object, version);
-  end(worker, put_block(&worker->regions, way, block, worker->node, version), version, -1, -1);
+  log_begin(worker, kind, object, version);
+  log_end(worker, write_block_synced(&worker->private_file, method, block, worker->node, version), version,
+          -1, -1);
 }
 
-static int replace(struct worker* worker, const char* name) {
+static int replace_file(struct worker* worker, const char* name) {
   char temporary[80];
   snprintf(temporary, sizeof(temporary), "new-%s", name);
-  const int fd = openat(worker->names, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const int fd = openat(worker->root_fd, temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (fd < 0) {
     return errno;
   }
   char record[RECORD_SIZE];
-  make_record(record, worker->node, worker->renamed, now_ns());
-  const ssize_t put = write(fd, record, sizeof(record));
-  int error = put < 0 ? errno : put != sizeof(record) ? EIO : fsync(fd) != 0 ? errno : 0;
+  make_record(record, worker->node, worker->rename_count, now_ns());
+  const ssize_t written = write(fd, record, sizeof(record));
+  int error = written < 0 ? errno : written != sizeof(record) ? EIO : fsync(fd) != 0 ? errno : 0;
   close(fd);
-  if (error == 0 && renameat(worker->names, temporary, worker->names, name) != 0) {
+  if (error == 0 && renameat(worker->root_fd, temporary, worker->root_fd, name) != 0) {
     error = errno;
   }
-  return error == 0 && fsync(worker->names) != 0 ? errno : error;
+  return error == 0 && fsync(worker->root_fd) != 0 ? errno : error;
 }
 
-static void rename_over(struct worker* worker) {
+static void rename_over_file(struct worker* worker) {
   char object[64];
   snprintf(object, sizeof(object), "name-%" PRId64 "-%" PRId64, worker->node, worker->thread);
-  begin(worker, "rename", object, ++worker->renamed);
-  end(worker, replace(worker, object), worker->renamed, -1, -1);
+  log_begin(worker, "rename", object, ++worker->rename_count);
+  log_end(worker, replace_file(worker, object), worker->rename_count, -1, -1);
 }
 
-/* Under the lock: what the last holder left on counter and board, then one more on the board and, once that
- * is safe, on the counter. */
-static int count_locked(struct worker* worker, int64_t* version, int64_t* seen, int64_t* board) {
-  const enum way look = some_way(worker);
-  const enum way write = some_way(worker);
-  int error = get_block(&worker->counter, WAY_BUFFERED, 0, seen);
+/* Reads the counter and the board as the previous lock holder left them. Then writes the next version to
+ * the board and, once that is durable, to the counter. The caller holds the exclusive lock. */
+static int increment_locked(struct worker* worker, int64_t* version, int64_t* seen, int64_t* board) {
+  const enum io_method read_method = random_io_method(worker);
+  const enum io_method write_method = random_io_method(worker);
+  int error = read_block_version(&worker->counter, IO_BUFFERED, 0, seen);
   if (error == 0) {
-    error = get_block(&worker->board, look, 0, board);
+    error = read_block_version(&worker->board, read_method, 0, board);
   }
   *version = *seen + 1;
   if (error == 0) {
-    error = put_block(&worker->board, write, 0, worker->node, *version);
+    error = write_block_synced(&worker->board, write_method, 0, worker->node, *version);
   }
-  return error != 0 ? error : put_block(&worker->counter, WAY_BUFFERED, 0, worker->node, *version);
+  return error != 0 ? error : write_block_synced(&worker->counter, IO_BUFFERED, 0, worker->node, *version);
 }
 
-/* Under a shared lock nobody counts, so both are the same. */
+/* Reads the counter and the board. The caller holds the shared lock, so the two must be equal. */
 static int compare_locked(struct worker* worker, int64_t* seen, int64_t* board) {
-  const int error = get_block(&worker->counter, WAY_BUFFERED, 0, seen);
-  return error != 0 ? error : get_block(&worker->board, some_way(worker), 0, board);
+  const int error = read_block_version(&worker->counter, IO_BUFFERED, 0, seen);
+  return error != 0 ? error : read_block_version(&worker->board, random_io_method(worker), 0, board);
 }
 
-/* `how`: as for flock(2). The fcntl lock is that of the open file, so that it holds between threads. */
-static int lock_counter(const struct worker* worker, int how) {
+/* `operation` is as for flock(2). With --posix, an open file description lock is used, because a classic
+ * POSIX lock does not exclude other threads of the process. */
+static int lock_counter(const struct worker* worker, int operation) {
   if (!worker->posix) {
-    return flock(worker->counter.buffered, how);
+    return flock(worker->counter.buffered, operation);
   }
-  struct flock whole = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
-  if (how != LOCK_UN) {
-    whole.l_type = how == LOCK_SH ? F_RDLCK : F_WRLCK;
+  struct flock whole_file = {.l_type = F_UNLCK, .l_whence = SEEK_SET};
+  if (operation != LOCK_UN) {
+    whole_file.l_type = operation == LOCK_SH ? F_RDLCK : F_WRLCK;
   }
-  return fcntl(worker->counter.buffered, F_OFD_SETLKW, &whole);
+  return fcntl(worker->counter.buffered, F_OFD_SETLKW, &whole_file);
 }
 
-/* Half of the time, the exclusive lock is a shared one first. With other threads on this node it is let go
- * between the two: OCFS2 forgets that when it converts a lock, and then both wait for ever. So do two that
- * convert an fcntl lock. */
-static void count(struct worker* worker) {
+/* Increments the shared counter. Half of the time, the thread first compares counter and board under a
+ * shared lock and then converts the lock to an exclusive one. In two situations it unlocks instead of
+ * converting, because the conversion could deadlock. With several threads on a node, OCFS2 does not
+ * release the shared flock while it converts it. With --posix, two holders that both convert their fcntl
+ * lock wait for each other. */
+static void increment_counter(struct worker* worker) {
   int64_t version = -1;
   int64_t seen = -1;
   int64_t board = -1;
-  if (number(worker) % 2 == 0) {
-    begin(worker, "compare", "counter", -1);
+  if (random_number(worker) % 2 == 0) {
+    log_begin(worker, "compare", "counter", -1);
     int error = lock_counter(worker, LOCK_SH) != 0 ? errno : 0;
     error = error != 0 ? error : compare_locked(worker, &seen, &board);
     if (worker->threads > 1 || worker->posix) {
       lock_counter(worker, LOCK_UN);
     }
-    end(worker, error, -1, seen, board);
+    log_end(worker, error, -1, seen, board);
   }
-  begin(worker, "count", "counter", -1);
+  log_begin(worker, "count", "counter", -1);
   int error = lock_counter(worker, LOCK_EX) != 0 ? errno : 0;
   if (error == 0) {
-    error = count_locked(worker, &version, &seen, &board);
+    error = increment_locked(worker, &version, &seen, &board);
   }
   if (lock_counter(worker, LOCK_UN) != 0 && error == 0) {
     error = errno;
   }
-  end(worker, error, version, seen, board);
+  log_end(worker, error, version, seen, board);
 }
 
-/* Writes a block that all write, or reads it. A write of one block is whole for whoever reads with O_DIRECT,
- * and once another has taken its place it is gone: OCFS2 has one lock for both, as POSIX wants it. */
-static void race(struct worker* worker) {
+/* Writes or reads a block that all threads on all nodes write without locking. POSIX requires reads and
+ * writes to be atomic, and OCFS2 takes the same cluster lock for both. So an O_DIRECT read must never see
+ * a torn block, or a version that has already been overwritten. */
+static void access_racing_block(struct worker* worker) {
   char object[64];
-  const int block = (int)(number(worker) % HISTORY_RACED);
-  const enum way way = number(worker) % 2 == 0 ? WAY_BUFFERED : WAY_DIRECT;
+  const int block = (int)(random_number(worker) % HISTORY_RACE_BLOCKS);
+  const enum io_method method = random_number(worker) % 2 == 0 ? IO_BUFFERED : IO_DIRECT;
   snprintf(object, sizeof(object), "race-%d", block);
-  if (number(worker) % 2 == 0) {
+  if (random_number(worker) % 2 == 0) {
     int64_t seen = -1;
-    begin(worker, "race_read", object, -1);
-    int error = get_block(&worker->race, WAY_DIRECT, block, &seen);
-    if (error == 0 && seen < 0) { /* half a write of this node, which is no cluster's business */
-      error = get_block(&worker->race, WAY_DIRECT, block, &seen);
+    log_begin(worker, "race_read", object, -1);
+    int error = read_block_version(&worker->race, IO_DIRECT, block, &seen);
+    if (error == 0 && seen < 0) { /* A local write may tear the read; that is not a cluster bug. */
+      error = read_block_version(&worker->race, IO_DIRECT, block, &seen);
     }
-    end(worker, error, -1, seen, -1);
+    log_end(worker, error, -1, seen, -1);
     return;
   }
-  const int64_t version = history_raced_version(++worker->raced, worker->node, worker->thread);
-  begin(worker, way == WAY_DIRECT ? "race_direct" : "race_buffered", object, version);
-  end(worker, write_block(&worker->race, way, block, worker->node, version), version, -1, -1);
+  const int64_t version = unique_race_version(++worker->race_write_count, worker->node, worker->thread);
+  log_begin(worker, method == IO_DIRECT ? "race_direct" : "race_buffered", object, version);
+  log_end(worker, write_block(&worker->race, method, block, worker->node, version), version, -1, -1);
 }
 
-static void* work(void* argument) {
+static void* run_worker(void* argument) {
   struct worker* worker = argument;
-  int64_t next = now_ns();
+  int64_t next_operation_ns = now_ns();
   for (;;) {
-    switch (number(worker) % 16) {
+    switch (random_number(worker) % 16) {
       case 0:
       case 1:
-        append(worker);
+        append_record(worker);
         break;
       case 2:
-        rename_over(worker);
+        rename_over_file(worker);
         break;
       case 3:
       case 4:
       case 5:
-        count(worker);
+        increment_counter(worker);
         break;
       case 6:
       case 7:
       case 8:
-        change(worker);
+        change_property(worker);
         break;
       case 9:
       case 10:
       case 11:
-        look(worker);
+        check_properties(worker);
         break;
       case 12:
       case 13:
-        race(worker);
+        access_racing_block(worker);
         break;
       default:
-        region(worker);
+        access_private_block(worker);
         break;
     }
     if (worker->pause_ms > 0) {
-      next += worker->pause_ms * 1000000;
-      pace_until(next);
+      next_operation_ns += worker->pause_ms * 1000000;
+      sleep_until(next_operation_ns);
     }
   }
   return NULL;
 }
 
-/* OCFS2 looks a name up and makes it in two steps: of two nodes that open with O_CREAT at once, one may be
- * told that the file exists, O_EXCL or not. */
+/* Opens or creates a file that other nodes may create at the same time. OCFS2 looks up and creates a name
+ * in two steps, so open(O_CREAT) can fail with EEXIST even without O_EXCL. */
 static int open_shared(const char* path) {
   int fd;
   do {
@@ -228,26 +237,26 @@ static int open_shared(const char* path) {
   return fd;
 }
 
-static void prepare(struct worker* worker) {
+static void open_worker_files(struct worker* worker) {
   char path[512];
   char name[64];
   snprintf(path, sizeof(path), "%s/append-%" PRId64 "-%" PRId64, worker->dir, worker->node, worker->thread);
-  worker->log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-  worker->names = open(worker->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (worker->log < 0 || worker->names < 0) {
+  worker->append_fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+  worker->root_fd = open(worker->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (worker->append_fd < 0 || worker->root_fd < 0) {
     die_errno(path);
   }
   snprintf(name, sizeof(name), "region-%" PRId64 "-%" PRId64, worker->node, worker->thread);
-  worker->regions = open_wayfile(worker->dir, name, HISTORY_REGIONS);
+  worker->private_file = open_block_file(worker->dir, name, HISTORY_PRIVATE_BLOCKS);
   snprintf(path, sizeof(path), "%s/lock", worker->dir);
   const int lock = open_shared(path);
-  if (lock < 0 || flock(lock, LOCK_EX) != 0) { /* one node makes the files that all share */
+  if (lock < 0 || flock(lock, LOCK_EX) != 0) { /* Only one node at a time may initialize the shared files. */
     die_errno(path);
   }
-  worker->counter = open_wayfile(worker->dir, "counter", 1);
-  worker->board = open_wayfile(worker->dir, "board", 1);
-  worker->race = open_wayfile(worker->dir, "race", HISTORY_RACED);
-  prepare_facts(worker);
+  worker->counter = open_block_file(worker->dir, "counter", 1);
+  worker->board = open_block_file(worker->dir, "board", 1);
+  worker->race = open_block_file(worker->dir, "race", HISTORY_RACE_BLOCKS);
+  open_property_files(worker);
   close(lock);
 }
 
@@ -258,17 +267,15 @@ int run_history(int argc, char* argv[]) {
   int64_t pause_ms = 0;
   int posix = 0;
   const struct option_spec specs[] = {
-      {"node", &node, 1, MAX_NODES, NULL},
-      {"threads", &threads, 1, HISTORY_MOST_THREADS, NULL},
-      {"seed", &seed, 0, INT64_MAX, NULL},
-      {"pause-ms", &pause_ms, 0, 3600000, NULL},
+      {"node", &node, 1, MAX_NODES, NULL}, {"threads", &threads, 1, HISTORY_MAX_THREADS, NULL},
+      {"seed", &seed, 0, INT64_MAX, NULL}, {"pause-ms", &pause_ms, 0, 3600000, NULL},
       {"posix", NULL, 0, 0, &posix},
   };
-  const char* dir = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+  const char* dir = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   if (mkdir(dir, 0755) != 0 && errno != EEXIST) {
     die_errno(dir);
   }
-  static struct worker workers[HISTORY_MOST_THREADS];
+  static struct worker workers[HISTORY_MAX_THREADS];
   for (int64_t t = 0; t < threads; t++) {
     struct worker* worker = &workers[t];
     worker->dir = dir;
@@ -277,19 +284,19 @@ int run_history(int argc, char* argv[]) {
     worker->threads = threads;
     worker->pause_ms = pause_ms;
     worker->posix = posix;
-    worker->random.state = (uint64_t)seed * 1000003U + (uint64_t)(node * HISTORY_MOST_THREADS + t);
-    prepare(worker);
+    worker->random.state = (uint64_t)seed * 1000003U + (uint64_t)(node * HISTORY_MAX_THREADS + t);
+    open_worker_files(worker);
   }
-  line("ready %" PRId64, now_ns());
+  print_line("ready %" PRId64, now_ns());
   for (int64_t t = 0; t < threads; t++) {
     pthread_t thread;
-    if ((errno = pthread_create(&thread, NULL, work, &workers[t])) != 0) {
+    if ((errno = pthread_create(&thread, NULL, run_worker, &workers[t])) != 0) {
       die_errno("pthread_create");
     }
   }
-  for (char drop[64];;) { /* the end of standard input ends it, within operations or not */
-    const ssize_t got = read(STDIN_FILENO, drop, sizeof(drop));
-    if (got == 0 || (got < 0 && errno != EINTR)) {
+  for (char discarded[64];;) { /* Exit at EOF on standard input, even in the middle of an operation. */
+    const ssize_t bytes_read = read(STDIN_FILENO, discarded, sizeof(discarded));
+    if (bytes_read == 0 || (bytes_read < 0 && errno != EINTR)) {
       _exit(0);
     }
   }

@@ -1,32 +1,47 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The files that `o2work history` writes and `o2work history-state` reads, and block I/O on them. `history`
+ * runs random operations and logs each one, so that the runner can check the combined log for consistency.
+ *
+ * All files are in one directory of a shared volume. Each thread has private files named KIND-NODE-THREAD.
+ * The files "counter" and "board" are shared, and are accessed only under a lock on "counter". The board
+ * holds a copy of the counter that is read and written with a random I/O method. The file "race" is shared
+ * too, but is never locked. Every block holds a stamp (stamp.h), whose `round` is the version of the
+ * block. */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* Files that `history` writes and `history-state` reads, below one directory of a shared volume. A thread has
- * files of its own, named KIND-NODE-THREAD; "counter" and "board" are everybody's, and only touched under an
- * flock on the counter. "race" is everybody's as well, and never locked. Blocks are stamps (stamp.h) whose
- * round is the version. */
-enum { HISTORY_BLOCK = 4096, HISTORY_REGIONS = 8, HISTORY_RACED = 2, HISTORY_MOST_THREADS = 16 };
+enum {
+  HISTORY_BLOCK_SIZE = 4096,
+  HISTORY_PRIVATE_BLOCKS = 8, /* blocks in each thread's file "region-NODE-THREAD" */
+  HISTORY_RACE_BLOCKS = 2,    /* blocks in the file "race" */
+  HISTORY_MAX_THREADS = 16,
+};
 
-/* Ways to the same bytes. */
-enum way { WAY_BUFFERED, WAY_DIRECT, WAY_MAPPED, WAYS };
+/* How a block is read or written. */
+enum io_method { IO_BUFFERED, IO_DIRECT, IO_MAPPED, IO_METHOD_COUNT };
 
-/* A file open in every way at once. */
-struct wayfile {
+/* A file that is open for all I/O methods at once. */
+struct block_file {
   int buffered;
   int direct;
   char* map;
-  void* block; /* aligned, HISTORY_BLOCK bytes */
+  void* block; /* aligned I/O buffer of HISTORY_BLOCK_SIZE bytes */
 };
 
-/* Opens a file of that many blocks; what is missing of it is written with version 0. Exits on errors. */
-struct wayfile open_wayfile(const char* dir, const char* name, int blocks);
-/* Writes or reads one block; a write is durable when it returns. Return 0 or the errno; a block that is no
- * whole stamp has version -1. */
-int put_block(const struct wayfile* file, enum way way, int block, int64_t node, int64_t version);
-/* The same, but not durable. */
-int write_block(const struct wayfile* file, enum way way, int block, int64_t node, int64_t version);
-int get_block(const struct wayfile* file, enum way way, int block, int64_t* version);
-const char* way_name(enum way way);
+/* Opens or creates a file of `blocks` blocks. Missing blocks are written with version 0. Exits on error. */
+struct block_file open_block_file(const char* dir, const char* name, int blocks);
+
+/* Writes one block and syncs it to disk. Returns 0 or the errno. */
+int write_block_synced(const struct block_file* file, enum io_method method, int block, int64_t node,
+                       int64_t version);
+
+/* Writes one block without syncing it. Returns 0 or the errno. */
+int write_block(const struct block_file* file, enum io_method method, int block, int64_t node,
+                int64_t version);
+
+/* Reads the version of one block, which is -1 if the block holds no valid stamp. Returns 0 or the errno. */
+int read_block_version(const struct block_file* file, enum io_method method, int block, int64_t* version);
+
+const char* io_method_name(enum io_method method);

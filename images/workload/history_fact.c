@@ -17,32 +17,33 @@
 
 static const struct {
   const char* name;
-  const char* file; /* several facts of one inode change without each other */
-  int64_t most;
-} facts[FACTS] = {
-    [FACT_SIZE] = {"size", "size", 65535},       [FACT_OWNER] = {"owner", "size", INT32_MAX},
-    [FACT_ACL] = {"acl", "size", INT32_MAX},     [FACT_MODE] = {"mode", "mode", 07777},
-    [FACT_MTIME] = {"mtime", "mode", INT32_MAX}, [FACT_ATTRIBUTE] = {"xattr", "mode", INT32_MAX},
-    [FACT_LINKS] = {"nlink", "mode", 100},       [FACT_DATA] = {"data", "data", INT32_MAX},
-    [FACT_NAME] = {"dirent", NULL, INT32_MAX},   [FACT_TARGET] = {"symlink", NULL, INT32_MAX},
+  const char* file; /* Properties that share a file can change independently of each other. */
+  int64_t max_version;
+} properties[PROPERTY_COUNT] = {
+    [PROPERTY_SIZE] = {"size", "size", 65535},       [PROPERTY_OWNER] = {"owner", "size", INT32_MAX},
+    [PROPERTY_ACL] = {"acl", "size", INT32_MAX},     [PROPERTY_MODE] = {"mode", "mode", 07777},
+    [PROPERTY_MTIME] = {"mtime", "mode", INT32_MAX}, [PROPERTY_XATTR] = {"xattr", "mode", INT32_MAX},
+    [PROPERTY_NLINK] = {"nlink", "mode", 100},       [PROPERTY_DATA] = {"data", "data", INT32_MAX},
+    [PROPERTY_DIRENT] = {"dirent", NULL, INT32_MAX}, [PROPERTY_SYMLINK] = {"symlink", NULL, INT32_MAX},
 };
 
-static const char attribute[] = "user.version";
-static const char acl[] = "system.posix_acl_access";
+static const char version_xattr_name[] = "user.version";
+static const char acl_xattr_name[] = "system.posix_acl_access";
 
-/* FACT_DATA goes round in these blocks, so that the file grows at first and is overwritten then. */
+/* PROPERTY_DATA writes these blocks in rotation, so the file first grows and is then overwritten. */
 enum { DATA_BLOCKS = 8 };
 
-const char* fact_name(enum fact fact) {
-  return facts[fact].name;
+const char* property_name(enum file_property property) {
+  return properties[property].name;
 }
 
-int64_t most_versions(enum fact fact) {
-  return facts[fact].most;
+int64_t max_property_version(enum file_property property) {
+  return properties[property].max_version;
 }
 
-/* Sizes go up and down, within the inode, outside it and with holes. 7919 * 53263 is 1 modulo 65536. */
-static off_t size_of(int64_t version) {
+/* Maps a version to a file size. The sizes jump up and down, which covers inline data, extents and holes.
+ * version_of_size() inverts the mapping, because 7919 * 53263 is 1 modulo 65536. */
+static off_t size_of_version(int64_t version) {
   return version * 7919 % 65536 * 17;
 }
 
@@ -50,16 +51,17 @@ static int64_t version_of_size(off_t size) {
   return size % 17 == 0 && size / 17 < 65536 ? size / 17 * 53263 % 65536 : -1;
 }
 
-/* Nanoseconds as well, which must not come from another version. */
-static long nanoseconds_of(int64_t version) {
+/* Returns the nanoseconds of the mtime for a version. The value differs between versions, so a reader can
+ * detect seconds and nanoseconds that come from different updates. */
+static long mtime_nanoseconds(int64_t version) {
   return version * 1000003 % 1000000000;
 }
 
-static int put_attribute(int fd, int64_t version) {
+static int write_xattr_version(int fd, int64_t version) {
   char value[600];
-  /* In the inode, in a cluster of its own. */
+  /* The size varies so that the value is sometimes in the inode and sometimes in a cluster of its own. */
   const int size = snprintf(value, sizeof(value), "%-*" PRId64, (int)(version % 3 * 250 + 12), version);
-  return fsetxattr(fd, attribute, value, (size_t)size, 0);
+  return fsetxattr(fd, version_xattr_name, value, (size_t)size, 0);
 }
 
 struct acl {
@@ -67,100 +69,102 @@ struct acl {
   struct posix_acl_xattr_entry entries[5];
 };
 
-static int put_acl(int fd, int64_t version) {
+static int write_acl_version(int fd, int64_t version) {
   /* user::rw- user:VERSION:r-- group::r-- mask::r-- other::r-- */
   const struct acl value = {
       {POSIX_ACL_XATTR_VERSION},
       {{1, 6, ~0U}, {2, 4, (uint32_t)version}, {4, 4, ~0U}, {16, 4, ~0U}, {32, 4, ~0U}}};
-  return fsetxattr(fd, acl, &value, sizeof(value), 0);
+  return fsetxattr(fd, acl_xattr_name, &value, sizeof(value), 0);
 }
 
-/* Not with O_DIRECT: a node that reads the file meanwhile may keep the old content in its cache for good. */
-static int put_data(int fd, int64_t version, void* block) {
+/* Writes the data block of a version. The write is buffered: after an O_DIRECT write, a node that reads
+ * the file concurrently may keep stale data in its page cache indefinitely. */
+static int write_data_version(int fd, int64_t version, void* block) {
   const struct stamp stamp = {.round = version, .index = version % DATA_BLOCKS};
-  put_stamp(block, HISTORY_BLOCK, &stamp);
-  const ssize_t put = pwrite(fd, block, HISTORY_BLOCK, stamp.index * HISTORY_BLOCK);
-  if (put >= 0 && put != HISTORY_BLOCK) {
+  encode_stamp(block, HISTORY_BLOCK_SIZE, &stamp);
+  const ssize_t written = pwrite(fd, block, HISTORY_BLOCK_SIZE, stamp.index * HISTORY_BLOCK_SIZE);
+  if (written >= 0 && written != HISTORY_BLOCK_SIZE) {
     errno = EIO;
   }
-  return put == HISTORY_BLOCK ? 0 : -1;
+  return written == HISTORY_BLOCK_SIZE ? 0 : -1;
 }
 
-static int put_link(int folder, int64_t version) {
+static int add_hard_link(int dir_fd, int64_t version) {
   char name[64];
   snprintf(name, sizeof(name), "link.%" PRId64, version);
-  return linkat(folder, "mode", folder, name, 0);
+  return linkat(dir_fd, "mode", dir_fd, name, 0);
 }
 
-static int put_into_file(int folder, enum fact fact, int64_t version, void* block) {
-  const int fd = openat(folder, facts[fact].file, O_RDWR | O_CREAT | O_CLOEXEC, 0);
+static int write_inode_property(int dir_fd, enum file_property property, int64_t version, void* block) {
+  const int fd = openat(dir_fd, properties[property].file, O_RDWR | O_CREAT | O_CLOEXEC, 0);
   if (fd < 0) {
     return errno;
   }
-  const struct timespec times[2] = {{0, UTIME_OMIT}, {version, nanoseconds_of(version)}};
-  int done = 0;
-  switch (fact) {
-    case FACT_SIZE:
-      done = ftruncate(fd, size_of(version));
+  const struct timespec times[2] = {{0, UTIME_OMIT}, {version, mtime_nanoseconds(version)}};
+  int result = 0;
+  switch (property) {
+    case PROPERTY_SIZE:
+      result = ftruncate(fd, size_of_version(version));
       break;
-    case FACT_OWNER:
-      done = fchown(fd, (uid_t)version, (gid_t)version);
+    case PROPERTY_OWNER:
+      result = fchown(fd, (uid_t)version, (gid_t)version);
       break;
-    case FACT_ACL:
-      done = put_acl(fd, version);
+    case PROPERTY_ACL:
+      result = write_acl_version(fd, version);
       break;
-    case FACT_MODE:
-      done = fchmod(fd, (mode_t)version);
+    case PROPERTY_MODE:
+      result = fchmod(fd, (mode_t)version);
       break;
-    case FACT_MTIME:
-      done = futimens(fd, times);
+    case PROPERTY_MTIME:
+      result = futimens(fd, times);
       break;
-    case FACT_ATTRIBUTE:
-      done = put_attribute(fd, version);
+    case PROPERTY_XATTR:
+      result = write_xattr_version(fd, version);
       break;
-    case FACT_LINKS:
-      done = put_link(folder, version);
+    case PROPERTY_NLINK:
+      result = add_hard_link(dir_fd, version);
       break;
     default:
-      done = put_data(fd, version, block);
+      result = write_data_version(fd, version, block);
       break;
   }
-  const int error = done == 0 ? 0 : errno;
+  const int error = result == 0 ? 0 : errno;
   close(fd);
   return error;
 }
 
-int put_fact(int folder, enum fact fact, int64_t version, void* block) {
-  if (facts[fact].file != NULL) {
-    return put_into_file(folder, fact, version, block);
+int write_property(int dir_fd, enum file_property property, int64_t version, void* block) {
+  if (properties[property].file != NULL) {
+    return write_inode_property(dir_fd, property, version, block);
   }
   char old[64];
   char new[64];
-  if (fact == FACT_TARGET) {
+  if (property == PROPERTY_SYMLINK) {
     snprintf(old, sizeof(old), "%" PRId64, version);
-    return symlinkat(old, folder, "new-target") == 0 && renameat(folder, "new-target", folder, "target") == 0
+    return symlinkat(old, dir_fd, "new-target") == 0 && renameat(dir_fd, "new-target", dir_fd, "target") == 0
                ? 0
                : errno;
   }
   snprintf(old, sizeof(old), "name.%" PRId64, version - 1);
   snprintf(new, sizeof(new), "name.%" PRId64, version);
   if (version > 1) {
-    return renameat(folder, old, folder, new) == 0 ? 0 : errno;
+    return renameat(dir_fd, old, dir_fd, new) == 0 ? 0 : errno;
   }
-  const int fd = openat(folder, new, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  const int fd = openat(dir_fd, new, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
   return fd < 0 ? errno : close(fd) == 0 ? 0 : errno;
 }
 
-static int exists(int folder, const char* start, int64_t number) {
+static int name_exists(int dir_fd, const char* prefix, int64_t number) {
   char name[64];
-  struct stat is;
-  snprintf(name, sizeof(name), "%s.%" PRId64, start, number);
-  return fstatat(folder, name, &is, AT_SYMLINK_NOFOLLOW) == 0;
+  struct stat status;
+  snprintf(name, sizeof(name), "%s.%" PRId64, prefix, number);
+  return fstatat(dir_fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
-/* The version in the name that a listing has, 0 for none. */
-static int listed_name(int folder, int64_t* version) {
-  const int fd = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+/* Sets *version to N of the entry "name.N" that readdir() returns, or to 0 if there is no such entry.
+ * Returns 0 or the errno. */
+static int read_listed_version(int dir_fd, int64_t* version) {
+  const int fd = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   DIR* dir = fd < 0 ? NULL : fdopendir(fd);
   if (dir == NULL) {
     return errno;
@@ -176,33 +180,34 @@ static int listed_name(int folder, int64_t* version) {
   return 0;
 }
 
-/* What was looked up before, there or not, must be forgotten when another node renames. */
-static int get_name(int folder, int64_t least, int64_t* version) {
-  int64_t before;
+/* Reads PROPERTY_DIRENT. Also looks up the previous and the next name, because a rename on another node
+ * must invalidate both positive and negative dentries. */
+static int read_dirent_version(int dir_fd, int64_t min_version, int64_t* version) {
+  int64_t previous;
   *version = -1;
-  do { /* it may be renamed between the two */
-    before = *version;
-    const int error = listed_name(folder, version);
+  do { /* Retry if the file was renamed between readdir() and the lookup. */
+    previous = *version;
+    const int error = read_listed_version(dir_fd, version);
     if (error != 0 || *version == 0) {
       return error;
     }
-  } while (!exists(folder, "name", *version) && *version != before);
-  if (*version == before || (least > 1 && exists(folder, "name", least - 1))) {
-    *version = least - 1;
+  } while (!name_exists(dir_fd, "name", *version) && *version != previous);
+  if (*version == previous || (min_version > 1 && name_exists(dir_fd, "name", min_version - 1))) {
+    *version = min_version - 1;
   }
-  exists(folder, "name", *version + 1);
+  name_exists(dir_fd, "name", *version + 1);
   return 0;
 }
 
-static int64_t get_acl(int fd) {
+static int64_t read_acl_version(int fd) {
   struct acl value;
-  const ssize_t size = fgetxattr(fd, acl, &value, sizeof(value));
+  const ssize_t size = fgetxattr(fd, acl_xattr_name, &value, sizeof(value));
   return size == sizeof(value) ? (int64_t)value.entries[1].e_id : size < 0 && errno == ENODATA ? 0 : -1;
 }
 
-static int64_t get_attribute(int fd) {
+static int64_t read_xattr_version(int fd) {
   char value[600] = "";
-  const ssize_t size = fgetxattr(fd, attribute, value, sizeof(value) - 1);
+  const ssize_t size = fgetxattr(fd, version_xattr_name, value, sizeof(value) - 1);
   if (size < 0) {
     return errno == ENODATA ? 0 : -1;
   }
@@ -210,44 +215,47 @@ static int64_t get_attribute(int fd) {
   return size == version % 3 * 250 + 12 ? version : -1;
 }
 
-static int64_t get_data(int folder, enum way way, int64_t least, void* block) {
-  const int fd = openat(folder, "data", O_RDONLY | O_CLOEXEC | (way == WAY_DIRECT ? O_DIRECT : 0));
+static int64_t read_data_version(int dir_fd, enum io_method method, int64_t min_version, void* block) {
+  const int fd = openat(dir_fd, "data", O_RDONLY | O_CLOEXEC | (method == IO_DIRECT ? O_DIRECT : 0));
   int64_t newest = 0;
-  int64_t missing = INT64_MAX; /* the first version that is not there, and that no later one has replaced */
+  /* The oldest version that should be in the file, but is neither there nor overwritten by a later one. */
+  int64_t oldest_missing = INT64_MAX;
   for (int i = 0; i < DATA_BLOCKS && fd >= 0; i++) {
     struct stamp stamp = {0};
-    const ssize_t got = pread(fd, block, HISTORY_BLOCK, (off_t)i * HISTORY_BLOCK);
-    const int whole =
-        got == HISTORY_BLOCK && get_stamp(block, HISTORY_BLOCK, &stamp) == 0 && stamp.index == i;
-    const int hole = got == 0 || (got > 0 && !whole && *(char*)block == '\0');
-    if (!whole && !hole) {
+    const ssize_t bytes_read = pread(fd, block, HISTORY_BLOCK_SIZE, (off_t)i * HISTORY_BLOCK_SIZE);
+    const int is_valid = bytes_read == HISTORY_BLOCK_SIZE &&
+                         decode_stamp(block, HISTORY_BLOCK_SIZE, &stamp) == 0 && stamp.index == i;
+    const int is_hole = bytes_read == 0 || (bytes_read > 0 && !is_valid && *(char*)block == '\0');
+    if (!is_valid && !is_hole) {
       newest = -1;
       break;
     }
-    const int64_t wanted = least - (least - i + DATA_BLOCKS) % DATA_BLOCKS;
-    const int64_t found = whole ? stamp.round : 0;
+    const int64_t expected = min_version - (min_version - i + DATA_BLOCKS) % DATA_BLOCKS;
+    const int64_t found = is_valid ? stamp.round : 0;
     newest = found > newest ? found : newest;
-    if (wanted > 0 && found < wanted && wanted < missing) {
-      missing = wanted;
+    if (expected > 0 && found < expected && expected < oldest_missing) {
+      oldest_missing = expected;
     }
   }
   if (fd >= 0) {
     close(fd);
   }
-  return newest >= 0 && missing <= newest ? missing - 1 : newest;
+  return newest >= 0 && oldest_missing <= newest ? oldest_missing - 1 : newest;
 }
 
-static int64_t get_links(int folder, int64_t least, const struct stat* is) {
-  const int64_t links = (int64_t)is->st_nlink - 1;
-  exists(folder, "link", links + 1); /* must be found later, though it is not there now */
-  return least > 0 && links >= least && !exists(folder, "link", least) ? least - 1 : links;
+static int64_t read_nlink_version(int dir_fd, int64_t min_version, const struct stat* status) {
+  const int64_t links = (int64_t)status->st_nlink - 1;
+  name_exists(dir_fd, "link", links + 1); /* Caches a negative dentry that must be invalidated later. */
+  return min_version > 0 && links >= min_version && !name_exists(dir_fd, "link", min_version)
+             ? min_version - 1
+             : links;
 }
 
-static int get_from_file(int folder, enum fact fact, int64_t least, enum way way, void* block,
-                         int64_t* version) {
-  const int fd = openat(folder, facts[fact].file, O_RDONLY | O_CLOEXEC);
-  struct stat is;
-  if (fd < 0 || fstat(fd, &is) != 0) {
+static int read_inode_property(int dir_fd, enum file_property property, int64_t min_version,
+                               enum io_method method, void* block, int64_t* version) {
+  const int fd = openat(dir_fd, properties[property].file, O_RDONLY | O_CLOEXEC);
+  struct stat status;
+  if (fd < 0 || fstat(fd, &status) != 0) {
     const int error = errno;
     *version = 0;
     if (fd >= 0) {
@@ -255,46 +263,48 @@ static int get_from_file(int folder, enum fact fact, int64_t least, enum way way
     }
     return error == ENOENT ? 0 : error;
   }
-  switch (fact) {
-    case FACT_SIZE:
-      *version = version_of_size(is.st_size);
+  switch (property) {
+    case PROPERTY_SIZE:
+      *version = version_of_size(status.st_size);
       break;
-    case FACT_OWNER:
-      *version = is.st_uid == is.st_gid ? (int64_t)is.st_uid : -1;
+    case PROPERTY_OWNER:
+      *version = status.st_uid == status.st_gid ? (int64_t)status.st_uid : -1;
       break;
-    case FACT_ACL:
-      *version = get_acl(fd);
+    case PROPERTY_ACL:
+      *version = read_acl_version(fd);
       break;
-    case FACT_MODE:
-      *version = is.st_mode & 07777;
+    case PROPERTY_MODE:
+      *version = status.st_mode & 07777;
       break;
-    case FACT_MTIME:
-      *version = is.st_mtim.tv_nsec == nanoseconds_of(is.st_mtim.tv_sec) ? is.st_mtim.tv_sec : 0;
+    case PROPERTY_MTIME:
+      *version =
+          status.st_mtim.tv_nsec == mtime_nanoseconds(status.st_mtim.tv_sec) ? status.st_mtim.tv_sec : 0;
       break;
-    case FACT_ATTRIBUTE:
-      *version = get_attribute(fd);
+    case PROPERTY_XATTR:
+      *version = read_xattr_version(fd);
       break;
-    case FACT_LINKS:
-      *version = get_links(folder, least, &is);
+    case PROPERTY_NLINK:
+      *version = read_nlink_version(dir_fd, min_version, &status);
       break;
     default:
-      *version = get_data(folder, way, least, block);
+      *version = read_data_version(dir_fd, method, min_version, block);
       break;
   }
   close(fd);
   return 0;
 }
 
-int get_fact(int folder, enum fact fact, int64_t least, enum way way, void* block, int64_t* version) {
-  if (facts[fact].file != NULL) {
-    return get_from_file(folder, fact, least, way, block, version);
+int read_property(int dir_fd, enum file_property property, int64_t min_version, enum io_method method,
+                  void* block, int64_t* version) {
+  if (properties[property].file != NULL) {
+    return read_inode_property(dir_fd, property, min_version, method, block, version);
   }
-  if (fact == FACT_NAME) {
-    return get_name(folder, least, version);
+  if (property == PROPERTY_DIRENT) {
+    return read_dirent_version(dir_fd, min_version, version);
   }
   char target[64] = "";
   *version = 0;
-  if (readlinkat(folder, "target", target, sizeof(target) - 1) < 0) {
+  if (readlinkat(dir_fd, "target", target, sizeof(target) - 1) < 0) {
     return errno == ENOENT ? 0 : errno;
   }
   *version = strtoll(target, NULL, 10);

@@ -1,36 +1,40 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Stores version numbers in file properties such as the size, the owner or a directory entry. `o2work
+ * history` uses them to test that one node's changes become visible on the other nodes. Each thread
+ * increments the properties in its own directory "facts-NODE-THREAD", one at a time, and all threads read
+ * them. */
 #pragma once
 
 #include <stdint.h>
 
 #include "history.h"
 
-/* A fact is a number that is kept in something that a node knows of a file: in its size, its owner, a name of
- * it. Each thread has a folder "facts-NODE-THREAD", in which it counts facts up, one at a time. All others
- * look. */
-enum fact {
-  FACT_SIZE,
-  FACT_OWNER,
-  FACT_ACL,
-  FACT_MODE,
-  FACT_MTIME,
-  FACT_ATTRIBUTE,
-  FACT_LINKS,
-  FACT_DATA,
-  FACT_NAME,
-  FACT_TARGET,
-  FACTS
+enum file_property {
+  PROPERTY_SIZE,
+  PROPERTY_OWNER,
+  PROPERTY_ACL,
+  PROPERTY_MODE,
+  PROPERTY_MTIME,
+  PROPERTY_XATTR,
+  PROPERTY_NLINK,
+  PROPERTY_DATA,
+  PROPERTY_DIRENT,
+  PROPERTY_SYMLINK,
+  PROPERTY_COUNT
 };
 
-const char* fact_name(enum fact fact);
-/* The highest version that it can hold. */
-int64_t most_versions(enum fact fact);
+/* Returns the name of the property in the operation log. */
+const char* property_name(enum file_property property);
+/* Returns the highest version that the property can hold. */
+int64_t max_property_version(enum file_property property);
 
-/* Changes a fact from the version before to this one, from 1. `block` is aligned and has HISTORY_BLOCK bytes.
- * Returns 0 or the errno. */
-int put_fact(int folder, enum fact fact, int64_t version, void* block);
+/* Advances a property from `version` - 1 to `version`. The first version is 1. `block` is an aligned
+ * buffer of HISTORY_BLOCK_SIZE bytes. Returns 0 or the errno. */
+int write_property(int dir_fd, enum file_property property, int64_t version, void* block);
 
-/* Sets `version` to what this node sees: 0 if there is none, -1 if it is not whole. `least` was there before
- * the call: if anything of that has not come yet, or the name that it replaced is still there, `version` is
- * below it. Content is read buffered or with O_DIRECT. Returns 0 or the errno. */
-int get_fact(int folder, enum fact fact, int64_t least, enum way way, void* block, int64_t* version);
+/* Sets *version to the version that this node sees: 0 if the property was never set, or -1 if its value is
+ * torn. `min_version` is a version that is known to have been written before the call. *version is lower
+ * than `min_version` if part of that update is not visible, or if the name that it replaced still exists.
+ * `method` selects buffered or O_DIRECT reads of file data. Returns 0 or the errno. */
+int read_property(int dir_fd, enum file_property property, int64_t min_version, enum io_method method,
+                  void* block, int64_t* version);

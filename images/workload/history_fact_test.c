@@ -10,66 +10,67 @@
 
 #include "../check.h"
 
-static _Alignas(HISTORY_BLOCK) char block[HISTORY_BLOCK];
+static _Alignas(HISTORY_BLOCK_SIZE) char block[HISTORY_BLOCK_SIZE];
 
-/* Only root may change some of them, and not every file system has them all. */
-static int is_refused(int error) {
+/* Only root may change some properties, and some file systems do not support all of them. */
+static int is_unsupported(int error) {
   return error == EPERM || error == EACCES || error == EOPNOTSUPP;
 }
 
-static int64_t seen(int folder, enum fact fact, int64_t least) {
+static int64_t visible_version(int dir_fd, enum file_property property, int64_t min_version) {
   int64_t version = -2;
-  CHECK(get_fact(folder, fact, least, WAY_BUFFERED, block, &version) == 0);
+  CHECK(read_property(dir_fd, property, min_version, IO_BUFFERED, block, &version) == 0);
   return version;
 }
 
-static void counts_up(int folder, enum fact fact) {
-  CHECK(seen(folder, fact, 0) == 0);
-  const int64_t most = most_versions(fact) < 300 ? most_versions(fact) : 300;
-  for (int64_t version = 1; version <= most; version++) {
-    const int error = put_fact(folder, fact, version, block);
-    if (is_refused(error)) {
+static void reads_back_each_version(int dir_fd, enum file_property property) {
+  CHECK(visible_version(dir_fd, property, 0) == 0);
+  const int64_t last_version = max_property_version(property) < 300 ? max_property_version(property) : 300;
+  for (int64_t version = 1; version <= last_version; version++) {
+    const int error = write_property(dir_fd, property, version, block);
+    if (is_unsupported(error)) {
       return;
     }
     CHECK(error == 0);
-    CHECK(seen(folder, fact, version) == version);
-    CHECK(seen(folder, fact, version - 1) == version);
+    CHECK(visible_version(dir_fd, property, version) == version);
+    CHECK(visible_version(dir_fd, property, version - 1) == version);
   }
 }
 
-static void sees_what_is_missing(int folder) {
+static void detects_missing_updates(int dir_fd) {
   for (int64_t version = 1; version <= 20; version++) {
-    CHECK(put_fact(folder, FACT_DATA, version, block) == 0);
+    CHECK(write_property(dir_fd, PROPERTY_DATA, version, block) == 0);
   }
-  CHECK(seen(folder, FACT_DATA, 21) == 20);
-  const int fd = openat(folder, "data", O_WRONLY);
-  CHECK(pwrite(fd, "x", 1, 3 * HISTORY_BLOCK + 100) == 1);
-  CHECK(seen(folder, FACT_DATA, 20) == -1);
-  CHECK(ftruncate(fd, 3 * HISTORY_BLOCK) == 0 && ftruncate(fd, 8 * HISTORY_BLOCK) == 0);
+  CHECK(visible_version(dir_fd, PROPERTY_DATA, 21) == 20);
+  const int fd = openat(dir_fd, "data", O_WRONLY);
+  CHECK(pwrite(fd, "x", 1, 3 * HISTORY_BLOCK_SIZE + 100) == 1);
+  CHECK(visible_version(dir_fd, PROPERTY_DATA, 20) == -1);
+  CHECK(ftruncate(fd, 3 * HISTORY_BLOCK_SIZE) == 0 && ftruncate(fd, 8 * HISTORY_BLOCK_SIZE) == 0);
   close(fd);
-  CHECK(seen(folder, FACT_DATA, 20) == 12); /* without 13 to 15, which were in blocks 5 to 7, and 19 and 20 */
+  /* The truncation dropped blocks 3 to 7, which held the versions 19, 20 and 13 to 15. */
+  CHECK(visible_version(dir_fd, PROPERTY_DATA, 20) == 12);
 
-  CHECK(put_fact(folder, FACT_NAME, 1, block) == 0);
-  CHECK(put_fact(folder, FACT_NAME, 2, block) == 0);
-  CHECK(symlinkat("x", folder, "name.4") == 0); /* as if 5 had not replaced it */
-  CHECK(seen(folder, FACT_NAME, 5) == 4);
+  CHECK(write_property(dir_fd, PROPERTY_DIRENT, 1, block) == 0);
+  CHECK(write_property(dir_fd, PROPERTY_DIRENT, 2, block) == 0);
+  CHECK(symlinkat("x", dir_fd, "name.4") == 0); /* as if the rename to name.5 had left it behind */
+  CHECK(visible_version(dir_fd, PROPERTY_DIRENT, 5) == 4);
 }
 
 int main(void) {
-  char path[] = "/var/tmp/o2lab-facts-XXXXXX"; /* a tmpfs may know no attributes */
+  char path[] = "/var/tmp/o2lab-facts-XXXXXX"; /* tmpfs may not support user xattrs */
   CHECK(mkdtemp(path) != NULL);
   const int dir = open(path, O_RDONLY | O_DIRECTORY);
-  for (int fact = 0; fact <= FACTS; fact++) {
+  for (int property = 0; property <= PROPERTY_COUNT; property++) {
     char name[16];
-    snprintf(name, sizeof(name), "%d", fact);
+    snprintf(name, sizeof(name), "%d", property);
     CHECK(mkdirat(dir, name, 0755) == 0);
-    const int folder = openat(dir, name, O_RDONLY | O_DIRECTORY);
-    if (fact < FACTS) {
-      counts_up(folder, (enum fact)fact);
+    const int dir_fd = openat(dir, name, O_RDONLY | O_DIRECTORY);
+    if (property < PROPERTY_COUNT) {
+      reads_back_each_version(dir_fd, (enum file_property)property);
     } else {
-      sees_what_is_missing(folder);
+      detects_missing_updates(dir_fd);
     }
-    close(folder);
+    close(dir_fd);
   }
   close(dir);
   char command[64];

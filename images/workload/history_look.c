@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The "set" and "look" operations of `o2work history`. A thread changes one of its file properties and then
+ * publishes the new version in the file "table". Any thread that reads this version from the table must see
+ * the change. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,135 +15,137 @@
 #include "crc32c.h"
 #include "history_worker.h"
 
-static uint32_t crc_of(const struct fact_row* row) {
-  return crc32c(row, offsetof(struct fact_row, crc));
+static uint32_t row_checksum(const struct version_row* row) {
+  return crc32c(row, offsetof(struct version_row, crc));
 }
 
-static off_t place_of(int64_t index) {
-  return (off_t)index * (off_t)sizeof(struct fact_row);
+static off_t row_offset(int64_t index) {
+  return (off_t)index * (off_t)sizeof(struct version_row);
 }
 
-static int64_t row_of(const struct worker* worker) {
-  return worker->node * HISTORY_MOST_THREADS + worker->thread - 1;
+static int64_t own_row_index(const struct worker* worker) {
+  return worker->node * HISTORY_MAX_THREADS + worker->thread - 1;
 }
 
-/* Prints "<what>-<node>-<thread>". */
-static void name_of_row(char out[64], const char* what, int64_t index) {
-  snprintf(out, 64, "%s-%" PRId64 "-%" PRId64, what, index / HISTORY_MOST_THREADS,
-           index % HISTORY_MOST_THREADS + 1);
+/* Formats "<prefix>-<node>-<thread>" for the thread that owns row `index`. */
+static void format_object_name(char out[64], const char* prefix, int64_t index) {
+  snprintf(out, 64, "%s-%" PRId64 "-%" PRId64, prefix, index / HISTORY_MAX_THREADS,
+           index % HISTORY_MAX_THREADS + 1);
 }
 
-void prepare_facts(struct worker* worker) {
+void open_property_files(struct worker* worker) {
   char name[64];
-  name_of_row(name, "facts", row_of(worker));
-  if (mkdirat(worker->names, name, 0755) != 0 && errno != EEXIST) {
+  format_object_name(name, "facts", own_row_index(worker));
+  if (mkdirat(worker->root_fd, name, 0755) != 0 && errno != EEXIST) {
     die_errno(name);
   }
-  worker->facts = openat(worker->names, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  worker->table = openat(worker->names, "table", O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-  if (worker->facts < 0 || worker->table < 0) {
+  worker->properties_fd = openat(worker->root_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  worker->table_fd = openat(worker->root_fd, "table", O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  if (worker->properties_fd < 0 || worker->table_fd < 0) {
     die_errno(name);
   }
 }
 
-static int tell(struct worker* worker) {
-  worker->row.written++;
-  worker->row.crc = crc_of(&worker->row);
-  const struct fact_row row = worker->row;
-  const ssize_t put = pwrite(worker->table, &row, sizeof(row), place_of(row_of(worker)));
-  if (put != sizeof(row)) {
-    return put < 0 ? errno : EIO;
+/* Writes this thread's row to the table. Returns 0 or the errno. */
+static int publish_row(struct worker* worker) {
+  worker->row.write_count++;
+  worker->row.crc = row_checksum(&worker->row);
+  const struct version_row row = worker->row;
+  const ssize_t written = pwrite(worker->table_fd, &row, sizeof(row), row_offset(own_row_index(worker)));
+  if (written != sizeof(row)) {
+    return written < 0 ? errno : EIO;
   }
-  worker->known[row_of(worker)] = row.written;
+  worker->last_write_count[own_row_index(worker)] = row.write_count;
   return 0;
 }
 
-void change(struct worker* worker) {
-  enum fact fact = (enum fact)(number(worker) % FACTS);
-  const int synced = number(worker) % 4 == 0;
-  if (worker->row.versions[fact] == most_versions(fact)) {
-    fact = FACT_DATA;
+void change_property(struct worker* worker) {
+  enum file_property property = (enum file_property)(random_number(worker) % PROPERTY_COUNT);
+  const int synced = random_number(worker) % 4 == 0;
+  if (worker->row.versions[property] == max_property_version(property)) {
+    property = PROPERTY_DATA;
   }
   char object[64];
-  name_of_row(object, fact_name(fact), row_of(worker));
-  const int64_t version = worker->row.versions[fact] + 1;
-  begin(worker, synced ? "set_synced" : "set", object, version);
-  int error = put_fact(worker->facts, fact, version, worker->regions.block);
-  if (error == 0 && synced && syncfs(worker->facts) != 0) {
+  format_object_name(object, property_name(property), own_row_index(worker));
+  const int64_t version = worker->row.versions[property] + 1;
+  log_begin(worker, synced ? "set_synced" : "set", object, version);
+  int error = write_property(worker->properties_fd, property, version, worker->private_file.block);
+  if (error == 0 && synced && syncfs(worker->properties_fd) != 0) {
     error = errno;
   }
   if (error == 0) {
-    worker->row.versions[fact] = version;
-    error = tell(worker);
+    worker->row.versions[property] = version;
+    error = publish_row(worker);
   }
-  end(worker, error, version, -1, -1);
+  log_end(worker, error, version, -1, -1);
 }
 
-/* Picks a row that has been written. Returns its index, or -1. */
-static int64_t some_row(struct worker* worker) {
-  const ssize_t size = pread(worker->table, worker->rows, sizeof(worker->rows), 0);
-  const int64_t rows = size / (ssize_t)sizeof(struct fact_row);
+/* Reads the table and picks a random valid row. Returns its index, or -1 if there is none. */
+static int64_t pick_random_row(struct worker* worker) {
+  const ssize_t size = pread(worker->table_fd, worker->rows, sizeof(worker->rows), 0);
+  const int64_t rows = size / (ssize_t)sizeof(struct version_row);
   int64_t picked = -1;
-  uint64_t written = 0;
+  uint64_t valid_rows = 0;
   for (int64_t i = 0; i < rows; i++) {
-    const struct fact_row* row = &worker->rows[i];
-    /* A thread of the same node may be writing it: then it is not whole. */
-    if (row->written > 0 && row->crc == crc_of(row) && number(worker) % ++written == 0) {
+    const struct version_row* row = &worker->rows[i];
+    /* The checksum is wrong if a thread on this node is writing the row right now. */
+    if (row->write_count > 0 && row->crc == row_checksum(row) && random_number(worker) % ++valid_rows == 0) {
       picked = i;
     }
   }
   return picked;
 }
 
-/* Returns 0, or the errno; `seen` is below `least` if that is not there yet. */
-static int look_at(struct worker* worker, int folder, int local, enum fact fact, int64_t least,
-                   int64_t* seen) {
-  /* Whoever reads beside the writer, on its node, may find half a write. */
-  const enum way way = local || number(worker) % 2 == 0 ? WAY_DIRECT : WAY_BUFFERED;
+/* Reads a property like read_property(). Returns 0 or the errno. */
+static int read_property_with_retry(struct worker* worker, int dir_fd, int same_node,
+                                    enum file_property property, int64_t min_version, int64_t* seen) {
+  /* On the writer's own node, a read may overlap a write and see a torn block, so it is retried. */
+  const enum io_method method = same_node || random_number(worker) % 2 == 0 ? IO_DIRECT : IO_BUFFERED;
   int error;
-  int tries = local ? 3 : 1;
+  int attempts = same_node ? 3 : 1;
   do {
-    error = get_fact(folder, fact, least, way, worker->regions.block, seen);
-  } while (error == 0 && *seen < 0 && --tries > 0);
+    error = read_property(dir_fd, property, min_version, method, worker->private_file.block, seen);
+  } while (error == 0 && *seen < 0 && --attempts > 0);
   return error;
 }
 
-void look(struct worker* worker) {
+void check_properties(struct worker* worker) {
   char object[64] = "table";
   int64_t seen = 0;
-  begin(worker, "look", object, -1);
-  const int64_t index = some_row(worker);
+  log_begin(worker, "look", object, -1);
+  const int64_t index = pick_random_row(worker);
   if (index < 0) {
-    end_look(worker, 0, object, 0, 0);
+    log_look_end(worker, 0, object, 0, 0);
     return;
   }
-  const struct fact_row* row = &worker->rows[index];
-  const int64_t known = worker->known[index];
-  name_of_row(object, "table", index);
-  worker->known[index] = row->written;
-  if (row->written < known) {
-    end_look(worker, 0, object, row->written, known);
+  const struct version_row* row = &worker->rows[index];
+  const int64_t previous_count = worker->last_write_count[index];
+  format_object_name(object, "table", index);
+  worker->last_write_count[index] = row->write_count;
+  if (row->write_count < previous_count) {
+    log_look_end(worker, 0, object, row->write_count, previous_count);
     return;
   }
-  name_of_row(object, "facts", index);
-  const int folder = openat(worker->names, object, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder < 0 && errno == ENOENT) { /* lost with its node, or not to be seen here */
-    end_look(worker, 0, object, 0, 1);
+  format_object_name(object, "facts", index);
+  const int dir_fd = openat(worker->root_fd, object, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (dir_fd < 0 && errno == ENOENT) { /* The directory was lost in a crash, or is not visible here. */
+    log_look_end(worker, 0, object, 0, 1);
     return;
   }
-  int error = folder < 0 ? errno : 0;
-  const uint64_t first = number(worker);
-  int64_t least = 0;
-  for (uint64_t i = 0; i < FACTS && error == 0 && seen >= least; i++) {
-    const enum fact fact = (enum fact)((first + i) % FACTS);
-    if (row->versions[fact] > 0) {
-      least = row->versions[fact];
-      name_of_row(object, fact_name(fact), index);
-      error = look_at(worker, folder, index / HISTORY_MOST_THREADS == worker->node, fact, least, &seen);
+  int error = dir_fd < 0 ? errno : 0;
+  const uint64_t first = random_number(worker);
+  int64_t min_version = 0;
+  for (uint64_t i = 0; i < PROPERTY_COUNT && error == 0 && seen >= min_version; i++) {
+    const enum file_property property = (enum file_property)((first + i) % PROPERTY_COUNT);
+    if (row->versions[property] > 0) {
+      min_version = row->versions[property];
+      format_object_name(object, property_name(property), index);
+      error = read_property_with_retry(worker, dir_fd, index / HISTORY_MAX_THREADS == worker->node, property,
+                                       min_version, &seen);
     }
   }
-  if (folder >= 0) {
-    close(folder);
+  if (dir_fd >= 0) {
+    close(dir_fd);
   }
-  end_look(worker, error, object, seen, least);
+  log_look_end(worker, error, object, seen, min_version);
 }

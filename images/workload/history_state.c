@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work history-state` prints the current version of every object that `o2work history` writes. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -13,63 +14,65 @@
 #include "record.h"
 #include "stamp.h"
 
-/* "state OBJECT VERSION", -1 where it is not whole. */
-static void tell(const char* object, int64_t version) {
-  line("state %s %" PRId64, object, version);
+/* Prints "state OBJECT VERSION". The version is -1 if the object is corrupt. */
+static void print_state(const char* object, int64_t version) {
+  print_line("state %s %" PRId64, object, version);
 }
 
-static int64_t last_record(int fd) {
-  static struct census census;
-  begin_census(&census);
-  char slot[RECORD_SIZE];
+static int64_t last_appended_version(int fd) {
+  static struct record_stats stats;
+  init_record_stats(&stats);
+  char record[RECORD_SIZE];
   ssize_t size;
   int64_t offset = 0;
-  while ((size = pread(fd, slot, sizeof(slot), offset)) > 0) {
-    count_record(&census, offset, slot, (size_t)size);
+  while ((size = pread(fd, record, sizeof(record), offset)) > 0) {
+    count_record(&stats, offset, record, (size_t)size);
     offset += RECORD_SIZE;
   }
   int64_t last = 0;
   for (int node = 1; node <= MAX_NODES; node++) {
-    last = census.last[node] > last ? census.last[node] : last;
+    last = stats.last[node] > last ? stats.last[node] : last;
   }
-  return size < 0 || !census_is_clean(&census) ? -1 : last;
+  return size < 0 || !are_records_intact(&stats) ? -1 : last;
 }
 
-static int64_t only_record(int fd) {
+static int64_t single_record_version(int fd) {
   char record[RECORD_SIZE];
   int64_t node;
   int64_t version;
   return pread(fd, record, sizeof(record), 0) == RECORD_SIZE &&
-                 read_record(record, &node, &version) == RECORD_WHOLE
+                 parse_record(record, &node, &version) == RECORD_VALID
              ? version
              : -1;
 }
 
 static int64_t block_version(int fd, int block) {
-  char bytes[HISTORY_BLOCK];
+  char bytes[HISTORY_BLOCK_SIZE];
   struct stamp stamp;
-  return pread(fd, bytes, sizeof(bytes), (off_t)block * HISTORY_BLOCK) == HISTORY_BLOCK &&
-                 get_stamp(bytes, sizeof(bytes), &stamp) == 0 && stamp.index == block
+  return pread(fd, bytes, sizeof(bytes), (off_t)block * HISTORY_BLOCK_SIZE) == HISTORY_BLOCK_SIZE &&
+                 decode_stamp(bytes, sizeof(bytes), &stamp) == 0 && stamp.index == block
              ? stamp.round
              : -1;
 }
 
-/* "facts-1-2" has "size-1-2", "owner-1-2"… */
-static void tell_facts(const char* folder, int fd) {
-  static _Alignas(HISTORY_BLOCK) char block[HISTORY_BLOCK];
-  for (int fact = 0; fact < FACTS; fact++) {
+/* Prints the state of each property in a directory. For "facts-1-2", the objects are "size-1-2",
+ * "owner-1-2" and so on. */
+static void print_property_states(const char* dir_name, int fd) {
+  static _Alignas(HISTORY_BLOCK_SIZE) char block[HISTORY_BLOCK_SIZE];
+  for (int property = 0; property < PROPERTY_COUNT; property++) {
     int64_t version = -1;
-    const int error = get_fact(fd, (enum fact)fact, 0, WAY_BUFFERED, block, &version);
-    line("state %s%s %" PRId64, fact_name((enum fact)fact), strchr(folder, '-'), error == 0 ? version : -1);
+    const int error = read_property(fd, (enum file_property)property, 0, IO_BUFFERED, block, &version);
+    print_line("state %s%s %" PRId64, property_name((enum file_property)property), strchr(dir_name, '-'),
+               error == 0 ? version : -1);
   }
 }
 
-static int begins(const char* text, const char* start) {
-  return strncmp(text, start, strlen(start)) == 0;
+static int starts_with(const char* text, const char* prefix) {
+  return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
 int run_history_state(int argc, char* argv[]) {
-  const char* path = read_options(argc, argv, NULL, 0);
+  const char* path = parse_options(argc, argv, NULL, 0);
   DIR* dir = opendir(path);
   if (dir == NULL) {
     die_errno(path);
@@ -81,26 +84,26 @@ int run_history_state(int argc, char* argv[]) {
     if (fd < 0) {
       die_errno(name);
     }
-    if (begins(name, "append-")) {
-      tell(name, last_record(fd));
-    } else if (begins(name, "name-")) {
-      tell(name, only_record(fd));
-    } else if (begins(name, "region-")) {
-      for (int block = 0; block < HISTORY_REGIONS; block++) {
-        line("state %s-%d %" PRId64, name, block, block_version(fd, block));
+    if (starts_with(name, "append-")) {
+      print_state(name, last_appended_version(fd));
+    } else if (starts_with(name, "name-")) {
+      print_state(name, single_record_version(fd));
+    } else if (starts_with(name, "region-")) {
+      for (int block = 0; block < HISTORY_PRIVATE_BLOCKS; block++) {
+        print_line("state %s-%d %" PRId64, name, block, block_version(fd, block));
       }
-    } else if (begins(name, "facts-")) {
-      tell_facts(name, fd);
+    } else if (starts_with(name, "facts-")) {
+      print_property_states(name, fd);
     } else if (strcmp(name, "race") == 0) {
-      for (int block = 0; block < HISTORY_RACED; block++) {
-        line("state race-%d %" PRId64, block, block_version(fd, block));
+      for (int block = 0; block < HISTORY_RACE_BLOCKS; block++) {
+        print_line("state race-%d %" PRId64, block, block_version(fd, block));
       }
     } else if (strcmp(name, "counter") == 0 || strcmp(name, "board") == 0) {
-      tell(name, block_version(fd, 0));
+      print_state(name, block_version(fd, 0));
     }
     close(fd);
   }
   closedir(dir);
-  line("done");
+  print_line("done");
   return 0;
 }

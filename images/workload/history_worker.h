@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The per-thread state of `o2work history`, and the functions that write its operation log. */
 #pragma once
 
 #include <stdint.h>
@@ -7,59 +8,67 @@
 #include "history_fact.h"
 #include "walk_run.h"
 
-/* A row of the file "table", by which a thread tells the others how new its facts are, in all nodes' eyes.
- * Rows of several nodes share a block, and nobody locks it. */
-struct fact_row {
-  int64_t written; /* how often */
-  int64_t versions[FACTS];
+/* A row of the file "table". Each thread publishes the current versions of its properties in its own row.
+ * Rows of different nodes share a block, and the file is not locked. */
+struct version_row {
+  int64_t write_count; /* number of times that the row has been written */
+  int64_t versions[PROPERTY_COUNT];
   int64_t unused[4];
   uint64_t crc;
 };
 
-/* Rows by node and thread. */
-enum { HISTORY_ROWS = 256 * HISTORY_MOST_THREADS };
+/* The table has one row for each possible node and thread. */
+enum { HISTORY_TABLE_ROWS = 256 * HISTORY_MAX_THREADS };
 
 /* A thread of `history`. */
 struct worker {
   const char* dir;
   int64_t node;
   int64_t thread;
-  int64_t threads; /* of this node */
+  int64_t threads; /* number of threads on this node */
   int64_t pause_ms;
-  int posix; /* the counter is locked by fcntl */
+  int posix; /* lock the counter with fcntl() instead of flock() */
   struct walk_random random;
-  int64_t operation; /* number of the last one begun */
-  int64_t appended;
-  int64_t renamed;
-  int64_t raced;
-  int64_t versions[HISTORY_REGIONS];
-  int log, names;
-  struct wayfile regions, counter, board, race;
-  int facts, table;
-  struct fact_row row;
-  struct fact_row rows[HISTORY_ROWS];
-  int64_t known[HISTORY_ROWS]; /* `written` of each row when this thread last saw it */
+  int64_t operation; /* number of the most recently started operation */
+  int64_t append_count;
+  int64_t rename_count;
+  int64_t race_write_count;
+  int64_t versions[HISTORY_PRIVATE_BLOCKS]; /* last version written to each block of `private_file` */
+  int append_fd, root_fd;                   /* the file "append-NODE-THREAD", and `dir` */
+  struct block_file private_file, counter, board, race;
+  int properties_fd, table_fd;                  /* the directory "facts-NODE-THREAD", and the file "table" */
+  struct version_row row;                       /* this thread's row of the table */
+  struct version_row rows[HISTORY_TABLE_ROWS];  /* buffer for reading the table */
+  int64_t last_write_count[HISTORY_TABLE_ROWS]; /* `write_count` of each row when this thread last read it */
 };
 
-static inline uint64_t number(struct worker* worker) {
-  return walk_number(&worker->random);
+static inline uint64_t random_number(struct worker* worker) {
+  return next_random(&worker->random);
 }
 
-/* A number that no other write of the block has: the count of the thread, its node and its own number. */
-static inline int64_t history_raced_version(int64_t count, int64_t node, int64_t thread) {
-  return (count * 256 + node) * HISTORY_MOST_THREADS + thread - 1;
+/* Returns a version for the file "race" that is unique across all nodes and threads. `count` is the
+ * thread's number of writes to that file. */
+static inline int64_t unique_race_version(int64_t count, int64_t node, int64_t thread) {
+  return (count * 256 + node) * HISTORY_MAX_THREADS + thread - 1;
 }
 
-/* "begin THREAD OPERATION KIND OBJECT VERSION NS", and no later than the operation itself. */
-void begin(struct worker* worker, const char* kind, const char* object, int64_t version);
-/* "end THREAD OPERATION RESULT VERSION SEEN BOARD NS": what was written, or -1; what was read, or -1. */
-void end(const struct worker* worker, int error, int64_t version, int64_t seen, int64_t board);
-/* The same with the object at the end, which a look knows only then. */
-void end_look(const struct worker* worker, int error, const char* object, int64_t seen, int64_t board);
+/* Logs "begin THREAD OPERATION KIND OBJECT VERSION NS". Must be called before the operation starts. */
+void log_begin(struct worker* worker, const char* kind, const char* object, int64_t version);
 
-/* Makes the folder and the table. */
-void prepare_facts(struct worker* worker);
-/* Changes one fact of this thread, synced or not, and tells the others. */
-void change(struct worker* worker);
-/* Looks at all facts of one thread. Each must be as new as the table has said before. */
-void look(struct worker* worker);
+/* Logs "end THREAD OPERATION RESULT VERSION SEEN BOARD NS". VERSION is the version written, SEEN the version
+ * read, and BOARD the version read from the board. Each is -1 if it does not apply. */
+void log_end(const struct worker* worker, int error, int64_t version, int64_t seen, int64_t board);
+
+/* Logs the end of a "look" operation, with `min_version` in the BOARD column. The object is appended to the
+ * line, because the operation chooses it only after it has begun. */
+void log_look_end(const struct worker* worker, int error, const char* object, int64_t seen,
+                  int64_t min_version);
+
+/* Creates and opens the thread's property directory and the table. */
+void open_property_files(struct worker* worker);
+
+/* Advances a random property of this thread, sometimes with syncfs(), and publishes the new version. */
+void change_property(struct worker* worker);
+
+/* Reads all properties of a random thread. Each must be at least as new as the version in the table. */
+void check_properties(struct worker* worker);

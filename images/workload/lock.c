@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work lock` takes an exclusive file lock and prints when it waits for, gets and releases the lock. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -16,15 +17,15 @@ static int take_lock(int fd, int posix, int wait) {
   if (!posix) {
     return flock(fd, LOCK_EX | (wait ? 0 : LOCK_NB));
   }
-  struct flock whole = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-  return fcntl(fd, wait ? F_SETLKW : F_SETLK, &whole);
+  struct flock whole_file = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+  return fcntl(fd, wait ? F_SETLKW : F_SETLK, &whole_file);
 }
 
 static void on_alarm(int signal_number) {
-  (void)signal_number; /* only there to interrupt the wait for the lock */
+  (void)signal_number; /* The handler only exists to interrupt the wait for the lock. */
 }
 
-/* Repeats, so that an alarm that comes before the wait begins is not the last one. */
+/* Starts the timeout. The alarm repeats, because the first one could fire before the wait begins. */
 static void arm_alarm(int64_t timeout_ms) {
   struct sigaction action = {.sa_handler = on_alarm};
   struct itimerval timer = {.it_value = {timeout_ms / 1000, timeout_ms % 1000 * 1000},
@@ -44,29 +45,29 @@ int run_lock(int argc, char* argv[]) {
       {"posix", NULL, 0, 0, &posix},
       {"timeout-ms", &timeout_ms, 1, 3600000, NULL},
   };
-  const char* path = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+  const char* path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
   if (fd < 0) {
     die_errno(path);
   }
-  line("waiting %" PRId64, now_ns());
+  print_line("waiting %" PRId64, now_ns());
   if (timeout_ms > 0) {
     arm_alarm(timeout_ms);
   }
   if (take_lock(fd, posix, !try_only) != 0) {
     if (errno == EWOULDBLOCK || errno == EACCES || errno == EINTR) {
-      line("busy %" PRId64, now_ns());
-      return EXIT_NOT_SO;
+      print_line("busy %" PRId64, now_ns());
+      return EXIT_CHECK_FAILED;
     }
     die_errno("lock");
   }
-  line("locked %" PRId64, now_ns());
+  print_line("locked %" PRId64, now_ns());
   struct itimerval off = {0};
   setitimer(ITIMER_REAL, &off, NULL);
   if (hold) {
-    hold_till_eof();
+    wait_for_stdin_eof();
   }
   close(fd);
-  line("unlocked %" PRId64, now_ns());
+  print_line("unlocked %" PRId64, now_ns());
   return 0;
 }

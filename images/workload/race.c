@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Nodes that make or remove the same names at the same time. */
+/* `o2work race` creates or removes the same names as other nodes at the same time. Exactly one node must
+ * succeed for each name. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,70 +15,72 @@
 #include "common.h"
 #include "options.h"
 
-#define A_LINE 400 /* names */
+#define RESULTS_PER_LINE 400
 
-enum kind { MADE_FILE, MADE_DIRECTORY, MADE_LINK, MADE_SYMLINK, KINDS };
+enum entry_type { ENTRY_FILE, ENTRY_DIRECTORY, ENTRY_HARD_LINK, ENTRY_SYMLINK, ENTRY_TYPE_COUNT };
 
-static const char* name_of(int64_t number) {
+static const char* entry_name(int64_t number) {
   static char name[32];
   snprintf(name, sizeof(name), "%" PRId64, number);
   return name;
 }
 
-/* Each name says who made it: by what is in it or behind it. */
-static int make(int dir, int64_t number, const char* node) {
-  const char* name = name_of(number);
+/* Creates an entry that identifies its creator. The node number is the content of the file, the name of a
+ * subdirectory, or the target of the symlink. Returns 0, or -1 with errno set. */
+static int create_entry(int dir, int64_t number, const char* node) {
+  const char* name = entry_name(number);
   int fd = -1;
-  switch (number % KINDS) {
-    case MADE_FILE:
+  switch (number % ENTRY_TYPE_COUNT) {
+    case ENTRY_FILE:
       fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
       if (fd >= 0 && write(fd, node, 1) != 1) {
         return -1;
       }
       return fd < 0 ? -1 : close(fd);
-    case MADE_DIRECTORY:
+    case ENTRY_DIRECTORY:
       if (mkdirat(dir, name, 0755) != 0) {
         return -1;
       }
       fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
       return mkdirat(fd, node, 0755) != 0 ? -1 : close(fd);
-    case MADE_LINK: {
-      char own[32];
-      snprintf(own, sizeof(own), "own-%s", node);
-      return linkat(dir, own, dir, name, 0);
+    case ENTRY_HARD_LINK: {
+      char own_file[32];
+      snprintf(own_file, sizeof(own_file), "own-%s", node);
+      return linkat(dir, own_file, dir, name, 0);
     }
     default:
       return symlinkat(node, dir, name);
   }
 }
 
-static int drop(int dir, int64_t number, const char* node) {
-  if (number % KINDS != MADE_DIRECTORY) {
-    return unlinkat(dir, name_of(number), 0);
+static int remove_entry(int dir, int64_t number, const char* node) {
+  if (number % ENTRY_TYPE_COUNT != ENTRY_DIRECTORY) {
+    return unlinkat(dir, entry_name(number), 0);
   }
-  /* Whoever renames it has it. */
-  char mine[64];
-  snprintf(mine, sizeof(mine), "%s-of-%s", name_of(number), node);
-  return renameat(dir, name_of(number), dir, mine);
+  /* The directory is not empty, so the nodes race to rename it away instead. */
+  char new_name[64];
+  snprintf(new_name, sizeof(new_name), "%s-of-%s", entry_name(number), node);
+  return renameat(dir, entry_name(number), dir, new_name);
 }
 
-static char maker(int dir, int64_t number) {
+/* Returns the digit of the node that created the entry, '-' if it does not exist, or '?' if it is empty. */
+static char creator_of_entry(int dir, int64_t number) {
   char text[2] = "";
-  const char* name = name_of(number);
-  if (number % KINDS == MADE_SYMLINK) {
+  const char* name = entry_name(number);
+  if (number % ENTRY_TYPE_COUNT == ENTRY_SYMLINK) {
     return readlinkat(dir, name, text, 1) == 1 ? text[0] : '-';
   }
   const int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
   if (fd < 0) {
     return '-';
   }
-  if (number % KINDS == MADE_DIRECTORY) {
-    DIR* inside = fdopendir(fd);
+  if (number % ENTRY_TYPE_COUNT == ENTRY_DIRECTORY) {
+    DIR* subdir = fdopendir(fd);
     const struct dirent* entry;
-    while ((entry = readdir(inside)) != NULL) {
+    while ((entry = readdir(subdir)) != NULL) {
       text[0] = entry->d_name[0] == '.' ? text[0] : entry->d_name[0];
     }
-    closedir(inside);
+    closedir(subdir);
     return text[0] == '\0' ? '?' : text[0];
   }
   text[0] = read(fd, text, 1) == 1 ? text[0] : '?';
@@ -89,40 +92,40 @@ int run_race(int argc, char* argv[]) {
   int64_t node = 0;
   int64_t count = 1000;
   int remove = 0;
-  int look = 0;
+  int list_creators = 0;
   const struct option_spec specs[] = {{"node", &node, 1, 9, NULL},
                                       {"count", &count, 1, 1000000, NULL},
                                       {"remove", NULL, 0, 0, &remove},
-                                      {"look", NULL, 0, 0, &look}};
-  const char* path = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+                                      {"look", NULL, 0, 0, &list_creators}};
+  const char* path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   const int dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (dir < 0) {
     die_errno(path);
   }
-  const char self[2] = {(char)('0' + node), '\0'};
-  char own[32];
-  snprintf(own, sizeof(own), "own-%s", self);
-  const int fd = node == 0 ? -1 : openat(dir, own, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  if (node > 0 && (write(fd, self, 1) != 1 || close(fd) != 0)) {
-    die_errno(own);
+  const char node_text[2] = {(char)('0' + node), '\0'};
+  char own_file[32];
+  snprintf(own_file, sizeof(own_file), "own-%s", node_text);
+  const int fd = node == 0 ? -1 : openat(dir, own_file, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+  if (node > 0 && (write(fd, node_text, 1) != 1 || close(fd) != 0)) {
+    die_errno(own_file);
   }
-  char text[A_LINE + 1];
+  char text[RESULTS_PER_LINE + 1];
   for (int64_t i = 0; i < count; i++) {
-    char* result = &text[i % A_LINE];
-    if (look) {
-      *result = maker(dir, i);
+    char* result = &text[i % RESULTS_PER_LINE];
+    if (list_creators) {
+      *result = creator_of_entry(dir, i);
     } else {
-      line("ready");
+      print_line("ready");
       getchar();
-      const int done = remove ? drop(dir, i, self) : make(dir, i, self);
-      *result = done == 0 ? '1' : '0';
-      if (done != 0 && errno != (remove ? ENOENT : EEXIST)) {
-        die_errno(name_of(i));
+      const int status = remove ? remove_entry(dir, i, node_text) : create_entry(dir, i, node_text);
+      *result = status == 0 ? '1' : '0';
+      if (status != 0 && errno != (remove ? ENOENT : EEXIST)) {
+        die_errno(entry_name(i));
       }
     }
-    if (i % A_LINE == A_LINE - 1 || i == count - 1) {
+    if (i % RESULTS_PER_LINE == RESULTS_PER_LINE - 1 || i == count - 1) {
       result[1] = '\0';
-      line("%s", text);
+      print_line("%s", text);
     }
   }
   return 0;

@@ -7,66 +7,66 @@
 #include "crc32c.h"
 #include "stamp.h"
 
-static void count(struct census* census, int64_t node, int64_t seq) {
+static void add_record(struct record_stats* stats, int64_t node, int64_t seq) {
   char record[RECORD_SIZE];
   make_record(record, node, seq, 1);
-  count_record(census, 0, record, sizeof(record));
+  count_record(stats, 0, record, sizeof(record));
 }
 
-static void tells_whole_from_torn(void) {
+static void distinguishes_valid_torn_and_zeroed_records(void) {
   char record[RECORD_SIZE];
   int64_t node = 0;
   int64_t seq = 0;
   make_record(record, 7, INT64_MAX, INT64_MAX);
-  CHECK(read_record(record, &node, &seq) == RECORD_WHOLE && node == 7 && seq == INT64_MAX);
+  CHECK(parse_record(record, &node, &seq) == RECORD_VALID && node == 7 && seq == INT64_MAX);
   for (size_t i = 0; i < RECORD_SIZE; i++) {
     record[i] = (char)(record[i] ^ 1);
-    CHECK(read_record(record, &node, &seq) == RECORD_TORN);
+    CHECK(parse_record(record, &node, &seq) == RECORD_TORN);
     record[i] = (char)(record[i] ^ 1);
   }
   char other[RECORD_SIZE];
   make_record(other, 7, 12, 34);
   memcpy(record + 64, other + 64, RECORD_SIZE - 64);
-  CHECK(read_record(record, &node, &seq) == RECORD_TORN);
+  CHECK(parse_record(record, &node, &seq) == RECORD_TORN);
   memset(record, 0, sizeof(record));
-  CHECK(read_record(record, &node, &seq) == RECORD_ZERO);
+  CHECK(parse_record(record, &node, &seq) == RECORD_ZERO);
   record[RECORD_SIZE - 1] = '\n';
-  CHECK(read_record(record, &node, &seq) == RECORD_TORN);
+  CHECK(parse_record(record, &node, &seq) == RECORD_TORN);
 }
 
-static void counts_per_node(void) {
-  static struct census census;
-  begin_census(&census);
-  count(&census, 1, 1);
-  count(&census, 2, 1);
-  count(&census, 1, 2);
-  CHECK(census_is_clean(&census) && census.whole == 3 && census.last[1] == 2 && census.last[2] == 1);
-  count(&census, 2, 4);
-  CHECK(!census_is_clean(&census) && census.missing[2] == 2 && census.last[2] == 4);
-  begin_census(&census);
-  count(&census, 1, 1);
-  count(&census, 1, 1);
-  CHECK(census.repeated == 1 && !census_is_clean(&census));
-  begin_census(&census);
-  count_record(&census, 256, "o2rec", 5);
-  CHECK(census.torn == 1 && census.first_bad == 256 && !census_is_clean(&census));
-  begin_census(&census);
-  count(&census, 256, 1);
-  CHECK(census.torn == 1);
+static void counts_records_per_node(void) {
+  static struct record_stats stats;
+  init_record_stats(&stats);
+  add_record(&stats, 1, 1);
+  add_record(&stats, 2, 1);
+  add_record(&stats, 1, 2);
+  CHECK(are_records_intact(&stats) && stats.valid == 3 && stats.last[1] == 2 && stats.last[2] == 1);
+  add_record(&stats, 2, 4);
+  CHECK(!are_records_intact(&stats) && stats.missing[2] == 2 && stats.last[2] == 4);
+  init_record_stats(&stats);
+  add_record(&stats, 1, 1);
+  add_record(&stats, 1, 1);
+  CHECK(stats.repeated == 1 && !are_records_intact(&stats));
+  init_record_stats(&stats);
+  count_record(&stats, 256, "o2rec", 5);
+  CHECK(stats.torn == 1 && stats.first_bad == 256 && !are_records_intact(&stats));
+  init_record_stats(&stats);
+  add_record(&stats, 256, 1);
+  CHECK(stats.torn == 1);
 }
 
-static void tells_stamps_apart(void) {
+static void decodes_valid_stamps_and_rejects_corrupt_ones(void) {
   char block[4096];
   struct stamp in = {.node = 3, .round = 4, .index = 5};
   struct stamp out = {0};
   for (size_t size = 512; size <= sizeof(block); size *= 2) {
-    put_stamp(block, size, &in);
-    CHECK(get_stamp(block, size, &out) == 0 && memcmp(&in, &out, sizeof(in)) == 0);
+    encode_stamp(block, size, &in);
+    CHECK(decode_stamp(block, size, &out) == 0 && memcmp(&in, &out, sizeof(in)) == 0);
     block[size / 2] = (char)(block[size / 2] ^ 1);
-    CHECK(get_stamp(block, size, &out) == -1);
+    CHECK(decode_stamp(block, size, &out) == -1);
   }
   memset(block, 0, sizeof(block));
-  CHECK(get_stamp(block, 512, &out) == -1);
+  CHECK(decode_stamp(block, 512, &out) == -1);
 }
 
 int main(void) {
@@ -77,8 +77,8 @@ int main(void) {
     ascending[i] = (char)i;
   }
   CHECK(crc32c(ascending, 32) == 0x46dd794eU);
-  tells_whole_from_torn();
-  counts_per_node();
-  tells_stamps_apart();
+  distinguishes_valid_torn_and_zeroed_records();
+  counts_records_per_node();
+  decodes_valid_stamps_and_rejects_corrupt_ones();
   return RESULT();
 }

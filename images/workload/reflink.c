@@ -7,7 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-/* From fs/ocfs2/ocfs2_ioctl.h, which no package has. */
+/* Copied from fs/ocfs2/ocfs2_ioctl.h, because no package installs that header. */
 struct reflink_arguments {
   uint64_t old_path;
   uint64_t new_path;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The content of files in a few words, for those that were written with a few different bytes. */
+/* `o2work runs` prints files run-length encoded. This gives a short description of a file that was written
+ * with a few fill patterns. */
 #include <stdio.h>
 
 #include "commands.h"
@@ -20,7 +21,7 @@ int run_runs(int argc, char* argv[]) {
       for (; next == byte; next = getc_unlocked(file)) {
         count++;
       }
-      line("%ld*%02x", count, byte);
+      print_line("%ld*%02x", count, byte);
     }
     if (ferror(file)) {
       die_errno(argv[i]);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work sectors` detects lost writes. Several nodes write interleaved blocks of a shared disk, and each
+ * node verifies its own blocks. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -11,85 +13,88 @@
 #include "options.h"
 #include "stamp.h"
 
+/* The blocks that this node owns, and how often it writes them. The fields are the command line options. */
 struct layout {
   int64_t first, index, stride, count, rounds, block;
 };
 
-struct loss {
-  int64_t lost;
-  int64_t sector; /* the first one lost */
-  int64_t wanted; /* the round it should hold */
+struct losses {
+  int64_t lost;           /* number of blocks that failed verification */
+  int64_t sector;         /* the first such block */
+  int64_t expected_round; /* the round that the block should hold */
   struct stamp found;
-  int is_stamp; /* 0: what was found is no stamp at all */
+  int has_stamp; /* 0 if the block holds no valid stamp */
 };
 
-static int64_t sector_of(const struct layout* l, int64_t k) {
-  return l->first + k * l->stride + l->index;
+static int64_t sector_of(const struct layout* layout, int64_t k) {
+  return layout->first + k * layout->stride + layout->index;
 }
 
-static void write_round(int fd, void* block, const struct layout* l, int64_t round) {
-  for (int64_t k = 0; k < l->count; k++) {
-    struct stamp stamp = {.node = l->index, .round = round, .index = k};
-    put_stamp(block, (size_t)l->block, &stamp);
-    if (pwrite(fd, block, (size_t)l->block, sector_of(l, k) * l->block) != l->block) {
+static void write_round(int fd, void* block, const struct layout* layout, int64_t round) {
+  for (int64_t k = 0; k < layout->count; k++) {
+    struct stamp stamp = {.node = layout->index, .round = round, .index = k};
+    encode_stamp(block, (size_t)layout->block, &stamp);
+    if (pwrite(fd, block, (size_t)layout->block, sector_of(layout, k) * layout->block) != layout->block) {
       die_errno("write");
     }
   }
 }
 
-static void verify_round(int fd, void* block, const struct layout* l, int64_t round, struct loss* loss) {
-  for (int64_t k = 0; k < l->count; k++) {
-    ssize_t got = pread(fd, block, (size_t)l->block, sector_of(l, k) * l->block);
-    if (got < 0) {
+static void verify_round(int fd, void* block, const struct layout* layout, int64_t round,
+                         struct losses* losses) {
+  for (int64_t k = 0; k < layout->count; k++) {
+    ssize_t bytes_read = pread(fd, block, (size_t)layout->block, sector_of(layout, k) * layout->block);
+    if (bytes_read < 0) {
       die_errno("read");
     }
     struct stamp found = {0};
-    int whole = got == l->block && get_stamp(block, (size_t)l->block, &found) == 0;
-    if (whole && found.node == l->index && found.round == round && found.index == k) {
+    int has_stamp = bytes_read == layout->block && decode_stamp(block, (size_t)layout->block, &found) == 0;
+    if (has_stamp && found.node == layout->index && found.round == round && found.index == k) {
       continue;
     }
-    if (loss->lost++ == 0) {
-      *loss = (struct loss){1, sector_of(l, k), round, found, whole};
+    if (losses->lost++ == 0) {
+      *losses = (struct losses){1, sector_of(layout, k), round, found, has_stamp};
     }
   }
 }
 
-static int report(const struct loss* loss, int64_t checked) {
-  line("checked=%" PRId64 " lost=%" PRId64, checked, loss->lost);
-  if (loss->lost == 0) {
+static int print_result(const struct losses* losses, int64_t checked) {
+  print_line("checked=%" PRId64 " lost=%" PRId64, checked, losses->lost);
+  if (losses->lost == 0) {
     return 0;
   }
-  if (loss->is_stamp) {
-    line("first sector=%" PRId64 " wanted round=%" PRId64 " found node=%" PRId64 " round=%" PRId64
-         " k=%" PRId64,
-         loss->sector, loss->wanted, loss->found.node, loss->found.round, loss->found.index);
+  if (losses->has_stamp) {
+    print_line("first sector=%" PRId64 " wanted round=%" PRId64 " found node=%" PRId64 " round=%" PRId64
+               " k=%" PRId64,
+               losses->sector, losses->expected_round, losses->found.node, losses->found.round,
+               losses->found.index);
   } else {
-    line("first sector=%" PRId64 " wanted round=%" PRId64 " found no whole stamp", loss->sector,
-         loss->wanted);
+    print_line("first sector=%" PRId64 " wanted round=%" PRId64 " found no whole stamp", losses->sector,
+               losses->expected_round);
   }
-  return EXIT_NOT_SO;
+  return EXIT_CHECK_FAILED;
 }
 
 int run_sectors(int argc, char* argv[]) {
-  struct layout l = {.stride = 1, .count = 64, .rounds = 1, .block = 512};
+  struct layout layout = {.stride = 1, .count = 64, .rounds = 1, .block = 512};
   int check_only = 0;
   int buffered = 0;
   const struct option_spec specs[] = {
-      {"first", &l.first, 0, INT64_MAX / 65536, NULL},
-      {"index", &l.index, 0, 255, NULL},
-      {"stride", &l.stride, 1, 256, NULL},
-      {"count", &l.count, 1, 1 << 20, NULL},
-      {"rounds", &l.rounds, 1, INT_MAX, NULL},
-      {"block", &l.block, 512, 65536, NULL},
+      {"first", &layout.first, 0, INT64_MAX / 65536, NULL},
+      {"index", &layout.index, 0, 255, NULL},
+      {"stride", &layout.stride, 1, 256, NULL},
+      {"count", &layout.count, 1, 1 << 20, NULL},
+      {"rounds", &layout.rounds, 1, INT_MAX, NULL},
+      {"block", &layout.block, 512, 65536, NULL},
       {"check", NULL, 0, 0, &check_only},
       {"buffered", NULL, 0, 0, &buffered},
   };
-  const char* path = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
-  if (l.index >= l.stride) {
-    die_usage("--index %" PRId64 " must be less than --stride %" PRId64, l.index, l.stride);
+  const char* path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+  if (layout.index >= layout.stride) {
+    die_usage("--index %" PRId64 " must be less than --stride %" PRId64, layout.index, layout.stride);
   }
-  if (l.block % 512 != 0) {
-    die_usage("--block %" PRId64 " must be a multiple of 512", l.block);
+  if (layout.block % 512 != 0) {
+    die_usage("--block %" PRId64 " must be a multiple of 512", layout.block);
   }
   int fd = open(path, (check_only ? O_RDONLY : O_RDWR | O_DSYNC) | (buffered ? 0 : O_DIRECT) | O_CLOEXEC);
   if (fd < 0) {
@@ -99,14 +104,14 @@ int run_sectors(int argc, char* argv[]) {
   if (block == NULL) {
     die_errno("memory");
   }
-  struct loss loss = {0};
-  for (int64_t round = check_only ? l.rounds : 1; round <= l.rounds; round++) {
+  struct losses losses = {0};
+  for (int64_t round = check_only ? layout.rounds : 1; round <= layout.rounds; round++) {
     if (!check_only) {
-      write_round(fd, block, &l, round);
+      write_round(fd, block, &layout, round);
     }
-    verify_round(fd, block, &l, round, &loss);
+    verify_round(fd, block, &layout, round, &losses);
   }
-  int status = report(&loss, l.count * (check_only ? 1 : l.rounds));
+  int status = print_result(&losses, layout.count * (check_only ? 1 : layout.rounds));
   free(block);
   close(fd);
   return status;

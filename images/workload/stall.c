@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work stall` measures how long writes with fsync are blocked, for example during the recovery of a
+ * node. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
@@ -8,8 +10,8 @@
 #include "common.h"
 #include "options.h"
 
-/* A write that takes longer is reported when it ends, beside the summary. */
-#define WORTH_A_LINE_NS 100000000
+/* Each write that takes at least this long gets its own output line, in addition to the summary. */
+#define STALL_THRESHOLD_NS 100000000
 
 int run_stall(int argc, char* argv[]) {
   int64_t seconds = 10;
@@ -18,34 +20,35 @@ int run_stall(int argc, char* argv[]) {
       {"seconds", &seconds, 1, 86400, NULL},
       {"interval-ms", &interval_ms, 0, 3600000, NULL},
   };
-  const char* path = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+  const char* path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
   if (fd < 0) {
     die_errno(path);
   }
   static char block[4096];
   int64_t writes = 0;
-  int64_t longest = 0;
-  int64_t longest_at = 0;
+  int64_t longest_ns = 0;
+  int64_t longest_start_ns = 0;
   const int64_t end = now_ns() + seconds * 1000000000;
-  for (int64_t begun = now_ns(); begun < end; begun = now_ns()) {
-    memcpy(block, &begun, sizeof(begun));
+  for (int64_t start_ns = now_ns(); start_ns < end; start_ns = now_ns()) {
+    memcpy(block, &start_ns, sizeof(start_ns));
     if (pwrite(fd, block, sizeof(block), 0) != (ssize_t)sizeof(block) || fsync(fd) != 0) {
       die_errno("write");
     }
-    int64_t took = now_ns() - begun;
+    int64_t latency_ns = now_ns() - start_ns;
     writes++;
-    if (took > longest) {
-      longest = took;
-      longest_at = begun;
+    if (latency_ns > longest_ns) {
+      longest_ns = latency_ns;
+      longest_start_ns = start_ns;
     }
-    if (took >= WORTH_A_LINE_NS) {
-      line("stall %" PRId64 " ms=%" PRId64, begun, took / 1000000);
+    if (latency_ns >= STALL_THRESHOLD_NS) {
+      print_line("stall %" PRId64 " ms=%" PRId64, start_ns, latency_ns / 1000000);
     }
     if (interval_ms > 0) {
-      pace_until(begun + interval_ms * 1000000);
+      sleep_until(start_ns + interval_ms * 1000000);
     }
   }
-  line("writes=%" PRId64 " longest_ms=%" PRId64 " at=%" PRId64, writes, longest / 1000000, longest_at);
+  print_line("writes=%" PRId64 " longest_ms=%" PRId64 " at=%" PRId64, writes, longest_ns / 1000000,
+             longest_start_ns);
   return close(fd) == 0 ? 0 : EXIT_SYSTEM;
 }

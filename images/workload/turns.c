@@ -15,107 +15,110 @@
 #include "common.h"
 #include "options.h"
 
-static void no_such_page(int signal) {
+static void on_sigbus(int signal) {
   (void)signal;
-  line("differs: a page of a mapped file within its size cannot be had");
-  line("looked 1");
-  _exit(EXIT_NOT_SO);
+  print_line("differs: a page of a mapped file within its size cannot be had");
+  print_line("looked 1");
+  _exit(EXIT_CHECK_FAILED);
 }
 
-/* "do STEP": carries out this node's part. Says what that was, as "did ERRNO WHAT". */
-static void do_step(const struct turns* turns, int64_t step) {
-  struct turn turn[TURNS_NODES];
-  const int count = turns_plan(turns, step, turn);
+/* Handles "do STEP": runs this node's operation of the step and prints "did ERRNO DESCRIPTION". */
+static void do_step(const struct turns_state* state, int64_t step) {
+  struct file_op ops[TURNS_MAX_NODES];
+  const int count = turns_plan_step(state, step, ops);
   for (int i = 0; i < count; i++) {
-    if (turn[i].node == turns->node) {
+    if (ops[i].node == state->node) {
       char text[300];
-      turns_describe(&turn[i], text, sizeof(text));
-      line("did %d %s", turns_do(turns, &turn[i]), text);
+      turns_describe_op(&ops[i], text, sizeof(text));
+      print_line("did %d %s", turns_execute_op(state, &ops[i]), text);
       return;
     }
   }
-  line("did 0");
+  print_line("did 0");
 }
 
-/* What a file system may refuse. */
-static int may_fail(const struct turn* turn, int error) {
-  /* Two files that both have clones already cannot share with each other. */
-  return ((turn->way == CLONE || turn->way == RANGE) && error == EOPNOTSUPP) ||
-         ((turn->way == REFLINK || turn->way == MOVE) && error == ENOTTY); /* not ocfs2 */
+/* Returns true if a correct file system may fail the operation with this error. */
+static int may_fail(const struct file_op* op, int error) {
+  /* OCFS2 cannot share extents between two files that already have different refcount trees. */
+  return ((op->kind == OP_CLONE || op->kind == OP_CLONE_RANGE) && error == EOPNOTSUPP) ||
+         ((op->kind == OP_REFLINK || op->kind == OP_DEFRAGMENT) && error == ENOTTY); /* not on OCFS2 */
 }
 
-/* "look STEP ERRNO…", of each node: compares. Prints the differences, then "looked COUNT". */
-static void look(struct turns* turns, int64_t step, const char* errors, int all) {
-  struct turn turn[TURNS_NODES];
-  const int count = all ? 0 : turns_plan(turns, step, turn);
-  int error[TURNS_NODES + 1] = {0};
-  for (int node = 1; node <= turns->nodes && !all; node++) {
+/* Handles "look STEP ERRNO...", which has the result of each node's operation, and "all". Applies the
+ * successful operations to the model and compares the file system with it. Prints each mismatch and then
+ * "looked COUNT". */
+static void check_step(struct turns_state* state, int64_t step, const char* errors, int all) {
+  struct file_op ops[TURNS_MAX_NODES];
+  const int count = all ? 0 : turns_plan_step(state, step, ops);
+  int error[TURNS_MAX_NODES + 1] = {0};
+  for (int node = 1; node <= state->nodes && !all; node++) {
     char* end;
     error[node] = (int)strtol(errors, &end, 10);
     errors = end;
   }
-  int wrong = 0;
+  int mismatches = 0;
   for (int i = 0; i < count; i++) {
-    const int result = error[turn[i].node];
-    const int clones = turn[i].way == CLONE || turn[i].way == RANGE || turn[i].way == REFLINK;
-    turns->clones += clones && result == 0;
-    turns->refused += clones && result != 0;
+    const int result = error[ops[i].node];
+    const int is_clone =
+        ops[i].kind == OP_CLONE || ops[i].kind == OP_CLONE_RANGE || ops[i].kind == OP_REFLINK;
+    state->clones_succeeded += is_clone && result == 0;
+    state->clones_rejected += is_clone && result != 0;
     if (result == 0) {
-      turns_apply(turns, &turn[i]);
-    } else if (!may_fail(&turn[i], result)) {
-      line("differs: node %d was refused: %s", turn[i].node, strerror(result));
-      wrong++;
+      turns_apply_to_model(state, &ops[i]);
+    } else if (!may_fail(&ops[i], result)) {
+      print_line("differs: node %d was refused: %s", ops[i].node, strerror(result));
+      mismatches++;
     }
   }
-  if (all && turns->clones == 0 && turns->refused > 0) {
-    line("differs: all %" PRId64 " clones were refused", turns->refused);
-    wrong++;
+  if (all && state->clones_succeeded == 0 && state->clones_rejected > 0) {
+    print_line("differs: all %" PRId64 " clones were refused", state->clones_rejected);
+    mismatches++;
   }
-  line("looked %d", wrong + turns_look(turns, step, all));
+  print_line("looked %d", mismatches + turns_verify(state, step, all));
 }
 
 int run_turns(int argc, char* argv[]) {
-  static struct turns turns;
+  static struct turns_state state;
   int64_t node = 0;
   int64_t nodes = 1;
   int64_t seed = 1;
-  turns.unit = 4096;
-  turns.most = 256 << 10;
-  const struct option_spec specs[] = {{"node", &node, 1, TURNS_NODES, NULL},
-                                      {"nodes", &nodes, 1, TURNS_NODES, NULL},
+  state.cluster_size = 4096;
+  state.max_file_size = 256 << 10;
+  const struct option_spec specs[] = {{"node", &node, 1, TURNS_MAX_NODES, NULL},
+                                      {"nodes", &nodes, 1, TURNS_MAX_NODES, NULL},
                                       {"seed", &seed, 0, INT64_MAX, NULL},
-                                      {"unit", &turns.unit, 512, 1 << 20, NULL},
-                                      {"most", &turns.most, 4096, 16 << 20, NULL}};
-  turns.path = read_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
+                                      {"unit", &state.cluster_size, 512, 1 << 20, NULL},
+                                      {"most", &state.max_file_size, 4096, 16 << 20, NULL}};
+  state.path = parse_options(argc, argv, specs, sizeof(specs) / sizeof(specs[0]));
   if (node == 0) {
     die_usage("turns needs --node");
   }
-  turns.node = (int)node;
-  turns.nodes = (int)nodes;
-  turns.seed = (uint64_t)seed;
-  for (int i = 0; i < TURNS_NAMES; i++) {
-    turns.name[i] = -1;
+  state.node = (int)node;
+  state.nodes = (int)nodes;
+  state.seed = (uint64_t)seed;
+  for (int i = 0; i < TURNS_NAME_COUNT; i++) {
+    state.name[i] = -1;
   }
-  if (mkdir(turns.path, 0755) != 0 && errno != EEXIST) {
-    die_errno(turns.path);
+  if (mkdir(state.path, 0755) != 0 && errno != EEXIST) {
+    die_errno(state.path);
   }
-  turns.dir = open(turns.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (turns.dir < 0) {
-    die_errno(turns.path);
+  state.dir = open(state.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (state.dir < 0) {
+    die_errno(state.path);
   }
-  signal(SIGBUS, no_such_page);
-  line("ready");
-  char order[300];
-  while (fgets(order, sizeof(order), stdin) != NULL) {
+  signal(SIGBUS, on_sigbus);
+  print_line("ready");
+  char command[300];
+  while (fgets(command, sizeof(command), stdin) != NULL) {
     char* end;
-    const int looks = strncmp(order, "look ", 5) == 0;
-    const int64_t step = strtoll(order + (looks ? 5 : 3), &end, 10);
-    if (looks) {
-      look(&turns, step, end, 0);
-    } else if (strncmp(order, "do ", 3) == 0) {
-      do_step(&turns, step);
+    const int is_look = strncmp(command, "look ", 5) == 0;
+    const int64_t step = strtoll(command + (is_look ? 5 : 3), &end, 10);
+    if (is_look) {
+      check_step(&state, step, end, 0);
+    } else if (strncmp(command, "do ", 3) == 0) {
+      do_step(&state, step);
     } else {
-      look(&turns, INT64_MAX / 2, "", 1); /* "all" */
+      check_step(&state, INT64_MAX / 2, "", 1); /* the command "all" */
     }
   }
   return 0;

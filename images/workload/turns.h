@@ -1,106 +1,114 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* Nodes take turns at a few files. Every node knows from the seed what each step does and so what every file
- * must hold; after each step it compares that with what the file system shows it. */
+/* `o2work turns` is a model-based test in which all nodes change a few shared files in lockstep. Every
+ * node derives the operations of each step from the same seed, and so knows the expected content of every
+ * file. After each step, the node compares its model with the file system. */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
-#define TURNS_NAMES 5      /* names in the folder */
-#define TURNS_FILES 12     /* files at a time, deleted ones that are still open included */
-#define TURNS_ATTRIBUTES 8 /* extended attributes a file can have */
-#define TURNS_NODES 16
-#define TURNS_HANDLES 8 /* handles of deleted files that are kept */
-/* A deleted file stays open on every node for so many steps; then they close it one after the other. */
-#define TURNS_KEPT_OPEN 12
+#define TURNS_NAME_COUNT 5 /* file names in the directory */
+#define TURNS_MAX_FILES 12 /* maximum number of files, including unlinked ones that are still open */
+#define TURNS_MAX_XATTRS 8 /* maximum number of xattrs per file */
+#define TURNS_MAX_NODES 16
+#define TURNS_STALE_HANDLES 8 /* file handles of deleted files that are kept, to check for ESTALE */
+/* An unlinked file stays open on all nodes for this many steps. Then the nodes close it, one node per
+ * step. */
+#define TURNS_UNLINKED_OPEN_STEPS 12
 
-enum way {
-  CREATE,
-  UNLINK,
-  LINK,
-  RENAME,
-  REFLINK, /* a new name, by ocfs2's own ioctl */
-  CLONE,   /* all of one file into another */
-  RANGE,   /* whole clusters of one file into another */
-  WRITE,
-  DIRECT,
-  MAPPED,
-  TRUNCATE,
-  PUNCH,
-  RESERVE, /* unwritten extents, with a new size */
-  KEEP,    /* the same without */
-  MOVE,    /* defragmentation */
-  ATTRIBUTE,
-  WAYS
+enum file_op_kind {
+  OP_CREATE,
+  OP_UNLINK,
+  OP_LINK,
+  OP_RENAME,
+  OP_REFLINK,     /* OCFS2_IOC_REFLINK, which creates a new file */
+  OP_CLONE,       /* FICLONE of a whole file into an existing one */
+  OP_CLONE_RANGE, /* FICLONERANGE of whole clusters */
+  OP_WRITE,
+  OP_WRITE_DIRECT,
+  OP_WRITE_MAPPED,
+  OP_TRUNCATE,
+  OP_PUNCH_HOLE,
+  OP_FALLOCATE,           /* fallocate(), which may extend the file */
+  OP_FALLOCATE_KEEP_SIZE, /* fallocate() with FALLOC_FL_KEEP_SIZE */
+  OP_DEFRAGMENT,          /* OCFS2_IOC_MOVE_EXT */
+  OP_SET_XATTR,
+  OP_KIND_COUNT
 };
 
-/* What one node does in a step. */
-struct turn {
-  int node; /* from 1 */
-  enum way way;
+/* The operation of one node in one step. */
+struct file_op {
+  int node; /* counted from 1 */
+  enum file_op_kind kind;
   int64_t step;
-  int file;     /* what it works on; for a new name the file that gets it */
-  int from;     /* source of CLONE and RANGE; attribute of ATTRIBUTE */
-  int name;     /* name that is made, removed or replaced */
-  int old_name; /* other name of LINK, RENAME and REFLINK */
-  int64_t at;
-  int64_t length; /* of ATTRIBUTE: -1 removes it */
-  int64_t source; /* position in `from` */
+  int file;     /* index of the target file, or of the file that gets the new name */
+  int source;   /* index of the source file of a clone or reflink; for OP_SET_XATTR, of the xattr */
+  int name;     /* index of the name that is created, removed or replaced */
+  int old_name; /* index of the existing name for OP_LINK, OP_RENAME and OP_REFLINK */
+  int64_t offset;
+  int64_t length;        /* for OP_SET_XATTR, -1 removes the xattr */
+  int64_t source_offset; /* offset in the source file */
 };
 
+/* The expected state of one file. */
 struct turns_file {
-  unsigned char* data; /* of turns.most bytes, zero after `size`; NULL: this place is free */
+  unsigned char* data; /* max_file_size bytes, all zero past `size`; NULL if this slot is free */
   int64_t size;
   int links;
-  int64_t gone; /* step in which the last name went */
+  int64_t unlink_step; /* the step that removed the last link */
   struct {
-    int64_t step; /* that set it; 0: not there */
+    int64_t step; /* the step that set the xattr; 0 if it is not set */
     int64_t length;
-  } attribute[TURNS_ATTRIBUTES];
-  /* What this node holds of it. */
+  } xattrs[TURNS_MAX_XATTRS];
+  /* This node's descriptors, mapping and file handle for the file. */
   int fd;
-  int direct;
+  int direct_fd;
   unsigned char* map;
   struct turns_handle* handle;
 };
 
-struct turns {
+/* The settings of the run and the model of the directory. */
+struct turns_state {
   uint64_t seed;
   int node;
   int nodes;
-  int64_t unit; /* cluster size */
-  int64_t most; /* greatest size of a file */
+  int64_t cluster_size;
+  int64_t max_file_size;
   int dir;
   const char* path;
-  int64_t clones; /* that the file system has made */
-  int64_t refused;
-  int name[TURNS_NAMES]; /* the file that has it, or -1 */
-  struct turns_file file[TURNS_FILES];
-  struct turns_handle* stale[TURNS_HANDLES];
+  int64_t clones_succeeded;
+  int64_t clones_rejected;
+  int name[TURNS_NAME_COUNT]; /* index of the file that each name refers to, or -1 */
+  struct turns_file file[TURNS_MAX_FILES];
+  struct turns_handle* stale_handles[TURNS_STALE_HANDLES];
 };
 
-/* A number below `end` that depends on nothing else than the seed, the step and `salt`, which counts up. */
-int64_t turns_random(const struct turns* turns, int64_t step, uint64_t* salt, int64_t end);
+/* Returns a pseudo-random number below `end` and increments *salt. The result depends only on the seed,
+ * the step and *salt, so all nodes get the same numbers. */
+int64_t turns_random(const struct turns_state* state, int64_t step, uint64_t* salt, int64_t end);
 
-/* Fills `turn` with what happens in this step, one entry for each node that acts; returns their number. */
-int turns_plan(const struct turns* turns, int64_t step, struct turn turn[TURNS_NODES]);
+/* Fills `ops` with the operations of a step, one for each node that acts. Returns their number. */
+int turns_plan_step(const struct turns_state* state, int64_t step, struct file_op ops[TURNS_MAX_NODES]);
 
-/* The names that files can have, and those of attributes, up to 220 bytes. */
-const char* turns_name(int number);
-void turns_attribute_name(int number, char* name);
+/* Returns the file name with this index. */
+const char* turns_file_name(int number);
 
-/* Writes what `node` puts into bytes `at` and on in this step: lines of 16 bytes with step, node and place.
- */
-void turns_fill(unsigned char* data, int64_t at, int64_t length, int64_t step, int node);
+/* Writes the xattr name with this index to `name`, which must hold 220 bytes. */
+void turns_xattr_name(int number, char* name);
 
-/* Says in the model that this has been done. */
-void turns_apply(struct turns* turns, const struct turn* turn);
+/* Generates the data that `node` writes at `offset` in `step`. The data consists of 16-byte lines that
+ * show the step, the node and the offset. */
+void turns_fill_pattern(unsigned char* data, int64_t offset, int64_t length, int64_t step, int node);
 
-/* Carries it out on the file system; returns 0 or the errno. */
-int turns_do(const struct turns* turns, const struct turn* turn);
-/* The turn in words, "node 2 writes 300 bytes at 4096 of file 3". */
-void turns_describe(const struct turn* turn, char* text, size_t size);
+/* Applies a successful operation to the model. */
+void turns_apply_to_model(struct turns_state* state, const struct file_op* op);
 
-/* Opens new files, closes forgotten ones, and compares: all of it, or what chance picks for this node and
- * step. Prints a line for each difference and returns their number. */
-int turns_look(struct turns* turns, int64_t step, int all);
+/* Runs an operation on the file system. Returns 0 or the errno. */
+int turns_execute_op(const struct turns_state* state, const struct file_op* op);
+/* Describes an operation, for example as "node 2 writes file 3, 300 bytes at 4096 (from 0 at 0)". */
+void turns_describe_op(const struct file_op* op, char* text, size_t size);
+
+/* Opens new files, closes expired unlinked files, and compares the file system with the model. Compares
+ * everything if `all` is set, otherwise a random sample that depends on the node and the step. Prints a
+ * line for each mismatch and returns their number. */
+int turns_verify(struct turns_state* state, int64_t step, int all);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Runs the operations of `o2work turns` on the file system. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -13,124 +14,128 @@
 #include "reflink.h"
 #include "turns.h"
 
-/* From fs/ocfs2/ocfs2_ioctl.h, which no package has. */
+/* Copied from fs/ocfs2/ocfs2_ioctl.h, because no package installs that header. */
 struct move_extents {
   uint64_t start;
   uint64_t length;
   uint64_t goal;
   uint64_t threshold;
-  uint64_t flags; /* 1: the kernel picks the place; 2: part of an extent may move */
+  uint64_t flags; /* 1: the kernel chooses the goal; 2: extents may be moved in part */
   uint64_t moved;
   uint64_t offset;
   uint32_t reserved[2];
 };
 #define OCFS2_IOC_MOVE_EXT _IOW('o', 6, struct move_extents)
 
-static int put(const struct turns* turns, const struct turn* turn) {
-  const struct turns_file* file = &turns->file[turn->file];
-  unsigned char* data = aligned_alloc(4096, (size_t)(turn->length + 4095) & ~(size_t)4095);
-  turns_fill(data, turn->at, turn->length, turn->step, turn->node);
-  int64_t done = turn->length;
-  if (turn->way == MAPPED) {
-    memcpy(file->map + turn->at, data, (size_t)turn->length);
+static int write_data(const struct turns_state* state, const struct file_op* op) {
+  const struct turns_file* file = &state->file[op->file];
+  unsigned char* data = aligned_alloc(4096, (size_t)(op->length + 4095) & ~(size_t)4095);
+  turns_fill_pattern(data, op->offset, op->length, op->step, op->node);
+  int64_t written = op->length;
+  if (op->kind == OP_WRITE_MAPPED) {
+    memcpy(file->map + op->offset, data, (size_t)op->length);
   } else {
-    done = pwrite(turn->way == DIRECT ? file->direct : file->fd, data, (size_t)turn->length, turn->at);
+    written = pwrite(op->kind == OP_WRITE_DIRECT ? file->direct_fd : file->fd, data, (size_t)op->length,
+                     op->offset);
   }
   free(data);
-  return done == turn->length ? 0 : done < 0 ? errno : EIO;
+  return written == op->length ? 0 : written < 0 ? errno : EIO;
 }
 
-static int put_attribute(const struct turns* turns, const struct turn* turn) {
+static int set_or_remove_xattr(const struct turns_state* state, const struct file_op* op) {
   char name[256];
   static unsigned char value[65536];
-  turns_attribute_name(turn->from, name);
-  if (turn->length < 0) {
-    return fremovexattr(turns->file[turn->file].fd, name);
+  turns_xattr_name(op->source, name);
+  if (op->length < 0) {
+    return fremovexattr(state->file[op->file].fd, name);
   }
-  turns_fill(value, 0, turn->length, turn->step, 0);
-  return fsetxattr(turns->file[turn->file].fd, name, value, (size_t)turn->length, 0);
+  turns_fill_pattern(value, 0, op->length, op->step, 0);
+  return fsetxattr(state->file[op->file].fd, name, value, (size_t)op->length, 0);
 }
 
-/* Returns the errno. */
-static int copy(const struct turns* turns, const struct turn* turn) {
+/* Returns 0 or the errno. */
+static int reflink_to_new_name(const struct turns_state* state, const struct file_op* op) {
   char old[4200];
   char new[4200];
-  snprintf(old, sizeof(old), "%s/%s", turns->path, turns_name(turn->old_name));
-  snprintf(new, sizeof(new), "%s/%s", turns->path, turns_name(turn->name));
+  snprintf(old, sizeof(old), "%s/%s", state->path, turns_file_name(op->old_name));
+  snprintf(new, sizeof(new), "%s/%s", state->path, turns_file_name(op->name));
   return reflink_file(old, new);
 }
 
-static int share(const struct turns* turns, const struct turn* turn) {
-  const int from = turns->file[turn->from].fd;
-  const int to = turns->file[turn->file].fd;
-  const struct file_clone_range range = {from, (uint64_t)turn->source, (uint64_t)turn->length,
-                                         (uint64_t)turn->at};
-  return turn->way == CLONE ? ioctl(to, FICLONE, from) : ioctl(to, FICLONERANGE, &range);
+static int clone_extents(const struct turns_state* state, const struct file_op* op) {
+  const int source = state->file[op->source].fd;
+  const int target = state->file[op->file].fd;
+  const struct file_clone_range range = {source, (uint64_t)op->source_offset, (uint64_t)op->length,
+                                         (uint64_t)op->offset};
+  return op->kind == OP_CLONE ? ioctl(target, FICLONE, source) : ioctl(target, FICLONERANGE, &range);
 }
 
-int turns_do(const struct turns* turns, const struct turn* turn) {
-  const int fd = turns->file[turn->file].fd;
-  const char* name = turns_name(turn->name);
-  const char* old = turns_name(turn->old_name);
-  struct move_extents move = {
-      .start = 0, .length = (uint64_t)turns->most, .threshold = (uint64_t)turns->most, .flags = 3};
-  int done = 0;
-  switch (turn->way) {
-    case CREATE:
-      done = openat(turns->dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-      return done < 0 ? errno : close(done);
-    case UNLINK:
-      done = unlinkat(turns->dir, name, 0);
+int turns_execute_op(const struct turns_state* state, const struct file_op* op) {
+  const int fd = state->file[op->file].fd;
+  const char* name = turns_file_name(op->name);
+  const char* old = turns_file_name(op->old_name);
+  struct move_extents move = {.start = 0,
+                              .length = (uint64_t)state->max_file_size,
+                              .threshold = (uint64_t)state->max_file_size,
+                              .flags = 3};
+  int result = 0;
+  switch (op->kind) {
+    case OP_CREATE:
+      result = openat(state->dir, name, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+      return result < 0 ? errno : close(result);
+    case OP_UNLINK:
+      result = unlinkat(state->dir, name, 0);
       break;
-    case LINK:
-      done = linkat(turns->dir, old, turns->dir, name, 0);
+    case OP_LINK:
+      result = linkat(state->dir, old, state->dir, name, 0);
       break;
-    case RENAME:
-      done = renameat(turns->dir, old, turns->dir, name);
+    case OP_RENAME:
+      result = renameat(state->dir, old, state->dir, name);
       break;
-    case REFLINK:
-      return copy(turns, turn);
-    case CLONE:
-    case RANGE:
-      done = share(turns, turn);
+    case OP_REFLINK:
+      return reflink_to_new_name(state, op);
+    case OP_CLONE:
+    case OP_CLONE_RANGE:
+      result = clone_extents(state, op);
       break;
-    case TRUNCATE:
-      done = ftruncate(fd, turn->at);
+    case OP_TRUNCATE:
+      result = ftruncate(fd, op->offset);
       break;
-    case PUNCH:
-      done = fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, turn->at, turn->length);
+    case OP_PUNCH_HOLE:
+      result = fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, op->offset, op->length);
       break;
-    case RESERVE:
-    case KEEP:
-      done = fallocate(fd, turn->way == KEEP ? FALLOC_FL_KEEP_SIZE : 0, turn->at, turn->length);
+    case OP_FALLOCATE:
+    case OP_FALLOCATE_KEEP_SIZE:
+      result =
+          fallocate(fd, op->kind == OP_FALLOCATE_KEEP_SIZE ? FALLOC_FL_KEEP_SIZE : 0, op->offset, op->length);
       break;
-    case MOVE:
-      done = ioctl(fd, OCFS2_IOC_MOVE_EXT, &move);
+    case OP_DEFRAGMENT:
+      result = ioctl(fd, OCFS2_IOC_MOVE_EXT, &move);
       break;
-    case ATTRIBUTE:
-      done = put_attribute(turns, turn);
+    case OP_SET_XATTR:
+      result = set_or_remove_xattr(state, op);
       break;
     default:
-      return put(turns, turn);
+      return write_data(state, op);
   }
-  return done == 0 ? 0 : errno;
+  return result == 0 ? 0 : errno;
 }
 
-void turns_describe(const struct turn* turn, char* text, size_t size) {
-  static const char* const verbs[WAYS] = {"creates",       "removes",
-                                          "links",         "renames",
-                                          "reflinks",      "clones",
-                                          "clones part",   "writes",
-                                          "writes direct", "writes mapped",
-                                          "truncates",     "punches",
-                                          "reserves",      "reserves behind the end",
-                                          "defragments",   "sets an attribute of"};
-  const char* verb = verbs[turn->way];
-  if (turn->way <= REFLINK) {
-    snprintf(text, size, "node %d %s %s (from %s), file %d", turn->node, verb, turns_name(turn->name),
-             turns_name(turn->old_name), turn->file);
+void turns_describe_op(const struct file_op* op, char* text, size_t size) {
+  static const char* const verbs[OP_KIND_COUNT] = {"creates",       "removes",
+                                                   "links",         "renames",
+                                                   "reflinks",      "clones",
+                                                   "clones part",   "writes",
+                                                   "writes direct", "writes mapped",
+                                                   "truncates",     "punches",
+                                                   "reserves",      "reserves behind the end",
+                                                   "defragments",   "sets an attribute of"};
+  const char* verb = verbs[op->kind];
+  if (op->kind <= OP_REFLINK) {
+    snprintf(text, size, "node %d %s %s (from %s), file %d", op->node, verb, turns_file_name(op->name),
+             turns_file_name(op->old_name), op->file);
   } else {
     snprintf(text, size, "node %d %s file %d, %" PRId64 " bytes at %" PRId64 " (from %d at %" PRId64 ")",
-             turn->node, verb, turn->file, turn->length, turn->at, turn->from, turn->source);
+             op->node, verb, op->file, op->length, op->offset, op->source, op->source_offset);
   }
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Compares the file system with the model of `o2work turns`. Cases match the "differs:" lines. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -19,181 +20,191 @@ struct turns_handle {
   unsigned char bytes[MAX_HANDLE_SZ];
 };
 
-static int open_file(struct turns* turns, int number) {
-  struct turns_file* file = &turns->file[number];
+enum read_method { READ_BUFFERED, READ_DIRECT, READ_MAPPED, READ_METHOD_COUNT };
+
+static int open_file(struct turns_state* state, int number) {
+  struct turns_file* file = &state->file[number];
   int name = 0;
-  while (turns->name[name] != number) {
+  while (state->name[name] != number) {
     name++;
   }
-  file->fd = openat(turns->dir, turns_name(name), O_RDWR | O_CLOEXEC);
-  file->direct = openat(turns->dir, turns_name(name), O_RDWR | O_DIRECT | O_CLOEXEC);
-  file->map = mmap(NULL, (size_t)turns->most, PROT_READ | PROT_WRITE, MAP_SHARED, file->fd, 0);
-  if (file->fd < 0 || file->direct < 0 || file->map == MAP_FAILED) {
-    line("differs: %s, file %d: cannot be opened: %s", turns_name(name), number, strerror(errno));
+  file->fd = openat(state->dir, turns_file_name(name), O_RDWR | O_CLOEXEC);
+  file->direct_fd = openat(state->dir, turns_file_name(name), O_RDWR | O_DIRECT | O_CLOEXEC);
+  file->map = mmap(NULL, (size_t)state->max_file_size, PROT_READ | PROT_WRITE, MAP_SHARED, file->fd, 0);
+  if (file->fd < 0 || file->direct_fd < 0 || file->map == MAP_FAILED) {
+    print_line("differs: %s, file %d: cannot be opened: %s", turns_file_name(name), number, strerror(errno));
     return 1;
   }
   file->handle = calloc(1, sizeof(*file->handle));
   file->handle->header.handle_bytes = MAX_HANDLE_SZ;
   int mount;
-  if (name_to_handle_at(turns->dir, turns_name(name), &file->handle->header, &mount, 0) != 0) {
+  if (name_to_handle_at(state->dir, turns_file_name(name), &file->handle->header, &mount, 0) != 0) {
     die_errno("name_to_handle_at");
   }
   return 0;
 }
 
-static void close_file(struct turns* turns, int64_t step, struct turns_file* file) {
-  if (step == file->gone + TURNS_KEPT_OPEN + turns->node) {
-    munmap(file->map, (size_t)turns->most);
-    close(file->direct);
+/* Closes an unlinked file in this node's step for it. Once all nodes have closed the file, frees its slot and
+ * keeps its file handle for check_stale_handles(). */
+static void close_unlinked_file(struct turns_state* state, int64_t step, struct turns_file* file) {
+  if (step == file->unlink_step + TURNS_UNLINKED_OPEN_STEPS + state->node) {
+    munmap(file->map, (size_t)state->max_file_size);
+    close(file->direct_fd);
     close(file->fd);
     file->fd = -1;
   }
-  if (step == file->gone + TURNS_KEPT_OPEN + turns->nodes + 1) {
-    struct turns_handle** stale = &turns->stale[step % TURNS_HANDLES];
-    free(*stale);
-    *stale = file->handle;
+  if (step == file->unlink_step + TURNS_UNLINKED_OPEN_STEPS + state->nodes + 1) {
+    struct turns_handle** stale_handles = &state->stale_handles[step % TURNS_STALE_HANDLES];
+    free(*stale_handles);
+    *stale_handles = file->handle;
     free(file->data);
     *file = (struct turns_file){.fd = -1};
   }
 }
 
-static int look_at_content(struct turns* turns, int number, int way) {
-  const struct turns_file* file = &turns->file[number];
-  static const char* const ways[] = {"read", "a direct read", "a mapped read"};
+static int check_content(struct turns_state* state, int number, int method) {
+  const struct turns_file* file = &state->file[number];
+  static const char* const method_names[] = {"read", "a direct read", "a mapped read"};
   static unsigned char* buffer;
-  buffer = buffer == NULL ? aligned_alloc(4096, (size_t)turns->most) : buffer;
-  struct stat is;
-  if (fstat(file->fd, &is) != 0 || is.st_size != file->size || is.st_nlink != (nlink_t)file->links) {
-    line("differs: file %d has %" PRId64 " bytes and %d links, not %" PRId64 " and %d", number,
-         (int64_t)is.st_size, (int)is.st_nlink, file->size, file->links);
+  buffer = buffer == NULL ? aligned_alloc(4096, (size_t)state->max_file_size) : buffer;
+  struct stat actual;
+  if (fstat(file->fd, &actual) != 0 || actual.st_size != file->size ||
+      actual.st_nlink != (nlink_t)file->links) {
+    print_line("differs: file %d has %" PRId64 " bytes and %d links, not %" PRId64 " and %d", number,
+               (int64_t)actual.st_size, (int)actual.st_nlink, file->size, file->links);
     return 1;
   }
   const unsigned char* data = buffer;
-  ssize_t got = file->size;
-  if (way == 2) {
+  ssize_t bytes_read = file->size;
+  if (method == READ_MAPPED) {
     data = file->map;
   } else {
-    got = pread(way == 1 ? file->direct : file->fd, buffer, (size_t)turns->most, 0);
+    bytes_read =
+        pread(method == READ_DIRECT ? file->direct_fd : file->fd, buffer, (size_t)state->max_file_size, 0);
   }
-  if (got != file->size) {
-    line("differs: file %d: %s of all %" PRId64 " bytes gives %zd: %s", number, ways[way], file->size, got,
-         got < 0 ? strerror(errno) : "short");
+  if (bytes_read != file->size) {
+    print_line("differs: file %d: %s of all %" PRId64 " bytes gives %zd: %s", number, method_names[method],
+               file->size, bytes_read, bytes_read < 0 ? strerror(errno) : "short");
     return 1;
   }
   if (memcmp(data, file->data, (size_t)file->size) == 0) {
     return 0;
   }
-  int64_t first = -1;
+  int64_t first_mismatch = -1;
   int64_t count = 0;
   for (int64_t i = 0; i < file->size; i++) {
     if (data[i] != file->data[i]) {
-      first = first < 0 ? i : first;
+      first_mismatch = first_mismatch < 0 ? i : first_mismatch;
       count++;
     }
   }
-  const int64_t shown = first / 16 * 16;
-  const int width = (int)(file->size - shown < 15 ? file->size - shown : 15);
-  line("differs: file %d of %" PRId64 " bytes, by %s: %" PRId64 " bytes from %" PRId64
-       " on are wrong: \"%.*s\" instead of \"%.*s\"",
-       number, file->size, ways[way], count, first, width, data + shown, width, file->data + shown);
+  const int64_t line_start = first_mismatch / 16 * 16;
+  const int width = (int)(file->size - line_start < 15 ? file->size - line_start : 15);
+  print_line("differs: file %d of %" PRId64 " bytes, by %s: %" PRId64 " bytes from %" PRId64
+             " on are wrong: \"%.*s\" instead of \"%.*s\"",
+             number, file->size, method_names[method], count, first_mismatch, width, data + line_start, width,
+             file->data + line_start);
   return 1;
 }
 
-static int look_at_attributes(const struct turns* turns, int number) {
-  const struct turns_file* file = &turns->file[number];
-  static unsigned char should[65536];
-  static unsigned char is[65536];
-  for (int i = 0; i < TURNS_ATTRIBUTES; i++) {
+static int check_xattrs(const struct turns_state* state, int number) {
+  const struct turns_file* file = &state->file[number];
+  static unsigned char expected[65536];
+  static unsigned char actual[65536];
+  for (int i = 0; i < TURNS_MAX_XATTRS; i++) {
     char name[256];
-    turns_attribute_name(i, name);
-    const int64_t length = file->attribute[i].step == 0 ? -1 : file->attribute[i].length;
-    const ssize_t got = fgetxattr(file->fd, name, is, sizeof(is));
-    turns_fill(should, 0, length, file->attribute[i].step, 0);
-    if (got != length || (got < 0 && errno != ENODATA) ||
-        memcmp(should, is, (size_t)(length < 0 ? 0 : length)) != 0) {
-      line("differs: attribute %d of file %d has %zd bytes \"%.15s\"%s, not %" PRId64 " of step %" PRId64, i,
-           number, got, got > 0 ? (char*)is : "", got < 0 ? strerror(errno) : "", length,
-           file->attribute[i].step);
+    turns_xattr_name(i, name);
+    const int64_t length = file->xattrs[i].step == 0 ? -1 : file->xattrs[i].length;
+    const ssize_t bytes_read = fgetxattr(file->fd, name, actual, sizeof(actual));
+    turns_fill_pattern(expected, 0, length, file->xattrs[i].step, 0);
+    if (bytes_read != length || (bytes_read < 0 && errno != ENODATA) ||
+        memcmp(expected, actual, (size_t)(length < 0 ? 0 : length)) != 0) {
+      print_line("differs: attribute %d of file %d has %zd bytes \"%.15s\"%s, not %" PRId64
+                 " of step %" PRId64,
+                 i, number, bytes_read, bytes_read > 0 ? (char*)actual : "",
+                 bytes_read < 0 ? strerror(errno) : "", length, file->xattrs[i].step);
       return 1;
     }
   }
   return 0;
 }
 
-/* Each name, whether it is there or not, then what a listing shows. */
-static int look_at_names(const struct turns* turns) {
-  int wrong = 0;
-  int listed[TURNS_NAMES] = {0};
-  for (int i = 0; i < TURNS_NAMES; i++) {
-    struct stat is;
-    struct stat should = {0};
-    const int gone = fstatat(turns->dir, turns_name(i), &is, 0) != 0;
-    if (turns->name[i] >= 0) {
-      fstat(turns->file[turns->name[i]].fd, &should);
+/* Looks up every name, including those that should not exist, and then checks the directory listing. */
+static int check_names(const struct turns_state* state) {
+  int mismatches = 0;
+  int listed[TURNS_NAME_COUNT] = {0};
+  for (int i = 0; i < TURNS_NAME_COUNT; i++) {
+    struct stat actual;
+    struct stat expected = {0};
+    const int is_missing = fstatat(state->dir, turns_file_name(i), &actual, 0) != 0;
+    if (state->name[i] >= 0) {
+      fstat(state->file[state->name[i]].fd, &expected);
     }
-    if (gone != (turns->name[i] < 0) || (!gone && is.st_ino != should.st_ino)) {
-      line("differs: name %s is %s, not %s", turns_name(i), gone ? strerror(errno) : "there",
-           turns->name[i] < 0 ? "gone" : "that of the file it should be");
-      wrong++;
+    if (is_missing != (state->name[i] < 0) || (!is_missing && actual.st_ino != expected.st_ino)) {
+      print_line("differs: name %s is %s, not %s", turns_file_name(i), is_missing ? strerror(errno) : "there",
+                 state->name[i] < 0 ? "gone" : "that of the file it should be");
+      mismatches++;
     }
   }
-  DIR* dir = opendir(turns->path);
+  DIR* dir = opendir(state->path);
   const struct dirent* entry;
   while (dir != NULL && (entry = readdir(dir)) != NULL) {
     int name = 0;
-    while (name < TURNS_NAMES && strcmp(entry->d_name, turns_name(name)) != 0) {
+    while (name < TURNS_NAME_COUNT && strcmp(entry->d_name, turns_file_name(name)) != 0) {
       name++;
     }
-    if (name < TURNS_NAMES) {
+    if (name < TURNS_NAME_COUNT) {
       listed[name]++;
     }
   }
   closedir(dir);
-  for (int i = 0; i < TURNS_NAMES; i++) {
-    if (listed[i] != (turns->name[i] >= 0)) {
-      line("differs: %s is listed %d times", turns_name(i), listed[i]);
-      wrong++;
+  for (int i = 0; i < TURNS_NAME_COUNT; i++) {
+    if (listed[i] != (state->name[i] >= 0)) {
+      print_line("differs: %s is listed %d times", turns_file_name(i), listed[i]);
+      mismatches++;
     }
   }
-  return wrong;
+  return mismatches;
 }
 
-/* What a node has of a deleted file, as an NFS server has, must not lead to another file in its place. */
-static int look_at_handles(const struct turns* turns) {
-  for (int i = 0; i < TURNS_HANDLES; i++) {
-    const int fd = turns->stale[i] == NULL
-                       ? -1
-                       : open_by_handle_at(turns->dir, &turns->stale[i]->header, O_RDONLY | O_CLOEXEC);
-    if (turns->stale[i] != NULL && (fd >= 0 || errno != ESTALE)) {
-      line("differs: the handle of a deleted file: %s", fd >= 0 ? "opens" : strerror(errno));
+/* An NFS server may hold the file handle of a deleted file. The handle must fail with ESTALE, and must not
+ * open another file that reuses the inode. */
+static int check_stale_handles(const struct turns_state* state) {
+  for (int i = 0; i < TURNS_STALE_HANDLES; i++) {
+    const int fd =
+        state->stale_handles[i] == NULL
+            ? -1
+            : open_by_handle_at(state->dir, &state->stale_handles[i]->header, O_RDONLY | O_CLOEXEC);
+    if (state->stale_handles[i] != NULL && (fd >= 0 || errno != ESTALE)) {
+      print_line("differs: the handle of a deleted file: %s", fd >= 0 ? "opens" : strerror(errno));
       return 1;
     }
   }
   return 0;
 }
 
-int turns_look(struct turns* turns, int64_t step, int all) {
-  uint64_t salt = 1000 * (uint64_t)turns->node;
-  int wrong = 0;
-  for (int i = 0; i < TURNS_FILES && wrong == 0; i++) {
-    struct turns_file* file = &turns->file[i];
+int turns_verify(struct turns_state* state, int64_t step, int all) {
+  uint64_t salt = 1000 * (uint64_t)state->node;
+  int mismatches = 0;
+  for (int i = 0; i < TURNS_MAX_FILES && mismatches == 0; i++) {
+    struct turns_file* file = &state->file[i];
     if (file->data != NULL && file->fd < 0 && file->links > 0) {
-      wrong += open_file(turns, i);
+      mismatches += open_file(state, i);
     }
     if (file->data != NULL && file->links == 0) {
-      close_file(turns, step, file);
+      close_unlinked_file(state, step, file);
     }
-    const int way = (int)turns_random(turns, step, &salt, all ? 3 : 6);
-    if (file->data != NULL && file->fd >= 0 && wrong == 0 && way < 3) {
-      wrong += look_at_content(turns, i, way);
+    const int method = (int)turns_random(state, step, &salt, all ? READ_METHOD_COUNT : 2 * READ_METHOD_COUNT);
+    if (file->data != NULL && file->fd >= 0 && mismatches == 0 && method < READ_METHOD_COUNT) {
+      mismatches += check_content(state, i, method);
     }
-    if (file->data != NULL && file->fd >= 0 && wrong == 0 &&
-        turns_random(turns, step, &salt, all ? 1 : 4) == 0) {
-      wrong += look_at_attributes(turns, i);
+    if (file->data != NULL && file->fd >= 0 && mismatches == 0 &&
+        turns_random(state, step, &salt, all ? 1 : 4) == 0) {
+      mismatches += check_xattrs(state, i);
     }
   }
-  if (wrong == 0 && turns_random(turns, step, &salt, all ? 1 : 2) == 0) {
-    wrong += look_at_names(turns) + look_at_handles(turns);
+  if (mismatches == 0 && turns_random(state, step, &salt, all ? 1 : 2) == 0) {
+    mismatches += check_names(state) + check_stale_handles(state);
   }
-  return wrong;
+  return mismatches;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The in-memory model of the files of `o2work turns`. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,15 +7,16 @@
 #include "common.h"
 #include "turns.h"
 
-const char* turns_name(int number) {
-  /* The last is too long to be kept in the dentry itself. */
-  static const char* const names[TURNS_NAMES] = {"a", "b", "c", "d",
-                                                 "the-longest-name-that-nodes-take-turns-at"};
+const char* turns_file_name(int number) {
+  /* The last name is too long to be stored inline in a dentry. */
+  static const char* const names[TURNS_NAME_COUNT] = {"a", "b", "c", "d",
+                                                      "the-longest-name-that-nodes-take-turns-at"};
   return names[number];
 }
 
-void turns_attribute_name(int number, char* name) {
-  /* Long ones fill the inode and the block behind it, so that the next ones go to buckets. */
+void turns_xattr_name(int number, char* name) {
+  /* Long names fill the xattr space of the inode and the xattr block, which forces later xattrs into
+   * buckets. */
   const int length = sprintf(name, "user.%d", number);
   if (number % 2 == 1) {
     memset(name + length, 'n', 200);
@@ -22,28 +24,28 @@ void turns_attribute_name(int number, char* name) {
   }
 }
 
-void turns_fill(unsigned char* data, int64_t at, int64_t length, int64_t step, int node) {
+void turns_fill_pattern(unsigned char* data, int64_t offset, int64_t length, int64_t step, int node) {
   char text[16];
   for (int64_t i = 0; i < length; i++) {
-    const int64_t place = at + i;
-    if (i == 0 || place % 16 == 0) {
-      int64_t left = place / 16;
-      for (int digit = 14; digit >= 8; digit--, left /= 16) {
-        text[digit] = "0123456789abcdef"[left % 16];
+    const int64_t position = offset + i;
+    if (i == 0 || position % 16 == 0) {
+      int64_t digits = position / 16;
+      for (int digit = 14; digit >= 8; digit--, digits /= 16) {
+        text[digit] = "0123456789abcdef"[digits % 16];
       }
-      left = step;
-      for (int digit = 5; digit >= 0; digit--, left /= 10) {
-        text[digit] = (char)('0' + left % 10);
+      digits = step;
+      for (int digit = 5; digit >= 0; digit--, digits /= 10) {
+        text[digit] = (char)('0' + digits % 10);
       }
       text[6] = (char)('a' + node);
       text[7] = ' ';
       text[15] = '\n';
     }
-    if (place % 16 == 0 && i + 16 <= length) {
+    if (position % 16 == 0 && i + 16 <= length) {
       memcpy(data + i, text, 16);
       i += 15;
     } else {
-      data[i] = (unsigned char)text[place % 16];
+      data[i] = (unsigned char)text[position % 16];
     }
   }
 }
@@ -61,77 +63,78 @@ static void grow(struct turns_file* file, int64_t size) {
   }
 }
 
-static void give_up(struct turns* turns, int name, int64_t step) {
-  const int file = turns->name[name];
-  if (file >= 0 && --turns->file[file].links == 0) {
-    turns->file[file].gone = step;
+static void remove_name(struct turns_state* state, int name, int64_t step) {
+  const int file = state->name[name];
+  if (file >= 0 && --state->file[file].links == 0) {
+    state->file[file].unlink_step = step;
   }
-  turns->name[name] = -1;
+  state->name[name] = -1;
 }
 
-static void take(struct turns* turns, int name, int file) {
-  turns->name[name] = file;
-  turns->file[file].links++;
+static void add_name(struct turns_state* state, int name, int file) {
+  state->name[name] = file;
+  state->file[file].links++;
 }
 
-static void begin(struct turns* turns, int file) {
-  turns->file[file] = (struct turns_file){.data = calloc(1, (size_t)turns->most), .fd = -1, .direct = -1};
-  if (turns->file[file].data == NULL) {
+static void create_model_file(struct turns_state* state, int file) {
+  state->file[file] =
+      (struct turns_file){.data = calloc(1, (size_t)state->max_file_size), .fd = -1, .direct_fd = -1};
+  if (state->file[file].data == NULL) {
     die_errno("memory");
   }
 }
 
-void turns_apply(struct turns* turns, const struct turn* turn) {
-  struct turns_file* file = &turns->file[turn->file];
-  const struct turns_file* from = &turns->file[turn->from];
-  switch (turn->way) {
-    case CREATE:
-      begin(turns, turn->file);
-      take(turns, turn->name, turn->file);
+void turns_apply_to_model(struct turns_state* state, const struct file_op* op) {
+  struct turns_file* file = &state->file[op->file];
+  const struct turns_file* source = &state->file[op->source];
+  switch (op->kind) {
+    case OP_CREATE:
+      create_model_file(state, op->file);
+      add_name(state, op->name, op->file);
       break;
-    case UNLINK:
-      give_up(turns, turn->name, turn->step);
+    case OP_UNLINK:
+      remove_name(state, op->name, op->step);
       break;
-    case LINK:
-      take(turns, turn->name, turn->file);
+    case OP_LINK:
+      add_name(state, op->name, op->file);
       break;
-    case RENAME:
-      if (turns->name[turn->name] != turn->file) { /* two names of one file both stay */
-        give_up(turns, turn->name, turn->step);
-        take(turns, turn->name, turn->file);
-        give_up(turns, turn->old_name, turn->step);
+    case OP_RENAME:
+      if (state->name[op->name] != op->file) { /* rename() between two links to one file does nothing. */
+        remove_name(state, op->name, op->step);
+        add_name(state, op->name, op->file);
+        remove_name(state, op->old_name, op->step);
       }
       break;
-    case REFLINK:
-      begin(turns, turn->file);
-      memcpy(file->data, from->data, (size_t)from->size);
-      memcpy(file->attribute, from->attribute, sizeof(file->attribute));
-      file->size = from->size;
-      take(turns, turn->name, turn->file);
+    case OP_REFLINK:
+      create_model_file(state, op->file);
+      memcpy(file->data, source->data, (size_t)source->size);
+      memcpy(file->xattrs, source->xattrs, sizeof(file->xattrs));
+      file->size = source->size;
+      add_name(state, op->name, op->file);
       break;
-    case CLONE:
-    case RANGE:
-      memcpy(file->data + turn->at, from->data + turn->source, (size_t)turn->length);
-      grow(file, turn->at + turn->length);
+    case OP_CLONE:
+    case OP_CLONE_RANGE:
+      memcpy(file->data + op->offset, source->data + op->source_offset, (size_t)op->length);
+      grow(file, op->offset + op->length);
       break;
-    case WRITE:
-    case DIRECT:
-    case MAPPED:
-      turns_fill(file->data + turn->at, turn->at, turn->length, turn->step, turn->node);
-      grow(file, turn->at + turn->length);
+    case OP_WRITE:
+    case OP_WRITE_DIRECT:
+    case OP_WRITE_MAPPED:
+      turns_fill_pattern(file->data + op->offset, op->offset, op->length, op->step, op->node);
+      grow(file, op->offset + op->length);
       break;
-    case TRUNCATE:
-      resize(file, turn->at);
+    case OP_TRUNCATE:
+      resize(file, op->offset);
       break;
-    case PUNCH:
-      memset(file->data + turn->at, 0, (size_t)turn->length);
+    case OP_PUNCH_HOLE:
+      memset(file->data + op->offset, 0, (size_t)op->length);
       break;
-    case RESERVE:
-      grow(file, turn->at + turn->length);
+    case OP_FALLOCATE:
+      grow(file, op->offset + op->length);
       break;
-    case ATTRIBUTE:
-      file->attribute[turn->from].step = turn->length < 0 ? 0 : turn->step;
-      file->attribute[turn->from].length = turn->length;
+    case OP_SET_XATTR:
+      file->xattrs[op->source].step = op->length < 0 ? 0 : op->step;
+      file->xattrs[op->source].length = op->length;
       break;
     default:
       break;

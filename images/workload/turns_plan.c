@@ -1,176 +1,191 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Chooses the random operations of each step of `o2work turns`. All nodes compute the same plan. */
 #include <string.h>
 
 #include "turns.h"
 
-int64_t turns_random(const struct turns* turns, int64_t step, uint64_t* salt, int64_t end) {
+int64_t turns_random(const struct turns_state* state, int64_t step, uint64_t* salt, int64_t end) {
   uint64_t x =
-      turns->seed * 0x9e3779b97f4a7c15 + (uint64_t)step * 0xbf58476d1ce4e5b9 + ++*salt * 0x94d049bb133111eb;
+      state->seed * 0x9e3779b97f4a7c15 + (uint64_t)step * 0xbf58476d1ce4e5b9 + ++*salt * 0x94d049bb133111eb;
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
   x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
   return end < 2 ? 0 : (int64_t)((x ^ (x >> 31)) % (uint64_t)end);
 }
 
-struct dice {
-  const struct turns* turns;
+/* The random number generator of one step. */
+struct step_rng {
+  const struct turns_state* state;
   int64_t step;
   uint64_t salt;
 };
 
-static int64_t roll(struct dice* dice, int64_t end) {
-  return turns_random(dice->turns, dice->step, &dice->salt, end);
+static int64_t random_below(struct step_rng* rng, int64_t end) {
+  return turns_random(rng->state, rng->step, &rng->salt, end);
 }
 
-/* A file that all nodes have open. */
-static int any_file(struct dice* dice) {
-  const struct turns_file* file = dice->turns->file;
+/* Returns a random file that is open on all nodes, or -1. */
+static int random_open_file(struct step_rng* rng) {
+  const struct turns_file* file = rng->state->file;
   int found = -1;
-  int64_t seen = 0;
-  for (int i = 0; i < TURNS_FILES; i++) {
-    const int open = file[i].links > 0 || dice->step <= file[i].gone + TURNS_KEPT_OPEN;
-    if (file[i].data != NULL && open && roll(dice, ++seen) == 0) {
+  int64_t candidates = 0;
+  for (int i = 0; i < TURNS_MAX_FILES; i++) {
+    const int is_open = file[i].links > 0 || rng->step <= file[i].unlink_step + TURNS_UNLINKED_OPEN_STEPS;
+    if (file[i].data != NULL && is_open && random_below(rng, ++candidates) == 0) {
       found = i;
     }
   }
   return found;
 }
 
-static int any_name(struct dice* dice, int taken) {
+/* Returns a random name that is in use (`in_use` is 1) or unused (0), or -1 if there is none. */
+static int random_name(struct step_rng* rng, int in_use) {
   int found = -1;
-  int64_t seen = 0;
-  for (int i = 0; i < TURNS_NAMES; i++) {
-    if ((dice->turns->name[i] >= 0) == taken && roll(dice, ++seen) == 0) {
+  int64_t candidates = 0;
+  for (int i = 0; i < TURNS_NAME_COUNT; i++) {
+    if ((rng->state->name[i] >= 0) == in_use && random_below(rng, ++candidates) == 0) {
       found = i;
     }
   }
   return found;
 }
 
-static int free_place(const struct turns* turns) {
-  for (int i = 0; i < TURNS_FILES; i++) {
-    if (turns->file[i].data == NULL) {
+static int free_file_slot(const struct turns_state* state) {
+  for (int i = 0; i < TURNS_MAX_FILES; i++) {
+    if (state->file[i].data == NULL) {
       return i;
     }
   }
   return -1;
 }
 
-static int64_t least(int64_t a, int64_t b) {
+static int64_t min(int64_t a, int64_t b) {
   return a < b ? a : b;
 }
 
-/* Places where things go wrong: near the end, at borders of blocks, pages and clusters, just beside them. */
-static int64_t any_place(struct dice* dice, int64_t size, int64_t end) {
-  const int64_t border[] = {1, 512, 4096, dice->turns->unit};
-  int64_t at = roll(dice, 4) == 0 ? size + roll(dice, dice->turns->unit) : roll(dice, end);
-  at -= at % border[roll(dice, 4)];
-  at += roll(dice, 4) == 0 ? roll(dice, 3) - 1 : 0;
-  return at < 0 ? 0 : least(at, end - 1);
+/* Returns a random offset below `end`. Prefers offsets where bugs are likely: near EOF, and at or next to
+ * sector, page and cluster boundaries. */
+static int64_t random_offset(struct step_rng* rng, int64_t size, int64_t end) {
+  const int64_t alignments[] = {1, 512, 4096, rng->state->cluster_size};
+  int64_t offset =
+      random_below(rng, 4) == 0 ? size + random_below(rng, rng->state->cluster_size) : random_below(rng, end);
+  offset -= offset % alignments[random_below(rng, 4)];
+  offset += random_below(rng, 4) == 0 ? random_below(rng, 3) - 1 : 0;
+  return offset < 0 ? 0 : min(offset, end - 1);
 }
 
-/* Bytes from `low` to `end`, all within these, for a way to change them. */
-static void any_range(struct dice* dice, struct turn* turn, int64_t low, int64_t end) {
-  const int64_t size = dice->turns->file[turn->file].size;
-  const int64_t reach[] = {64, 600, 5000, 3 * dice->turns->unit};
-  /* Of clusters behind the end a snapshot counts more than it has: cases/bugs/reflink-counts-too-much. */
-  const int64_t top = turn->way == MAPPED || turn->way == KEEP ? least(size, end) : end;
-  turn->at = low + any_place(dice, size > low ? size - low : 0, top - low);
-  turn->length = 1 + least(roll(dice, reach[roll(dice, 4)]), top - turn->at - 1);
-  if (turn->way == DIRECT) {
-    turn->at = (turn->at + 511) & ~(int64_t)511;
-    turn->length = (turn->length + 511) & ~(int64_t)511;
-    if (turn->at + turn->length > top) {
-      turn->length = (top - turn->at) & ~(int64_t)511;
+/* Chooses a random byte range within [low, end) that suits the kind of the operation. */
+static void choose_range(struct step_rng* rng, struct file_op* op, int64_t low, int64_t end) {
+  const int64_t size = rng->state->file[op->file].size;
+  const int64_t max_lengths[] = {64, 600, 5000, 3 * rng->state->cluster_size};
+  /* Nothing is preallocated past EOF, because a reflink miscounts such clusters
+   * (cases/bugs/reflink-counts-too-much). */
+  const int64_t limit =
+      op->kind == OP_WRITE_MAPPED || op->kind == OP_FALLOCATE_KEEP_SIZE ? min(size, end) : end;
+  op->offset = low + random_offset(rng, size > low ? size - low : 0, limit - low);
+  op->length = 1 + min(random_below(rng, max_lengths[random_below(rng, 4)]), limit - op->offset - 1);
+  if (op->kind == OP_WRITE_DIRECT) {
+    op->offset = (op->offset + 511) & ~(int64_t)511;
+    op->length = (op->length + 511) & ~(int64_t)511;
+    if (op->offset + op->length > limit) {
+      op->length = (limit - op->offset) & ~(int64_t)511;
     }
   }
-  if (turn->length <= 0 || top <= low) {
-    turn->way = WAYS; /* nothing to do */
+  if (op->length <= 0 || limit <= low) {
+    op->kind = OP_KIND_COUNT; /* no valid range, so the operation is dropped */
   }
 }
 
-static int plan_names(struct dice* dice, struct turn* turn) {
-  const struct turns* turns = dice->turns;
-  const int used = any_name(dice, 1);
-  const int unused = any_name(dice, 0);
-  if (used < 0 || (unused >= 0 && roll(dice, 3) == 0)) {
-    turn->way = CREATE;
+static int plan_name_operation(struct step_rng* rng, struct file_op* op) {
+  const struct turns_state* state = rng->state;
+  const int used = random_name(rng, 1);
+  const int unused = random_name(rng, 0);
+  if (used < 0 || (unused >= 0 && random_below(rng, 3) == 0)) {
+    op->kind = OP_CREATE;
   } else {
-    turn->way = (enum way)(UNLINK + roll(dice, 4));
+    op->kind = (enum file_op_kind)(OP_UNLINK + random_below(rng, 4));
   }
-  turn->name = turn->way == UNLINK ? used : unused;
-  turn->old_name = used < 0 ? 0 : used;
-  if (turn->way == RENAME && roll(dice, 2) == 0) {
-    turn->name = any_name(dice, 1);
+  op->name = op->kind == OP_UNLINK ? used : unused;
+  op->old_name = used < 0 ? 0 : used;
+  if (op->kind == OP_RENAME && random_below(rng, 2) == 0) {
+    op->name = random_name(rng, 1);
   }
-  turn->file =
-      turn->way == CREATE || turn->way == REFLINK ? free_place(turns) : turns->name[used < 0 ? 0 : used];
-  turn->from = used < 0 ? 0 : turns->name[used];
-  return turn->name >= 0 && turn->file >= 0;
+  op->file = op->kind == OP_CREATE || op->kind == OP_REFLINK ? free_file_slot(state)
+                                                             : state->name[used < 0 ? 0 : used];
+  op->source = used < 0 ? 0 : state->name[used];
+  return op->name >= 0 && op->file >= 0;
 }
 
-static int plan_clone(struct dice* dice, struct turn* turn) {
-  const struct turns* turns = dice->turns;
-  turn->from = any_file(dice);
-  const int64_t size = turns->file[turn->from].size;
-  turn->way = roll(dice, 2) == 0 ? CLONE : RANGE;
-  turn->length = size;
-  if (turn->way == RANGE) {
-    turn->source = roll(dice, size / turns->unit) * turns->unit;
-    turn->at = roll(dice, turns->most / turns->unit) * turns->unit;
-    turn->length = (1 + roll(dice, 3)) * turns->unit;
-    return turn->from != turn->file && turn->source + turn->length <= size &&
-           turn->at + turn->length <= turns->most;
+static int plan_clone(struct step_rng* rng, struct file_op* op) {
+  const struct turns_state* state = rng->state;
+  op->source = random_open_file(rng);
+  const int64_t size = state->file[op->source].size;
+  op->kind = random_below(rng, 2) == 0 ? OP_CLONE : OP_CLONE_RANGE;
+  op->length = size;
+  if (op->kind == OP_CLONE_RANGE) {
+    op->source_offset = random_below(rng, size / state->cluster_size) * state->cluster_size;
+    op->offset = random_below(rng, state->max_file_size / state->cluster_size) * state->cluster_size;
+    op->length = (1 + random_below(rng, 3)) * state->cluster_size;
+    return op->source != op->file && op->source_offset + op->length <= size &&
+           op->offset + op->length <= state->max_file_size;
   }
-  /* What is behind the end of a clone in its last cluster gets lost (cases/bugs/clone-takes-whole-clusters),
-   * and of what is as small as an inode the attributes. */
-  return turn->from != turn->file && size >= 4096 && turns->file[turn->file].size <= size;
+  /* Avoids two known bugs. A clone destroys the target's data past the source's EOF in the last cluster
+   * (cases/bugs/clone-takes-whole-clusters). A clone of a file with inline data loses xattrs. */
+  return op->source != op->file && size >= 4096 && state->file[op->file].size <= size;
 }
 
-/* Several nodes change one file at once, each bytes of its own: whatever comes first, the result is the same.
- */
-static int plan_all(struct dice* dice, struct turn* turn) {
-  const struct turns* turns = dice->turns;
-  static const enum way together[2][4] = {{WRITE, DIRECT, PUNCH, RESERVE}, {WRITE, MAPPED, WRITE, MAPPED}};
-  const int file = any_file(dice);
-  const int64_t end = least(turns->most, turns->file[file].size + 2 * turns->unit);
-  const int64_t share = end / turns->nodes;
-  const int64_t kind = roll(dice, 2);
+/* Plans concurrent changes of one file by all nodes. The byte ranges are disjoint, so the result does not
+ * depend on the order. */
+static int plan_concurrent_writes(struct step_rng* rng, struct file_op* ops) {
+  const struct turns_state* state = rng->state;
+  static const enum file_op_kind compatible_kinds[2][4] = {
+      {OP_WRITE, OP_WRITE_DIRECT, OP_PUNCH_HOLE, OP_FALLOCATE},
+      {OP_WRITE, OP_WRITE_MAPPED, OP_WRITE, OP_WRITE_MAPPED}};
+  const int file = random_open_file(rng);
+  const int64_t end = min(state->max_file_size, state->file[file].size + 2 * state->cluster_size);
+  const int64_t bytes_per_node = end / state->nodes;
+  const int64_t kind_set = random_below(rng, 2);
   int count = 0;
-  for (int node = 1; node <= turns->nodes; node++) {
-    struct turn* mine = &turn[count];
-    *mine =
-        (struct turn){.node = node, .step = dice->step, .file = file, .way = together[kind][roll(dice, 4)]};
-    any_range(dice, mine, (node - 1) * share, node * share);
-    count += mine->way != WAYS;
+  for (int node = 1; node <= state->nodes; node++) {
+    struct file_op* node_op = &ops[count];
+    *node_op = (struct file_op){.node = node,
+                                .step = rng->step,
+                                .file = file,
+                                .kind = compatible_kinds[kind_set][random_below(rng, 4)]};
+    choose_range(rng, node_op, (node - 1) * bytes_per_node, node * bytes_per_node);
+    count += node_op->kind != OP_KIND_COUNT;
   }
   return count;
 }
 
-int turns_plan(const struct turns* turns, int64_t step, struct turn turn[TURNS_NODES]) {
-  struct dice dice = {turns, step, 0};
-  const int64_t chance = roll(&dice, 100);
-  *turn = (struct turn){.node = 1 + (int)roll(&dice, turns->nodes), .step = step, .file = any_file(&dice)};
-  if (turn->file < 0 || any_name(&dice, 1) < 0 || chance < 18) {
-    return plan_names(&dice, turn);
+int turns_plan_step(const struct turns_state* state, int64_t step, struct file_op ops[TURNS_MAX_NODES]) {
+  struct file_op* op = &ops[0];
+  struct step_rng rng = {state, step, 0};
+  const int64_t percent = random_below(&rng, 100);
+  *op = (struct file_op){
+      .node = 1 + (int)random_below(&rng, state->nodes), .step = step, .file = random_open_file(&rng)};
+  if (op->file < 0 || random_name(&rng, 1) < 0 || percent < 18) {
+    return plan_name_operation(&rng, op);
   }
-  if (chance < 40) {
-    return plan_all(&dice, turn);
+  if (percent < 40) {
+    return plan_concurrent_writes(&rng, ops);
   }
-  if (chance < 50) {
-    return plan_clone(&dice, turn);
+  if (percent < 50) {
+    return plan_clone(&rng, op);
   }
-  if (chance < 58) {
-    turn->way = ATTRIBUTE;
-    turn->from = (int)roll(&dice, TURNS_ATTRIBUTES);
+  if (percent < 58) {
+    op->kind = OP_SET_XATTR;
+    op->source = (int)random_below(&rng, TURNS_MAX_XATTRS);
     const int64_t lengths[] = {80, 400, 5000, 30000};
-    turn->length = roll(&dice, 4) == 0 ? -1 : roll(&dice, lengths[roll(&dice, 4)]);
-    return turn->length >= 0 || turns->file[turn->file].attribute[turn->from].step > 0;
+    op->length = random_below(&rng, 4) == 0 ? -1 : random_below(&rng, lengths[random_below(&rng, 4)]);
+    return op->length >= 0 || state->file[op->file].xattrs[op->source].step > 0;
   }
-  turn->way = (enum way)(WRITE + roll(&dice, ATTRIBUTE - WRITE));
-  if (turn->way == TRUNCATE) {
-    turn->at = roll(&dice, 8) == 0 ? 0 : any_place(&dice, turns->file[turn->file].size, turns->most);
+  op->kind = (enum file_op_kind)(OP_WRITE + random_below(&rng, OP_SET_XATTR - OP_WRITE));
+  if (op->kind == OP_TRUNCATE) {
+    op->offset = random_below(&rng, 8) == 0
+                     ? 0
+                     : random_offset(&rng, state->file[op->file].size, state->max_file_size);
     return 1;
   }
-  any_range(&dice, turn, 0, turns->most);
-  return turn->way != WAYS;
+  choose_range(&rng, op, 0, state->max_file_size);
+  return op->kind != OP_KIND_COUNT;
 }

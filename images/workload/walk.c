@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* `o2work walk` (o2walk) is a model-based random test of o2cb's configfs and sysfs interface. One or more
+ * threads, the walkers, run random operations and compare each result with a reference model. A failing
+ * sequence is minimized and printed as a shell script. */
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -10,11 +13,11 @@
 #include "common.h"
 #include "walk_run.h"
 
-enum {
-  EPISODE = 1000
-}; /* most steps a walker takes between two clean starts: what a failure is shrunk from */
+/* An episode is a sequence of steps that starts from an empty configuration. Only the steps of the current
+ * episode have to be replayed to minimize a failure. */
+enum { MAX_EPISODE_STEPS = 1000 };
 
-static const int64_t shrink_ns = 60LL * 1000000000;
+static const int64_t shrink_timeout_ns = 60LL * 1000000000;
 
 struct walker {
   struct walk_names names;
@@ -22,9 +25,9 @@ struct walker {
   struct model model;
   struct walk_random random;
   struct walk_failure failure;
-  struct op ops[EPISODE];
+  struct op ops[MAX_EPISODE_STEPS];
   size_t count; /* steps taken in this episode */
-  size_t limit; /* steps of this episode */
+  size_t limit; /* steps to take in this episode */
   bool failed;
   int64_t links, unlinks, mounts, errors;
 };
@@ -32,21 +35,21 @@ struct walker {
 struct walk {
   int64_t seed, steps;
   int walkers;
-  struct walker* all;
+  struct walker* walker_states;
 };
 
-static void count_up(struct walker* walker, const struct op* op, int error) {
+static void update_statistics(struct walker* walker, const struct op* op, int error) {
   walker->errors += error != 0;
   walker->links += op->kind == OP_LINK && error == 0;
   walker->unlinks += op->kind == OP_UNLINK && error == 0;
   walker->mounts += op->kind == OP_MOUNT && error == 0;
 }
 
-static void* walk_episode(void* of) {
-  struct walker* walker = of;
-  begin_model(&walker->model, walker->names.alone);
+static void* walk_episode(void* argument) {
+  struct walker* walker = argument;
+  init_model(&walker->model, walker->names.single_walker);
   for (walker->count = 0; walker->count < walker->limit;) {
-    struct op op = walk_next(&walker->random, &walker->model, walker->names.device != NULL);
+    struct op op = walk_next_op(&walker->random, &walker->model, walker->names.device != NULL);
     if (!may_run(&walker->model, &op)) {
       continue;
     }
@@ -55,12 +58,12 @@ static void* walk_episode(void* of) {
       walker->failed = true;
       break;
     }
-    count_up(walker, &op, walker->failure.error);
+    update_statistics(walker, &op, walker->failure.error);
   }
   return NULL;
 }
 
-/* What walkers that share the interface find there from first to last. */
+/* Creates the cluster and the local node "self", which all walkers share throughout an episode. */
 static void set_up_shared(const struct walk_names* names) {
   static const char* const attributes[][2] = {
       {"ipv4_port", "7777"}, {"ipv4_address", NULL}, {"num", NULL}, {"local", "1"}};
@@ -89,48 +92,51 @@ static void set_up_shared(const struct walk_names* names) {
 static void print_script(const struct walker* walker, const struct op* ops, size_t count) {
   char text[600];
   for (size_t i = 0; i < count; i++) {
-    line("%s%s", op_line(&walker->names, &ops[i], text, sizeof(text)), i + 1 == count ? "  # this one" : "");
+    print_line("%s%s", format_op_command(&walker->names, &ops[i], text, sizeof(text)),
+               i + 1 == count ? "  # this one" : "");
   }
 }
 
-static void report(const struct walk* walk, struct walker* walker, int64_t step) {
+static void report_failure(const struct walk* walk, struct walker* walker, int64_t step) {
   char text[600];
-  line("failed at step %" PRId64 " of walker %d, seed %" PRId64 ", %d walkers: %s", step,
-       walker->names.walker, walk->seed, walk->walkers,
-       op_line(&walker->names, &walker->failure.op, text, sizeof(text)));
-  line("%s", walker->failure.text);
-  static struct op ops[EPISODE];
+  print_line("failed at step %" PRId64 " of walker %d, seed %" PRId64 ", %d walkers: %s", step,
+             walker->names.walker, walk->seed, walk->walkers,
+             format_op_command(&walker->names, &walker->failure.op, text, sizeof(text)));
+  print_line("%s", walker->failure.text);
+  static struct op ops[MAX_EPISODE_STEPS];
   memcpy(ops, walker->ops, walker->count * sizeof(*ops));
   struct walk_failure failure = walker->failure;
-  size_t left =
-      walk_shrink(&walker->target, walker->names.alone, ops, walker->count, now_ns() + shrink_ns, &failure);
-  if (left != 0) {
-    line("# %zu steps from no cluster and mode user%s; the last one %s", left,
-         walker->names.alone ? "" : ", cluster \"walk\" and node \"self\" set up", failure.text);
-    print_script(walker, ops, left);
+  size_t minimized_count = walk_shrink(&walker->target, walker->names.single_walker, ops, walker->count,
+                                       now_ns() + shrink_timeout_ns, &failure);
+  if (minimized_count != 0) {
+    print_line("# %zu steps from no cluster and mode user%s; the last one %s", minimized_count,
+               walker->names.single_walker ? "" : ", cluster \"walk\" and node \"self\" set up",
+               failure.text);
+    print_script(walker, ops, minimized_count);
     return;
   }
-  size_t from = walker->count > 40 ? walker->count - 40 : 0;
-  line("# its %zu steps alone do not fail again; the last of them:", walker->count);
-  print_script(walker, walker->ops + from, walker->count - from);
+  size_t first_printed = walker->count > 40 ? walker->count - 40 : 0;
+  print_line("# its %zu steps alone do not fail again; the last of them:", walker->count);
+  print_script(walker, walker->ops + first_printed, walker->count - first_printed);
 }
 
-/* One clean start, all walkers, and a look at everything. Returns the first that failed, or NULL. */
+/* Clears the configuration, runs all walkers, and then checks the whole tree against their models. Returns
+ * the first walker that failed, or NULL. */
 static struct walker* run_episode(struct walk* walk) {
-  pthread_t threads[WALK_MOST_WALKERS];
-  const struct walk_names* names[WALK_MOST_WALKERS];
-  const struct model* models[WALK_MOST_WALKERS];
-  int error = walk_clear(walk->all[0].names.directory);
+  pthread_t threads[WALK_MAX_WALKERS];
+  const struct walk_names* names[WALK_MAX_WALKERS];
+  const struct model* models[WALK_MAX_WALKERS];
+  int error = walk_clear_configfs(walk->walker_states[0].names.directory);
   if (error != 0) {
     errno = error;
     die_errno("the interface does not come clean");
   }
   if (walk->walkers == 1) {
-    walk_episode(&walk->all[0]);
+    walk_episode(&walk->walker_states[0]);
   } else {
-    set_up_shared(&walk->all[0].names);
+    set_up_shared(&walk->walker_states[0].names);
     for (int w = 0; w < walk->walkers; w++) {
-      if ((errno = pthread_create(&threads[w], NULL, walk_episode, &walk->all[w])) != 0) {
+      if ((errno = pthread_create(&threads[w], NULL, walk_episode, &walk->walker_states[w])) != 0) {
         die_errno("pthread_create");
       }
     }
@@ -140,75 +146,77 @@ static struct walker* run_episode(struct walk* walk) {
   }
   struct walker* failed = NULL;
   for (int w = 0; w < walk->walkers; w++) {
-    names[w] = &walk->all[w].names;
-    models[w] = &walk->all[w].model;
-    if (walk->all[w].failed && failed == NULL) {
-      failed = &walk->all[w];
+    names[w] = &walk->walker_states[w].names;
+    models[w] = &walk->walker_states[w].model;
+    if (walk->walker_states[w].failed && failed == NULL) {
+      failed = &walk->walker_states[w];
     }
   }
   if (failed == NULL) {
-    const char* wrong = walk_everything(names, models, walk->walkers);
-    if (wrong != NULL) {
-      failed = &walk->all[0];
-      snprintf(failed->failure.text, sizeof(failed->failure.text), "after all had ended %.200s", wrong);
+    const char* mismatch = walk_check_all(names, models, walk->walkers);
+    if (mismatch != NULL) {
+      failed = &walk->walker_states[0];
+      snprintf(failed->failure.text, sizeof(failed->failure.text), "after all had ended %.200s", mismatch);
     }
   }
   return failed;
 }
 
-static int run(struct walk* walk) {
-  struct walker sum = {0};
+static int run_episodes(struct walk* walk) {
+  struct walker totals = {0};
   int64_t steps = 0;
   while (steps < walk->steps) {
-    const int64_t each = (walk->steps - steps + walk->walkers - 1) / walk->walkers;
+    const int64_t steps_per_walker = (walk->steps - steps + walk->walkers - 1) / walk->walkers;
     for (int w = 0; w < walk->walkers; w++) {
-      walk->all[w].limit = each < EPISODE ? (size_t)each : EPISODE;
+      walk->walker_states[w].limit =
+          steps_per_walker < MAX_EPISODE_STEPS ? (size_t)steps_per_walker : MAX_EPISODE_STEPS;
     }
     struct walker* failed = run_episode(walk);
     for (int w = 0; w < walk->walkers; w++) {
-      steps += (int64_t)walk->all[w].count;
+      steps += (int64_t)walk->walker_states[w].count;
     }
     if (failed != NULL) {
-      report(walk, failed, steps);
-      return EXIT_NOT_SO;
+      report_failure(walk, failed, steps);
+      return EXIT_CHECK_FAILED;
     }
   }
   for (int w = 0; w < walk->walkers; w++) {
-    sum.links += walk->all[w].links;
-    sum.unlinks += walk->all[w].unlinks;
-    sum.mounts += walk->all[w].mounts;
-    sum.errors += walk->all[w].errors;
+    totals.links += walk->walker_states[w].links;
+    totals.unlinks += walk->walker_states[w].unlinks;
+    totals.mounts += walk->walker_states[w].mounts;
+    totals.errors += walk->walker_states[w].errors;
   }
-  int error = walk_clear(walk->all[0].names.directory);
-  line("steps=%" PRId64 " errors=%" PRId64 " links=%" PRId64 " unlinks=%" PRId64 " mounts=%" PRId64 " end=%s",
-       steps, sum.errors, sum.links, sum.unlinks, sum.mounts, errno_text(error));
-  return error == 0 ? 0 : EXIT_NOT_SO;
+  int error = walk_clear_configfs(walk->walker_states[0].names.directory);
+  print_line("steps=%" PRId64 " errors=%" PRId64 " links=%" PRId64 " unlinks=%" PRId64 " mounts=%" PRId64
+             " end=%s",
+             steps, totals.errors, totals.links, totals.unlinks, totals.mounts, errno_text(error));
+  return error == 0 ? 0 : EXIT_CHECK_FAILED;
 }
 
-static int64_t number(const char* name, const char* text, int64_t low, int64_t high) {
+static int64_t parse_number(const char* name, const char* text, int64_t min, int64_t max) {
   char* end = NULL;
   errno = 0;
   long long value = text == NULL ? 0 : strtoll(text, &end, 0);
-  if (text == NULL || end == text || *end != '\0' || errno != 0 || value < low || value > high) {
-    die_usage("%s: must be a number from %" PRId64 " to %" PRId64, name, low, high);
+  if (text == NULL || end == text || *end != '\0' || errno != 0 || value < min || value > max) {
+    die_usage("%s: must be a number from %" PRId64 " to %" PRId64, name, min, max);
   }
   return value;
 }
 
 int run_walk(int argc, char* argv[]) {
   struct walk walk = {.seed = 1, .steps = 2000, .walkers = 1};
-  struct walk_names names = {.alone = true};
+  struct walk_names names = {.single_walker = true};
   int64_t mounts = 3;
   for (int i = 1; i < argc; i += 2) {
     const char* value = i + 1 < argc ? argv[i + 1] : NULL;
     if (strcmp(argv[i], "--seed") == 0) {
-      walk.seed = number(argv[i], value, 0, INT64_MAX);
+      walk.seed = parse_number(argv[i], value, 0, INT64_MAX);
     } else if (strcmp(argv[i], "--ops") == 0) {
-      walk.steps = number(argv[i], value, 1, INT64_MAX);
+      walk.steps = parse_number(argv[i], value, 1, INT64_MAX);
     } else if (strcmp(argv[i], "--walkers") == 0) {
-      walk.walkers = (int)number(argv[i], value, 1, WALK_MOST_WALKERS);
+      walk.walkers = (int)parse_number(argv[i], value, 1, WALK_MAX_WALKERS);
     } else if (strcmp(argv[i], "--mounts") == 0) {
-      mounts = number(argv[i], value, 0, 1000000);
+      mounts = parse_number(argv[i], value, 0, 1000000);
     } else if (strcmp(argv[i], "--volume") == 0) {
       names.device = value;
     } else if (strcmp(argv[i], "--uuid") == 0) {
@@ -222,25 +230,25 @@ int run_walk(int argc, char* argv[]) {
     }
   }
   if ((names.device == NULL) != (names.uuid == NULL) || (names.device == NULL) != (names.directory == NULL)) {
-    die_usage("walk: --volume, --uuid and --directory go together");
+    die_usage("walk: --volume, --uuid and --directory must be given together");
   }
-  walk.all = calloc((size_t)walk.walkers, sizeof(*walk.all));
-  if (walk.all == NULL) {
+  walk.walker_states = calloc((size_t)walk.walkers, sizeof(*walk.walker_states));
+  if (walk.walker_states == NULL) {
     die_errno("walk");
   }
   for (int w = 0; w < walk.walkers; w++) {
-    struct walker* walker = &walk.all[w];
+    struct walker* walker = &walk.walker_states[w];
     walker->names = names;
     walker->names.walker = w;
-    walker->names.alone = walk.walkers == 1;
-    if (!walker->names.alone) {
+    walker->names.single_walker = walk.walkers == 1;
+    if (!walker->names.single_walker) {
       walker->names.device = NULL;
     }
-    walker->target = walk_kernel(&walker->names);
+    walker->target = walk_kernel_target(&walker->names);
     walker->random = (struct walk_random){.state = (uint64_t)walk.seed * 1000003U + (uint64_t)w,
                                           .mounts_left = (unsigned)mounts};
   }
-  int status = run(&walk);
-  free(walk.all);
+  int status = run_episodes(&walk);
+  free(walk.walker_states);
   return status;
 }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Runs the operations of o2walk on the real configfs and sysfs, and compares these trees with the model. Each
+ * check_*() function returns NULL or a description of the mismatch. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -12,8 +14,8 @@
 
 #include "walk_run.h"
 
-static const char* wrong(const char* format, ...) __attribute__((format(printf, 1, 2)));
-static const char* wrong(const char* format, ...) {
+static const char* format_mismatch(const char* format, ...) __attribute__((format(printf, 1, 2)));
+static const char* format_mismatch(const char* format, ...) {
   static _Thread_local char text[400];
   va_list args;
   va_start(args, format);
@@ -22,7 +24,7 @@ static const char* wrong(const char* format, ...) {
   return text;
 }
 
-static const char* base_of(const char* path) {
+static const char* base_name(const char* path) {
   const char* slash = strrchr(path, '/');
   return slash == NULL ? path : slash + 1;
 }
@@ -32,56 +34,58 @@ static bool exists(const char* path) {
   return lstat(path, &status) == 0;
 }
 
-/* The first line of dir/name, without its end; empty when it cannot be read. */
+/* Reads the first line of dir/name without the newline. The result is empty if the file cannot be read. */
 static void read_line(const char* dir, const char* name, char* out, size_t size) {
   char path[256];
   snprintf(path, sizeof(path), "%s%s%s", dir, name[0] != '\0' ? "/" : "", name);
-  ssize_t got = -1;
+  ssize_t bytes_read = -1;
   int fd = open(path, O_RDONLY | O_CLOEXEC);
   if (fd >= 0) {
-    got = read(fd, out, size - 1);
+    bytes_read = read(fd, out, size - 1);
     close(fd);
   }
-  out[got > 0 ? got : 0] = '\0';
+  out[bytes_read > 0 ? bytes_read : 0] = '\0';
   out[strcspn(out, "\n")] = '\0';
 }
 
-static const char* look_attribute(const char* dir, const char* name, const char* should) {
+static const char* check_attribute(const char* dir, const char* name, const char* expected) {
   char text[64];
   read_line(dir, name, text, sizeof(text));
-  return strcmp(text, should) == 0 ? NULL : wrong("%s/%s reads \"%s\", not \"%s\"", dir, name, text, should);
+  return strcmp(text, expected) == 0
+             ? NULL
+             : format_mismatch("%s/%s reads \"%s\", not \"%s\"", dir, name, text, expected);
 }
 
-static const char* look_node(const struct walk_names* names, const struct model* model, int n) {
+static const char* check_node(const struct walk_names* names, const struct model* model, int n) {
   const struct model_node* node = &model->nodes[n];
   char dir[160];
   char text[32];
-  const char* found = NULL;
+  const char* mismatch = NULL;
   node_path(names, n, dir, sizeof(dir));
-  const bool should = model->cluster == 0 && node->exists;
-  if (exists(dir) != should) {
-    return wrong("%s is %sthere", dir, should ? "not " : "");
+  const bool should_exist = model->cluster == 0 && node->exists;
+  if (exists(dir) != should_exist) {
+    return format_mismatch("%s is %sthere", dir, should_exist ? "not " : "");
   }
-  if (!should || n == WALK_SELF) {
+  if (!should_exist || n == WALK_SELF) {
     return NULL;
   }
   snprintf(text, sizeof(text), "%d", node->has_number ? node_number(names, node->number) : 0);
-  found = look_attribute(dir, "num", text);
-  if (found == NULL) {
-    found = look_attribute(dir, "ipv4_port", node->has_port ? "7777" : "0");
+  mismatch = check_attribute(dir, "num", text);
+  if (mismatch == NULL) {
+    mismatch = check_attribute(dir, "ipv4_port", node->has_port ? "7777" : "0");
   }
-  if (found == NULL) {
+  if (mismatch == NULL) {
     snprintf(text, sizeof(text), "0.0.0.0");
     if (node->has_address) {
       node_address(names, node->address, text, sizeof(text));
     }
-    found = look_attribute(dir, "ipv4_address", text);
+    mismatch = check_attribute(dir, "ipv4_address", text);
   }
-  return found != NULL ? found : look_attribute(dir, "local", node->local ? "1" : "0");
+  return mismatch != NULL ? mismatch : check_attribute(dir, "local", node->local ? "1" : "0");
 }
 
-/* Which of the walker's link names this is; -1: none. */
-static int which_link(const struct walk_names* names, const char* entry) {
+/* Returns the index of `entry` among the walker's link names, or -1. */
+static int link_index(const struct walk_names* names, const char* entry) {
   char name[32];
   for (int l = 0; l < WALK_LINKS; l++) {
     link_name(names, l, name, sizeof(name));
@@ -92,49 +96,51 @@ static int which_link(const struct walk_names* names, const char* entry) {
   return -1;
 }
 
-static const char* look_link(const struct walk_names* names, const char* dir, const char* entry, int node) {
+static const char* check_link(const struct walk_names* names, const char* dir, const char* entry, int node) {
   char path[PATH_MAX];
   char target[PATH_MAX];
-  char should[160];
+  char expected_target[160];
   snprintf(path, sizeof(path), "%s/%s", dir, entry);
   ssize_t size = readlink(path, target, sizeof(target) - 1);
   if (size < 0) {
-    return wrong("%s is no link: %s", path, strerror(errno));
+    return format_mismatch("%s is no link: %s", path, strerror(errno));
   }
   target[size] = '\0';
-  node_path(names, node, should, sizeof(should));
-  return strcmp(base_of(target), base_of(should)) == 0 ? NULL : wrong("%.120s leads to %.120s", path, target);
+  node_path(names, node, expected_target, sizeof(expected_target));
+  return strcmp(base_name(target), base_name(expected_target)) == 0
+             ? NULL
+             : format_mismatch("%.120s leads to %.120s", path, target);
 }
 
-static const char* look_region(const struct walk_names* names, const struct model* model, int r) {
+static const char* check_region(const struct walk_names* names, const struct model* model, int r) {
   const struct model_region* region = &model->regions[r];
-  const bool shared = !names->alone && r >= WALK_SHARED_REGION;
-  const bool should = model->cluster == 0 && (shared ? holds_region(model, r) : region->exists);
+  const bool shared = !names->single_walker && r >= WALK_FIRST_SHARED_REGION;
+  const bool should_exist = model->cluster == 0 && (shared ? has_link_in_region(model, r) : region->exists);
   char dir[160];
-  const char* found = NULL;
+  const char* mismatch = NULL;
   int links = 0;
   region_path(names, r, dir, sizeof(dir));
-  if (shared && !should) { /* others may do with it what they like */
+  if (shared && !should_exist) { /* Other walkers may create or remove the region at any time. */
     return NULL;
   }
-  if (exists(dir) != should) {
-    return wrong("%s is %sthere", dir, should ? "not " : "");
+  if (exists(dir) != should_exist) {
+    return format_mismatch("%s is %sthere", dir, should_exist ? "not " : "");
   }
-  if (!should || !model->user) {
+  if (!should_exist || !model->user_mode) {
     return NULL;
   }
   DIR* entries = opendir(dir);
   struct dirent* entry;
-  while (entries != NULL && found == NULL && (entry = readdir(entries)) != NULL) {
+  while (entries != NULL && mismatch == NULL && (entry = readdir(entries)) != NULL) {
     if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) {
       continue;
     }
-    int l = which_link(names, entry->d_name);
+    int l = link_index(names, entry->d_name);
     if (l >= 0 && region->link[l] != NO_NODE) {
       links++;
-      found = look_link(names, dir, entry->d_name, region->link[l]);
+      mismatch = check_link(names, dir, entry->d_name, region->link[l]);
     } else if (l >= 0 || !shared) {
-      found = wrong("%s holds %.60s", dir, entry->d_name);
+      mismatch = format_mismatch("%s holds %.60s", dir, entry->d_name);
     }
   }
   if (entries != NULL) {
@@ -144,52 +150,57 @@ static const char* look_region(const struct walk_names* names, const struct mode
   for (int l = 0; l < WALK_LINKS; l++) {
     expected += region->link[l] != NO_NODE;
   }
-  return found != NULL || links == expected ? found : wrong("%s lists %d links of %d", dir, links, expected);
+  return mismatch != NULL || links == expected
+             ? mismatch
+             : format_mismatch("%s lists %d links of %d", dir, links, expected);
 }
 
-static const char* look_modes(const struct walk_names* names, const struct model* model) {
+static const char* check_modes(const struct walk_names* names, const struct model* model) {
   (void)names;
   char text[64];
   read_line(WALK_MODE_FILE, "", text, sizeof(text));
-  if (strcmp(text, model->user ? "user" : "disk") != 0) {
-    return wrong(WALK_MODE_FILE " reads \"%s\"", text);
+  if (strcmp(text, model->user_mode ? "user" : "disk") != 0) {
+    return format_mismatch(WALK_MODE_FILE " reads \"%s\"", text);
   }
-  if (model->cluster != 0 || (!model->user && model->cluster_mode == MODE_UNKNOWN)) {
+  if (model->cluster != 0 || (!model->user_mode && model->cluster_mode == MODE_UNKNOWN)) {
     return NULL;
   }
-  return look_attribute(WALK_CLUSTER "/heartbeat", "mode",
-                        !model->user && model->cluster_mode == CLUSTER_MODE_GLOBAL ? "global" : "local");
+  return check_attribute(
+      WALK_CLUSTER "/heartbeat", "mode",
+      !model->user_mode && model->cluster_mode == CLUSTER_MODE_GLOBAL ? "global" : "local");
 }
 
-static const char* look(void* self, const struct model* model, const struct op* op) {
+static const char* check_after_op(void* self, const struct model* model, const struct op* op) {
   const struct walk_names* names = self;
   switch (op->kind) {
     case OP_MKDIR_NODE:
     case OP_RMDIR_NODE:
-    case OP_ADDRESS:
-    case OP_PORT:
-    case OP_NUMBER:
-    case OP_LOCAL:
-      return !names->alone && op->a >= WALK_SHARED_NODE ? NULL : look_node(names, model, op->a);
+    case OP_SET_ADDRESS:
+    case OP_SET_PORT:
+    case OP_SET_NUMBER:
+    case OP_SET_LOCAL:
+      return !names->single_walker && op->arg1 >= WALK_FIRST_SHARED_NODE ? NULL
+                                                                         : check_node(names, model, op->arg1);
     case OP_MKDIR_REGION:
     case OP_RMDIR_REGION:
     case OP_LINK:
-    case OP_LINK_WRONG:
+    case OP_LINK_INVALID_TARGET:
     case OP_UNLINK:
-    case OP_MKDIR_INSIDE:
-      return look_region(names, model, op->a);
+    case OP_MKDIR_IN_REGION:
+      return check_region(names, model, op->arg1);
     default:
-      return look_modes(names, model);
+      return check_modes(names, model);
   }
 }
 
-static int call(void* self, const struct op* op) {
-  struct op_text text;
-  op_text(self, op, &text);
+static int run_op(void* self, const struct op* op) {
+  struct op_call text;
+  op_to_call(self, op, &text);
   return make_call(&text.call);
 }
 
-/* Calls `remove` on every entry of the directory until none is left or one stays. */
+/* Calls `remove` on every entry of the directory except regular files. Returns 0 or the errno of the last
+ * failure. */
 static int remove_each(const char* dir, int (*remove)(const char* path)) {
   char path[PATH_MAX];
   int error = 0;
@@ -225,21 +236,21 @@ static int remove_cluster(const char* path) {
   return rmdir(path);
 }
 
-int walk_clear(const char* directory) {
+int walk_clear_configfs(const char* directory) {
   if (directory != NULL) {
     umount(directory);
   }
   int error = remove_each(WALK_CONFIGFS, remove_cluster);
-  const struct call user = {"write", WALK_MODE_FILE, "user"};
-  return error != 0 ? error : make_call(&user);
+  const struct call set_user_mode = {"write", WALK_MODE_FILE, "user"};
+  return error != 0 ? error : make_call(&set_user_mode);
 }
 
 static void reset(void* self) {
   const struct walk_names* names = self;
   char path[256];
   char name[32];
-  if (names->alone) {
-    walk_clear(names->directory);
+  if (names->single_walker) {
+    walk_clear_configfs(names->directory);
     return;
   }
   for (int r = 0; r < WALK_REGIONS; r++) {
@@ -258,47 +269,48 @@ static void reset(void* self) {
   }
 }
 
-struct walk_target walk_kernel(const struct walk_names* names) {
-  return (struct walk_target){(void*)names, call, look, reset};
+struct walk_target walk_kernel_target(const struct walk_names* names) {
+  return (struct walk_target){(void*)names, run_op, check_after_op, reset};
 }
 
-static const char* look_at_group(const char* group, const struct walk_names* const* names,
-                                 const struct model* const* models, int count) {
-  const bool nodes = strcmp(group, "/node") == 0;
-  const char* found = NULL;
-  DIR* entries = opendir(nodes ? WALK_CLUSTER "/node" : WALK_CLUSTER "/heartbeat");
+static const char* check_group_entries(const char* group, const struct walk_names* const* names,
+                                       const struct model* const* models, int count) {
+  const bool is_node_group = strcmp(group, "/node") == 0;
+  const char* mismatch = NULL;
+  DIR* entries = opendir(is_node_group ? WALK_CLUSTER "/node" : WALK_CLUSTER "/heartbeat");
   struct dirent* entry;
-  while (entries != NULL && found == NULL && (entry = readdir(entries)) != NULL) {
+  while (entries != NULL && mismatch == NULL && (entry = readdir(entries)) != NULL) {
     char path[160];
     bool known = entry->d_name[0] == '.' || entry->d_type == DT_REG || strncmp(entry->d_name, "all-", 4) == 0;
     for (int w = 0; w < count && !known; w++) {
-      for (int i = 0; i < (nodes ? WALK_NODES + 1 : WALK_REGIONS) && !known; i++) {
-        (nodes ? node_path : region_path)(names[w], i, path, sizeof(path));
-        known = strcmp(base_of(path), entry->d_name) == 0 &&
-                (nodes ? models[w]->nodes[i].exists : models[w]->regions[i].exists);
+      for (int i = 0; i < (is_node_group ? WALK_NODES + 1 : WALK_REGIONS) && !known; i++) {
+        (is_node_group ? node_path : region_path)(names[w], i, path, sizeof(path));
+        known = strcmp(base_name(path), entry->d_name) == 0 &&
+                (is_node_group ? models[w]->nodes[i].exists : models[w]->regions[i].exists);
       }
     }
-    found = known ? NULL : wrong(WALK_CLUSTER "%s holds %.100s", group, entry->d_name);
+    mismatch = known ? NULL : format_mismatch(WALK_CLUSTER "%s holds %.100s", group, entry->d_name);
   }
   if (entries != NULL) {
     closedir(entries);
   }
-  return found;
+  return mismatch;
 }
 
-const char* walk_everything(const struct walk_names* const* names, const struct model* const* models,
-                            int count) {
-  const char* found = look_modes(names[0], models[0]);
-  for (int w = 0; w < count && found == NULL; w++) {
-    for (int n = 0; n < (names[w]->alone ? WALK_NODES : WALK_SHARED_NODE) && found == NULL; n++) {
-      found = look_node(names[w], models[w], n);
+const char* walk_check_all(const struct walk_names* const* names, const struct model* const* models,
+                           int count) {
+  const char* mismatch = check_modes(names[0], models[0]);
+  for (int w = 0; w < count && mismatch == NULL; w++) {
+    for (int n = 0; n < (names[w]->single_walker ? WALK_NODES : WALK_FIRST_SHARED_NODE) && mismatch == NULL;
+         n++) {
+      mismatch = check_node(names[w], models[w], n);
     }
-    for (int r = 0; r < WALK_REGIONS && found == NULL; r++) {
-      found = look_region(names[w], models[w], r);
+    for (int r = 0; r < WALK_REGIONS && mismatch == NULL; r++) {
+      mismatch = check_region(names[w], models[w], r);
     }
   }
-  if (found == NULL) {
-    found = look_at_group("/node", names, models, count);
+  if (mismatch == NULL) {
+    mismatch = check_group_entries("/node", names, models, count);
   }
-  return found != NULL ? found : look_at_group("/heartbeat", names, models, count);
+  return mismatch != NULL ? mismatch : check_group_entries("/heartbeat", names, models, count);
 }

@@ -1,58 +1,63 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The reference model of o2walk, which predicts the result of each operation without doing any I/O. It
+ * follows the ABI of the membership patch series (Documentation/ABI/testing/configfs-o2cb and sysfs-fs-o2cb
+ * in the patched kernel), the rules of configfs, and o2nm_node_*_store() in
+ * fs/ocfs2/cluster/nodemanager.c. */
 #pragma once
 
 #include <stdbool.h>
 
 #include "walk_op.h"
 
-/* The reference: what the userspace clustering interface promises (KERNEL-ABI: the tables of user regions and
- * of heartbeat_mode), with configfs's own rules and those of the node attributes (fs/configfs,
- * o2nm_node_*_store() in fs/ocfs2/cluster/nodemanager.c). Knows nothing of files. */
-
-enum { NO_NODE = -1, NO_CLUSTER = -1, MODE_UNKNOWN = -1, MOST_ERRORS = 8 };
+enum { NO_NODE = -1, NO_CLUSTER = -1, MODE_UNKNOWN = -1, MAX_EXPECTED_ERRORS = 8 };
 
 struct model_node {
   bool exists, has_address, has_port, has_number, local;
-  int address, number; /* as OP_ADDRESS and OP_NUMBER take them */
+  int address, number; /* encoded like arg2 of OP_ADDRESS and OP_NUMBER */
 };
 
 struct model_region {
   bool exists;
-  int link[WALK_LINKS]; /* node, or NO_NODE */
+  int link[WALK_LINKS]; /* the node that each link points to, or NO_NODE */
 };
 
-/* What one walker knows. Of what it shares with others it knows just what its own links keep in place. */
+/* The state as one walker knows it. A node or region that is shared with other walkers is known to exist
+ * only while a link of this walker pins it. */
 struct model {
-  bool alone;
+  bool single_walker;
   int cluster;      /* NO_CLUSTER, 0 or 1 */
-  bool user;        /* heartbeat_mode is user */
-  int cluster_mode; /* of disk mode: CLUSTER_MODE_LOCAL, CLUSTER_MODE_GLOBAL or MODE_UNKNOWN */
+  bool user_mode;   /* heartbeat_mode is "user" */
+  int cluster_mode; /* in disk mode: CLUSTER_MODE_LOCAL, CLUSTER_MODE_GLOBAL or MODE_UNKNOWN */
   bool mounted;
   struct model_node nodes[WALK_NODES + 1]; /* the last one is WALK_SELF */
   struct model_region regions[WALK_REGIONS];
 };
 
-/* What a call may come to: one of these, 0 for success; or with any_error whatever is not success. */
+/* The acceptable results of a call: the values in `errors`, in which 0 means success. If `any_error` is
+ * set, every failure is acceptable. */
 struct expected {
   int count;
-  int errors[MOST_ERRORS];
+  int errors[MAX_EXPECTED_ERRORS];
   bool any_error;
 };
 
-/* A walker that is alone starts with no cluster and mode user; one of several with the cluster and node self.
- */
-void begin_model(struct model* model, bool alone);
+/* Sets the initial state, in which heartbeat_mode is "user". A single walker starts without a cluster.
+ * With several walkers, the cluster and the node "self" already exist. */
+void init_model(struct model* model, bool single_walker);
 
-/* False for what would do lasting harm or take a minute: the step is left out then. The own link of a mounted
- * volume (the node would fence itself), a mount beside members that do not answer, a mount on a mount. */
+/* Returns false for an operation that must be skipped because it would do lasting harm or block for a
+ * minute. These are: removing the local node's link while the volume is mounted (the node would fence
+ * itself), a mounted volume with other members (they would never answer), and a second mount. */
 bool may_run(const struct model* model, const struct op* op);
 
-struct expected expect(const struct model* model, const struct op* op);
+struct expected expected_results(const struct model* model, const struct op* op);
 bool is_expected(const struct expected* expected, int error);
 
-/* Takes note of what came of it; `error` is 0 or an errno that was expected. */
-void apply(struct model* model, const struct op* op, int error);
+/* Updates the model with the result of an operation. `error` is 0 or an expected errno. */
+void update_model(struct model* model, const struct op* op, int error);
 
-/* True where a link by this walker is known to keep the node in place. */
+/* Returns true if a link of this walker points to the node, which keeps the node from being removed. */
 bool is_linked(const struct model* model, int node);
-bool holds_region(const struct model* model, int region);
+
+/* Returns true if the region contains a link of this walker. */
+bool has_link_in_region(const struct model* model, int region);

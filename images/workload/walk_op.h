@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The operations of o2walk on o2cb's configfs and sysfs files. An operation is a kind with up to three small
+ * integer arguments. This file translates it into a system call with paths. */
 #pragma once
 
 #include <stdbool.h>
@@ -6,103 +8,109 @@
 
 #include "call.h"
 
-/* What o2walk does to the cluster's configfs and sysfs: small numbered steps that become calls on paths. */
-
 enum {
-  WALK_NODES = 6,         /* node directories that a walker uses */
-  WALK_SHARED_NODE = 4,   /* from this one on all walkers use the same */
-  WALK_SELF = WALK_NODES, /* in a walk of several: the one local node, there from first to last */
+  WALK_NODES = 6,             /* node directories that a walker uses */
+  WALK_FIRST_SHARED_NODE = 4, /* nodes from this index on are shared by all walkers */
+  WALK_SELF = WALK_NODES,     /* the local node, which always exists if there are several walkers */
   WALK_REGIONS = 4,
-  WALK_SHARED_REGION = 3,
-  WALK_LINKS = 4, /* link names a region */
-  WALK_MOST_WALKERS = 16,
+  WALK_FIRST_SHARED_REGION = 3,
+  WALK_LINKS = 4, /* link names per region */
+  WALK_MAX_WALKERS = 16,
 };
 
 enum op_kind {
-  OP_MKDIR_CLUSTER,  /* a: 0 the cluster, 1 another one */
-  OP_RMDIR_CLUSTER,  /* a: as above */
-  OP_MKDIR_NODE,     /* a: node */
-  OP_RMDIR_NODE,     /* a: node */
-  OP_ADDRESS,        /* a: node, b: whose address, or one of the wrong ones */
-  OP_PORT,           /* a: node, b: text */
-  OP_NUMBER,         /* a: node, b: whose number, or one of the wrong ones */
-  OP_LOCAL,          /* a: node, b: text */
-  OP_MKDIR_REGION,   /* a: region */
-  OP_RMDIR_REGION,   /* a: region */
-  OP_LINK,           /* a: region, b: link name, c: node */
-  OP_LINK_WRONG,     /* a: region, b: link name, c: enum wrong_target */
-  OP_UNLINK,         /* a: region, b: link name */
-  OP_MODE,           /* a: word of heartbeat_mode */
-  OP_CLUSTER_MODE,   /* a: word of the cluster's heartbeat/mode */
-  OP_MKDIR_INSIDE,   /* a: region */
-  OP_LINK_ELSEWHERE, /* a: 0 node group, 1 heartbeat group, 2 cluster, from 3 on node a - 3 */
-  OP_RMDIR_FIXED,    /* a: 0 node group, 1 heartbeat group */
-  OP_LONG_NODE,      /* a node's name of one character too many */
-  OP_LONG_REGION,    /* a region's name of one character too many */
-  OP_MOUNT,          /* the volume whose region is region 0 */
+  OP_MKDIR_CLUSTER,       /* arg1: 0 for the cluster "walk", 1 for a second cluster */
+  OP_RMDIR_CLUSTER,       /* arg1: as above */
+  OP_MKDIR_NODE,          /* arg1: node */
+  OP_RMDIR_NODE,          /* arg1: node */
+  OP_SET_ADDRESS,         /* arg1: node, arg2: the node whose address is written, or ADDRESS_* */
+  OP_SET_PORT,            /* arg1: node, arg2: PORT_* */
+  OP_SET_NUMBER,          /* arg1: node, arg2: the node whose number is written, or NUMBER_* */
+  OP_SET_LOCAL,           /* arg1: node, arg2: LOCAL_* */
+  OP_MKDIR_REGION,        /* arg1: region */
+  OP_RMDIR_REGION,        /* arg1: region */
+  OP_LINK,                /* arg1: region, arg2: link name, arg3: node */
+  OP_LINK_INVALID_TARGET, /* arg1: region, arg2: link name, arg3: enum invalid_target */
+  OP_UNLINK,              /* arg1: region, arg2: link name */
+  OP_SET_MODE,            /* arg1: MODE_*, written to heartbeat_mode in sysfs */
+  OP_SET_CLUSTER_MODE,    /* arg1: CLUSTER_MODE_*, written to the cluster's heartbeat/mode */
+  OP_MKDIR_IN_REGION,     /* arg1: region */
+  OP_LINK_OUTSIDE_REGION, /* arg1: 0 node group, 1 heartbeat group, 2 cluster, 3 + N node N */
+  OP_RMDIR_DEFAULT_GROUP, /* arg1: 0 node group, 1 heartbeat group */
+  OP_LONG_NODE_NAME,      /* creates a node whose name is one character too long */
+  OP_LONG_REGION_NAME,    /* creates a region whose name is one character too long */
+  OP_MOUNT,               /* mounts the volume, whose region is region 0 */
   OP_UMOUNT,
-  OP_KINDS,
+  OP_KIND_COUNT,
 };
 
-/* Targets that no link may have, and what is said of them. */
-enum wrong_target {
-  WRONG_CLUSTER,         /* EINVAL, as every item that is no node */
-  WRONG_NODE_GROUP,      /* EINVAL */
-  WRONG_HEARTBEAT_GROUP, /* EINVAL */
-  WRONG_SUBSYSTEM,       /* EINVAL */
-  WRONG_ROOT,      /* ENOENT, said by configfs (fs/configfs/symlink.c get_target): the root of configfs */
-  WRONG_REGION,    /* EINVAL: the region that the link would be in */
-  WRONG_ATTRIBUTE, /* ENOTDIR, as above */
-  WRONG_MISSING,   /* ENOENT, as above */
-  WRONG_ELSEWHERE, /* EPERM, as above: not in configfs */
-  WRONG_TARGETS,
+/* Invalid targets for a link in a region, with the errno of each. The errors other than EINVAL come from
+ * get_target() in fs/configfs/symlink.c. */
+enum invalid_target {
+  TARGET_CLUSTER,          /* EINVAL, as for every item that is not a node */
+  TARGET_NODE_GROUP,       /* EINVAL */
+  TARGET_HEARTBEAT_GROUP,  /* EINVAL */
+  TARGET_SUBSYSTEM,        /* EINVAL */
+  TARGET_CONFIGFS_ROOT,    /* ENOENT: the root of configfs */
+  TARGET_REGION,           /* EINVAL: the region that would contain the link */
+  TARGET_ATTRIBUTE,        /* ENOTDIR */
+  TARGET_MISSING,          /* ENOENT */
+  TARGET_OUTSIDE_CONFIGFS, /* EPERM */
+  INVALID_TARGET_COUNT,
 };
 
-/* Texts of OP_PORT and OP_LOCAL, words of OP_MODE and OP_CLUSTER_MODE: the first ones are right. */
-enum { PORT_RIGHT, PORT_ZERO, PORT_HIGH, PORT_WORD, PORTS };
-enum { LOCAL_OFF, LOCAL_ON, LOCAL_WORD, LOCALS };
-enum { MODE_DISK, MODE_USER, MODE_DISK_LINE, MODE_USER_LINE, MODE_FIRST_WRONG, MODES = 13 };
-enum { CLUSTER_MODE_LOCAL, CLUSTER_MODE_GLOBAL, CLUSTER_MODE_WRONG, CLUSTER_MODES };
-/* OP_ADDRESS and OP_NUMBER: b below WALK_NODES is the value that belongs to that node. */
-enum { ADDRESS_WORD = WALK_NODES, ADDRESS_HIGH, ADDRESSES };
-enum { NUMBER_WORD = WALK_NODES, NUMBER_HIGH, NUMBERS };
+/* The values that OP_PORT, OP_LOCAL, OP_MODE and OP_CLUSTER_MODE write. Valid values come first. */
+enum { PORT_VALID, PORT_ZERO, PORT_TOO_LARGE, PORT_NOT_NUMERIC, PORT_VALUE_COUNT };
+enum { LOCAL_OFF, LOCAL_ON, LOCAL_NOT_NUMERIC, LOCAL_VALUE_COUNT };
+enum {
+  MODE_DISK,
+  MODE_USER,
+  MODE_DISK_NEWLINE,
+  MODE_USER_NEWLINE,
+  MODE_FIRST_INVALID,
+  MODE_VALUE_COUNT = 13
+};
+enum { CLUSTER_MODE_LOCAL, CLUSTER_MODE_GLOBAL, CLUSTER_MODE_INVALID, CLUSTER_MODE_VALUE_COUNT };
+/* The invalid values for OP_ADDRESS and OP_NUMBER. A smaller arg2 selects the valid value of that node. */
+enum { ADDRESS_NOT_NUMERIC = WALK_NODES, ADDRESS_TOO_LARGE, ADDRESS_VALUE_COUNT };
+enum { NUMBER_NOT_NUMERIC = WALK_NODES, NUMBER_TOO_LARGE, NUMBER_VALUE_COUNT };
 
 struct op {
   enum op_kind kind;
-  int a, b, c;
+  int arg1, arg2, arg3;
 };
 
-/* The names that one walker uses. */
+/* The settings from which one walker derives its paths and values. */
 struct walk_names {
-  int walker;            /* 0 when it is the only one */
-  bool alone;            /* the whole interface is its own, nothing is shared */
-  const char* uuid;      /* name of region 0 when it walks alone; NULL: any */
-  const char* device;    /* of the volume; NULL: there is none to mount */
-  const char* directory; /* where it is mounted */
-  const char* address;   /* what node 0 has when it walks alone; NULL: one of 127.0.0.0/8 */
+  int walker;            /* index of the walker, from 0 */
+  bool single_walker;    /* there is only one walker, so nothing is shared */
+  const char* uuid;      /* name of region 0 for a single walker; NULL for a generated name */
+  const char* device;    /* device of the volume; NULL if there is none to mount */
+  const char* directory; /* mount point of the volume */
+  const char* address;   /* address of node 0 for a single walker; NULL for a loopback address */
 };
 
 #define WALK_CONFIGFS "/sys/kernel/config/cluster"
 #define WALK_CLUSTER WALK_CONFIGFS "/walk"
 #define WALK_MODE_FILE "/sys/fs/o2cb/heartbeat_mode"
 
-/* Text of a call and the place it lives. */
-struct op_text {
+/* A call together with the buffers that its arguments point to. */
+struct op_call {
   struct call call;
   char first[256];
   char second[256];
 };
 
-/* Spells the step out for this walker. */
-void op_text(const struct walk_names* names, const struct op* op, struct op_text* out);
+/* Translates an operation into the call that this walker makes for it. */
+void op_to_call(const struct walk_names* names, const struct op* op, struct op_call* out);
 
-/* Paths for whoever looks at the result. */
+/* These functions format the walker's paths and link names. */
 void node_path(const struct walk_names* names, int node, char* out, size_t size);
 void region_path(const struct walk_names* names, int region, char* out, size_t size);
 void link_name(const struct walk_names* names, int link, char* out, size_t size);
-/* The values that belong to a node of this walker. */
+/* These functions give the valid address and number of one of the walker's nodes. */
 void node_address(const struct walk_names* names, int node, char* out, size_t size);
 int node_number(const struct walk_names* names, int node);
 
-/* The step as a line of shell: "o2work call ln '…' '…'". Returns out. */
-const char* op_line(const struct walk_names* names, const struct op* op, char* out, size_t size);
+/* Formats an operation as a shell command, such as "o2work call ln '...' '...'". Returns `out`. */
+const char* format_op_command(const struct walk_names* names, const struct op* op, char* out, size_t size);

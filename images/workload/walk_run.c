@@ -6,7 +6,7 @@
 
 #include "common.h"
 
-static void describe(struct walk_failure* failure) {
+static void describe_unexpected_result(struct walk_failure* failure) {
   size_t used = (size_t)snprintf(failure->text, sizeof(failure->text), "came to %s, expected",
                                  errno_text(failure->error));
   for (int i = 0; i < failure->expected.count && used < sizeof(failure->text); i++) {
@@ -25,26 +25,26 @@ bool walk_step(const struct walk_target* target, struct model* model, const stru
     return true;
   }
   failure->op = *op;
-  failure->expected = expect(model, op);
+  failure->expected = expected_results(model, op);
   failure->error = target->call(target->self, op);
   if (!is_expected(&failure->expected, failure->error)) {
-    describe(failure);
+    describe_unexpected_result(failure);
     return false;
   }
-  apply(model, op, failure->error);
-  const char* wrong = target->look(target->self, model, op);
-  if (wrong != NULL) {
+  update_model(model, op, failure->error);
+  const char* mismatch = target->check(target->self, model, op);
+  if (mismatch != NULL) {
     snprintf(failure->text, sizeof(failure->text), "came to %s, and then %.200s", errno_text(failure->error),
-             wrong);
+             mismatch);
   }
-  return wrong == NULL;
+  return mismatch == NULL;
 }
 
-size_t walk_replay(const struct walk_target* target, bool alone, const struct op* ops, size_t count,
+size_t walk_replay(const struct walk_target* target, bool single_walker, const struct op* ops, size_t count,
                    struct walk_failure* failure) {
   static _Thread_local struct model model;
   target->reset(target->self);
-  begin_model(&model, alone);
+  init_model(&model, single_walker);
   for (size_t i = 0; i < count; i++) {
     if (!walk_step(target, &model, &ops[i], failure)) {
       return i + 1;
@@ -53,50 +53,51 @@ size_t walk_replay(const struct walk_target* target, bool alone, const struct op
   return 0;
 }
 
-/* Tries without ops[from, from + size). Returns the new count, or 0 when nothing goes wrong then. */
-static size_t try_without(const struct walk_target* target, bool alone, struct op* ops, size_t count,
+/* Replays the sequence without the `size` operations at `from`. If it still fails in the same way, stores
+ * the shorter sequence in `ops` and returns its length. Otherwise returns 0. */
+static size_t try_without(const struct walk_target* target, bool single_walker, struct op* ops, size_t count,
                           size_t from, size_t size, struct op* scratch, struct walk_failure* failure) {
   struct walk_failure found;
   memcpy(scratch, ops, from * sizeof(*ops));
   memcpy(scratch + from, ops + from + size, (count - from - size) * sizeof(*ops));
-  size_t left = walk_replay(target, alone, scratch, count - size, &found);
-  if (left != 0 && (found.op.kind != failure->op.kind || found.error != failure->error)) {
-    return 0; /* something else: that would be another report */
+  size_t failing_length = walk_replay(target, single_walker, scratch, count - size, &found);
+  if (failing_length != 0 && (found.op.kind != failure->op.kind || found.error != failure->error)) {
+    return 0; /* A different failure does not count as a reproduction. */
   }
-  if (left != 0) {
-    memcpy(ops, scratch, left * sizeof(*ops));
+  if (failing_length != 0) {
+    memcpy(ops, scratch, failing_length * sizeof(*ops));
     *failure = found;
   }
-  return left;
+  return failing_length;
 }
 
-size_t walk_shrink(const struct walk_target* target, bool alone, struct op* ops, size_t count,
+size_t walk_shrink(const struct walk_target* target, bool single_walker, struct op* ops, size_t count,
                    int64_t until_ns, struct walk_failure* failure) {
-  enum { MOST = 4096 };
-  static struct op scratch[MOST];
+  enum { MAX_OPS = 4096 };
+  static struct op scratch[MAX_OPS];
   struct walk_failure found;
-  if (count > MOST) {
+  if (count > MAX_OPS) {
     return 0;
   }
-  count = walk_replay(target, alone, ops, count, &found);
+  count = walk_replay(target, single_walker, ops, count, &found);
   if (count == 0) {
     return 0;
   }
   *failure = found;
   for (size_t size = count / 2; size > 0;) {
-    bool smaller = false;
+    bool has_shrunk = false;
     for (size_t from = 0; from + size <= count && now_ns() < until_ns;) {
-      size_t left = try_without(target, alone, ops, count, from, size, scratch, failure);
-      if (left != 0) {
-        count = left;
-        smaller = true;
+      size_t failing_length = try_without(target, single_walker, ops, count, from, size, scratch, failure);
+      if (failing_length != 0) {
+        count = failing_length;
+        has_shrunk = true;
       } else {
         from += size;
       }
     }
     if (size > 1) {
       size /= 2;
-    } else if (!smaller || now_ns() >= until_ns) {
+    } else if (!has_shrunk || now_ns() >= until_ns) {
       break;
     }
   }

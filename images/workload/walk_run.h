@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* Generates, runs, replays and minimizes the operation sequences of o2walk. */
 #pragma once
 
 #include <stddef.h>
@@ -6,50 +7,61 @@
 
 #include "walk_model.h"
 
-/* What is walked: the real interface, or a stand-in in a test. */
+/* The system under test: the kernel's interface, or a fake in unit tests. */
 struct walk_target {
   void* self;
   int (*call)(void* self, const struct op* op); /* returns 0 or errno */
-  /* Compares what the step may have changed with the model. NULL: as it should be; otherwise what is not. */
-  const char* (*look)(void* self, const struct model* model, const struct op* op);
-  void (*reset)(void* self); /* back to no cluster and mode user; one of several removes what is its own */
+  /* Compares the state that `op` may have changed with the model. Returns NULL or describes the mismatch. */
+  const char* (*check)(void* self, const struct model* model, const struct op* op);
+  /* Restores the initial state of init_model(). One of several walkers removes only its own objects. */
+  void (*reset)(void* self);
 };
 
 struct walk_failure {
   struct op op;
-  int error; /* what the call came to */
+  int error; /* the result of the call: 0 or the errno */
   struct expected expected;
-  char text[256]; /* in words; empty: there is none */
+  char text[256]; /* description of the failure; empty if there was none */
 };
 
-/* One step. False: it went wrong, and how. A step that must not run is left out and right. */
+/* Runs one operation and checks its result. Returns false and fills `failure` on a mismatch. An operation
+ * that may_run() rejects is skipped and counts as a success. */
 bool walk_step(const struct walk_target* target, struct model* model, const struct op* op,
                struct walk_failure* failure);
 
-/* Resets and takes all steps up to the first that goes wrong. Returns their number, that one included; 0 when
- * all went well. */
-size_t walk_replay(const struct walk_target* target, bool alone, const struct op* ops, size_t count,
+/* Resets the target and runs `ops` up to the first failure. Returns the number of operations run,
+ * including the failing one, or 0 if none failed. */
+size_t walk_replay(const struct walk_target* target, bool single_walker, const struct op* ops, size_t count,
                    struct walk_failure* failure);
 
-/* Leaves out of `ops` whatever is not needed to see a step go wrong, by replays until now_ns() is `until_ns`.
- * Returns how many are left, the wrong one last; 0 when the steps alone do not go wrong again. */
-size_t walk_shrink(const struct walk_target* target, bool alone, struct op* ops, size_t count,
+/* Minimizes a failing sequence in place, by replaying it with parts removed, until now_ns() reaches
+ * `until_ns`. Returns the new length; the failing operation is the last one. Returns 0 if the failure does
+ * not reproduce. */
+size_t walk_shrink(const struct walk_target* target, bool single_walker, struct op* ops, size_t count,
                    int64_t until_ns, struct walk_failure* failure);
 
-/* The next step of a walk; the same seed gives the same walk as long as the model does. */
+/* The state of the operation generator. */
 struct walk_random {
   uint64_t state;
-  unsigned steps; /* taken so far; every hundred or so it turns from building to tearing down and back */
+  unsigned steps; /* operations generated so far; selects between building and tearing down */
   unsigned mounts_left;
-  int plan; /* steps of a mount still to come, one after the other */
+  int mount_steps_left; /* steps left until the umount that ends the current mount sequence */
 };
-uint64_t walk_number(struct walk_random* random);
-struct op walk_next(struct walk_random* random, const struct model* model, bool has_volume);
 
-/* The real interface; `names` outlives it. walk_everything() compares all of it with what these walkers know,
- * when none of them runs. Returns NULL or what is not as it should be. */
-struct walk_target walk_kernel(const struct walk_names* names);
-const char* walk_everything(const struct walk_names* const* names, const struct model* const* models,
-                            int count);
-/* Removes everything below the cluster and sets mode user, whatever is there. Returns 0 or errno. */
-int walk_clear(const char* directory);
+/* Returns the next pseudo-random number. */
+uint64_t next_random(struct walk_random* random);
+
+/* Returns the next operation. The same seed and the same model states give the same operations. */
+struct op walk_next_op(struct walk_random* random, const struct model* model, bool has_volume);
+
+/* Returns the target for the kernel's real interface. `names` must outlive the target. */
+struct walk_target walk_kernel_target(const struct walk_names* names);
+
+/* Compares the whole configfs tree with the models of `count` walkers, none of which may be running. Returns
+ * NULL or a description of the mismatch. */
+const char* walk_check_all(const struct walk_names* const* names, const struct model* const* models,
+                           int count);
+
+/* Unmounts `directory` unless it is NULL, removes every cluster from configfs and sets heartbeat_mode to
+ * "user". Returns 0 or the errno. */
+int walk_clear_configfs(const char* directory);
