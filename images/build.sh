@@ -1,19 +1,19 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Builds what a node boots from: a read-only EROFS root of Debian packages with our init and helpers, shared by all nodes.
-# Also bare.cpio, the one-program initrd that `o2lab bench` measures against. No root rights needed.
-# usage: [RELEASE=trixie] build.sh [--refresh] [FLAVOUR]    FLAVOUR: the name of a FLAVOUR.packages file here; "default" if not given
-#   RELEASE    the Debian that the packages are of; this host's if not given
-#   --refresh  fetch the packages again, for instance after a security update
+# Builds the image that all nodes boot from: a read-only EROFS root with Debian packages, o2lab's init and its test programs.
+# Also builds bare.cpio, the minimal initrd that `o2lab bench` uses as its baseline. Does not need root.
+# usage: [RELEASE=trixie] build.sh [--refresh] [FLAVOUR]    FLAVOUR selects images/FLAVOUR.packages (default: "default")
+#   RELEASE    the Debian release to take the packages from (default: the host's release)
+#   --refresh  download the packages again, for example after a security update
 # Output: $XDG_CACHE_HOME/o2lab/image/FLAVOUR-HASH/{root.erofs,bare.cpio,image.json}, linked as build/image/FLAVOUR.
 set -euo pipefail
 export LC_ALL=C
-# What may be read in a node must not depend on who may read the files here.
+# The file permissions in the image must not depend on the user's umask.
 umask 022
 
 unset CDPATH
 here=$(cd "$(dirname "$0")" && pwd)
-cache=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab/image
+cache=${XDG_CACHE_HOME:-${HOME:?set HOME or XDG_CACHE_HOME}/.cache}/o2lab/image
 links=${O2LAB_BUILD:-$(dirname "$here")/build}/image
 
 die() {
@@ -35,19 +35,21 @@ for argument in "$@"; do
   esac
 done
 list=$here/$flavour.packages
-[ -f "$list" ] || die "no such image: $flavour; there are: $(cd "$here" && printf '%s ' *.packages | sed 's/\.packages//g')" 2
+[ -f "$list" ] || die "no such image: $flavour; available images: $(cd "$here" && printf '%s ' *.packages | sed 's/\.packages//g')" 2
 
-own_release() { # a host that is no Debian has guests of the stable one
+# Prints the host's Debian release, or the stable release if the host does not run Debian.
+default_release() {
   (
     ID='' VERSION_CODENAME=''
     . /etc/os-release 2>/dev/null || true
     if [ "$ID" = debian ] && [ -n "$VERSION_CODENAME" ]; then echo "$VERSION_CODENAME"; else echo trixie; fi
   )
 }
-release=${RELEASE:-$(own_release)}
-[[ $release =~ ^[a-z]+$ ]] || die "RELEASE=$release: a name of a Debian release, please, such as trixie" 2
+release=${RELEASE:-$(default_release)}
+[[ $release =~ ^[a-z]+$ ]] || die "RELEASE=$release: expected the name of a Debian release, such as trixie" 2
 
-hash_of() { # the release, and the content and the relative name of every file below the arguments
+# Prints a hash of the release and of the relative path and content of every file below the arguments, except unit tests.
+hash_of() {
   (cd "$here" && {
     printf '%s\n' "$release"
     find "$@" -type f ! -name '*_test.c' ! -name '*_test.cc' -print0 | sort -z | xargs -0 sha256sum
@@ -55,7 +57,7 @@ hash_of() { # the release, and the content and the relative name of every file b
 }
 root_key=$(hash_of "$flavour.packages" root.sh)
 mapfile -t overlays < <(cd "$here" && ls -d overlay "overlay-$flavour" 2>/dev/null)
-# Flavours with a cluster stack get the agent that keeps its members.
+# Flavours that include corosync also get the membership agent.
 agent=()
 ! grep -qx corosync "$list" || [ ! -e "$here/agent/build.sh" ] || agent=(agent)
 keep=()
@@ -66,7 +68,7 @@ image_dir=$cache/$flavour-$image_key
 
 link_image() {
   { mkdir -p "$links" && ln -sfn "$image_dir" "$links/$flavour"; } 2>/dev/null ||
-    die "$links: another user's, as it seems: build in a checkout of your own"
+    die "$links: cannot create the link to the image; if the directory belongs to another user, build in your own checkout"
 }
 if [ $refresh = no ] && [ -f "$image_dir/image.json" ]; then
   link_image
@@ -78,31 +80,31 @@ for tool in cc cpio mkfs.erofs mmdebstrap tar; do
     die "$tool is missing; make deps installs it"
 done
 PATH=$PATH:/usr/sbin:/sbin
-{ mkdir -p "$cache" && [ -w "$cache" ]; } 2>/dev/null || die "$cache: no folder that you may write to: set XDG_CACHE_HOME to one"
+{ mkdir -p "$cache" && [ -w "$cache" ]; } 2>/dev/null || die "$cache: cannot write to this directory; set XDG_CACHE_HOME to a writable directory"
 exec 9>"$cache/.lock"
-flock 9 # a second build of the same image waits, and then finds it done
+flock 9 # A concurrent build of the same image waits here and then reuses the result.
 work=$(mktemp -d "$cache/.work.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 
-# Runs a command with its output in a log; shows what it is doing and for how long, and the log's end if it fails.
-step() {
-  local what=$1 log=$work/log begun=$SECONDS
+# Runs a command with its output in a log. Shows the elapsed time, and the end of the log if the command fails.
+run_step() {
+  local description=$1 log=$work/log start_time=$SECONDS
   shift
   "$@" >"$log" 2>&1 &
   local pid=$!
   if [ -t 2 ]; then
     while kill -0 $pid 2>/dev/null; do
-      printf '\rimages: %s: %s %d s ' "$flavour" "$what" $((SECONDS - begun)) >&2
+      printf '\rimages: %s: %s %d s ' "$flavour" "$description" $((SECONDS - start_time)) >&2
       timeout 1 tail --pid=$pid -f /dev/null || true
     done
     printf '\r' >&2
   fi
   if ! wait $pid; then
-    printf 'images: %s: %s failed after %d s; the end of its output:\n' "$flavour" "$what" $((SECONDS - begun)) >&2
+    printf 'images: %s: %s failed after %d s; last lines of its output:\n' "$flavour" "$description" $((SECONDS - start_time)) >&2
     tail -n 25 "$log" >&2
     exit 3
   fi
-  printf 'images: %s: %s %d s\n' "$flavour" "$what" $((SECONDS - begun)) >&2
+  printf 'images: %s: %s %d s\n' "$flavour" "$description" $((SECONDS - start_time)) >&2
 }
 
 fetch_root() {
@@ -119,7 +121,8 @@ compile() { # OUTPUT DIRECTORY
     -Wall -Wextra -Wshadow -Wconversion -Werror -o "$1" "${sources[@]}"
 }
 
-# EROFS keeps what it finds: everything is made here, in the order prune, ours, links to BusyBox for what is still missing.
+# Builds the root directory, which mkfs.erofs packs unchanged. The order is: unpack the packages, remove the paths of prune.list,
+# add o2lab's files, and link BusyBox for every command that is still missing.
 make_root() {
   local root=$work/root pattern name
   mkdir "$root"
@@ -130,13 +133,13 @@ make_root() {
   done < <(sed 's/#.*//; /^[[:space:]]*$/d' "$here/prune.list" | grep -vxFf <(cat /dev/null "${keep[@]/#/$here/}"))
   for name in "${overlays[@]}"; do
     cp -R "$here/$name" "$work/$name"
-    chmod -R u=rwX,go=rX "$work/$name" # a checkout has the modes of its owner's umask
+    chmod -R u=rwX,go=rX "$work/$name" # The modes in a checkout depend on its owner's umask.
     cp -RT "$work/$name" "$root"
   done
   mkdir -p "$root"/{dev,proc,sys,run,tmp,mnt,media,usr/lib/modules,var/log,var/tmp,root/.ssh}
   chmod 0700 "$root/root" "$root/root/.ssh"
   chmod 1777 "$root/tmp" "$root/var/tmp"
-  ln -sfn /proc/self/mounts "$root/etc/mtab" # mkfs.ocfs2 looks there for mounted disks
+  ln -sfn /proc/self/mounts "$root/etc/mtab" # mkfs.ocfs2 reads /etc/mtab to detect mounted disks.
   ln -sfn /run "$root/var/run"
   rm -rf "${root:?}/var/lock"
   ln -s /run/lock "$root/var/lock"
@@ -159,7 +162,7 @@ make_root() {
   link_busybox "$root"
 }
 
-# By the loader of the root itself, so that the host needs no particular libc.
+# Runs a program of the new root with that root's dynamic loader and libraries, so that the host's libc does not matter.
 in_root() { # PROGRAM ARGUMENT...
   "$work/root/lib64/ld-linux-x86-64.so.2" --library-path "$work/root/usr/lib/x86_64-linux-gnu:$work/root/usr/lib" "$@"
 }
@@ -177,27 +180,28 @@ check_root() {
   local root=$work/root found tool path library tools=()
   if [ "$flavour" = default ]; then
     found=$(find "$root" -iname '*python*' -o -name '*.py' -o -name 'perl*' | head -5)
-    [ -z "$found" ] || die "the root holds Python or Perl: $found"
+    [ -z "$found" ] || die "the default image must not contain Python or Perl, but has: $found"
   elif [ "$flavour" = suite ]; then
     tools=(mpirun mpirun.openmpi ssh openssl fio perl python3 tar)
-    # What Open MPI 4 starts on the other nodes, and Open MPI 5.
+    # On remote nodes, Open MPI 4 starts orted and Open MPI 5 starts prted.
     if [ -e "$root/usr/bin/orted" ]; then tools+=(orted); else tools+=(prted); fi
   fi
   if [ ${#agent[@]} -gt 0 ]; then
     tools=(corosync pacemakerd cibadmin crm_attribute crm_mon crm_node crm_resource crm_simulate stonith_admin sbd fence_o2lab fence_o2sbd o2member
       mount.o2member umount.ocfs2 systemctl dlm_controld dlm_tool mkfs.gfs2 fsck.gfs2)
     found=$(in_root "$root/usr/sbin/o2member" --help 2>&1) ||
-      die "o2member as built here does not run in Debian $release: leave RELEASE out, or build on a Debian not newer than that: $found"
+      die "o2member built on this host does not run on Debian $release; omit RELEASE, or build on Debian $release or older: $found"
   fi
   for tool in mkfs.ocfs2 mount.ocfs2 debugfs.ocfs2 fsck.ocfs2 mounted.ocfs2 ocfs2_hb_ctl o2cb dropbear modprobe ip mount umount \
     dd flock sync sh o2lab-init "${tools[@]}"; do
     path=$root/usr/sbin/$tool
     [ -x "$path" ] || path=$root/usr/bin/$tool
-    [ -x "$path" ] || die "the root lacks $tool"
-    # prune.list may have removed a library that a program needs. Some programs keep theirs in folders that the loader does not search here.
+    [ -x "$path" ] || die "the image is missing the program $tool"
+    # prune.list may have removed a library that the program needs. A library that the loader does not find is searched for in all
+    # of usr/lib, because some programs have private library directories.
     found=$(in_root --list "$path" 2>&1 | sed -nE "\\|=> $root/|d; s/^\\s*(\\S+) => .*/\\1/p; s/.*: (\\S+): cannot open shared object.*/\\1/p" || true)
     for library in $found; do
-      [ -n "$(find "$root/usr/lib" -name "$library" -print -quit)" ] || die "$tool in the root lacks $library"
+      [ -n "$(find "$root/usr/lib" -name "$library" -print -quit)" ] || die "the image is missing the library $library, which $tool needs"
     done
   done
 }
@@ -205,11 +209,11 @@ check_root() {
 write_image() {
   local out=$work/image
   mkdir "$out"
-  # nothing of the moment of building in the image: no times, a fixed UUID
+  # Fixed timestamps and a fixed UUID make the image reproducible.
   mkfs.erofs --quiet -T0 -x-1 --all-root -U 0264c4bb-0000-4000-8000-000000000001 "$out/root.erofs" "$work/root"
   mkdir "$work/bare"
   compile "$work/bare/init" "$here/bench-init"
-  # /dev/console comes from the kernel's own built-in initramfs
+  # The kernel's built-in initramfs provides /dev/console.
   (cd "$work/bare" && find . | cpio --quiet -o -H newc -R 0:0) >"$out/bare.cpio"
   write_json "$out/root.erofs" >"$out/image.json"
   rm -rf "$image_dir"
@@ -224,7 +228,7 @@ write_json() {
 }
 
 if [ $refresh = yes ] || [ ! -f "$root_dir/root.tar" ]; then
-  step "downloading and unpacking packages" fetch_root
+  run_step "downloading and unpacking packages" fetch_root
 fi
 if [ $refresh = yes ] || [ ! -f "$image_dir/image.json" ]; then
   assemble() {
@@ -232,6 +236,6 @@ if [ $refresh = yes ] || [ ! -f "$image_dir/image.json" ]; then
     check_root
     write_image
   }
-  step "assembling the root" assemble
+  run_step "assembling the root" assemble
 fi
 link_image

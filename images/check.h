@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+/* The unit test framework for the C programs in images/. Tests use CHECK(), and main() returns RESULT(). A
+ * test program that runs no check fails. */
 #pragma once
 
 #include <stdio.h>
 
-/* The whole test framework of images/: CHECK in a test, RESULT() as main's return value. A program that
- * has checked nothing fails. */
 static int checks_passed;
 static int checks_failed;
 

@@ -9,12 +9,13 @@ keys=/usr/share/keyrings/debian-archive-keyring.gpg
 [[ -r $keys ]] || { echo "debian-sources.sh: $keys is missing; install debian-archive-keyring" >&2; exit 3; }
 
 # shellcheck disable=SC2016  # apt expands these
-known=$(apt-get indextargets --format '$(ORIGIN) $(RELEASE) $(REPO_URI)' 'Created-By: Packages')
-mirror() { # PATTERN: that of the host's first suite like this
-  awk -v pattern="$1" '$1 == "Debian" && $2 ~ pattern { sub("/$", "", $3); print $3; exit }' <<<"$known"
+host_sources=$(apt-get indextargets --format '$(ORIGIN) $(RELEASE) $(REPO_URI)' 'Created-By: Packages')
+# Prints the mirror URI of the host's first Debian suite whose name matches PATTERN.
+mirror() { # PATTERN
+  awk -v pattern="$1" '$1 == "Debian" && $2 ~ pattern { sub("/$", "", $3); print $3; exit }' <<<"$host_sources"
 }
 main=$(mirror '^[a-z]+$')
-[[ -n $main ]] || { echo 'debian-sources.sh: apt knows no Debian archive on this host: add one to its sources, or run apt-get update' >&2; exit 3; }
+[[ -n $main ]] || { echo 'debian-sources.sh: apt has no index of a Debian archive on this host; add a Debian mirror to the apt sources, or run apt-get update' >&2; exit 3; }
 security=$(mirror '-security$')
 
 for suite; do

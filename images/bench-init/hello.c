@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-/* The one program of the initrd that `o2lab bench` boots with bare QEMU as the baseline: says that user space
- * is reached, then waits to be killed. */
+/* The only program in the initrd that `o2lab bench` boots in plain QEMU as its baseline. It prints a line
+ * to show that user space has been reached, and then waits to be killed. */
 #include <unistd.h>
 
 int main(void) {

@@ -1,19 +1,22 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Three plain Debian servers (systemd, Debian's kernel, OpenSSH) as virtual machines: node1 to node3 at 10.0.0.1 to 10.0.0.3 in a
-# network namespace of their own, with a shared disk and a small one for sbd, and a watchdog each. apt has installed the packages of
-# `make packages` on them from a local repository, before their first boot, as compiling is slow without KVM. Needs root.
-# usage: servers.sh build [--refresh] [--no-updates] [RELEASE]   RELEASE of Debian, default: the host's; --refresh: also when nothing
-#                                      of ours has changed; --no-updates: one kernel and no next release, which compiles the modules once
-#        servers.sh up [--two] [RELEASE]   all nodes, or node1 and node2, with new disks
-#        servers.sh start|kill NODE    power on, power cut; NODE: 1 to 3
-#        servers.sh off NODE           shut down in order
-#        servers.sh reboot NODE        shut down in order, power on, with the newest kernel that is installed
-#        servers.sh unplug NODE        its network, until down
-#        servers.sh enlarge            the shared disk, from 2 to 3 GB, under the running nodes
-#        servers.sh run NODE COMMAND   by ssh; standard input goes there too
-#        servers.sh down
-# SERVERS=DIRECTORY: where the running ones have their disks and consoles (default: build/servers/state)
+# Runs three standard Debian servers (systemd, Debian's kernel, OpenSSH) as virtual machines: node1 to node3, at 10.0.0.1 to
+# 10.0.0.3 in a private network namespace. They share a data disk and a small sbd disk, and each has a watchdog. The packages from
+# `make packages` are installed with apt when the image is built, because compiling the modules is slow without KVM. Needs root.
+# usage: servers.sh build [--refresh] [--no-updates] [RELEASE]
+#                                      build the image for a Debian release (default: the host's)
+#                                      --refresh: rebuild even if no input has changed
+#                                      --no-updates: omit the kernel update and the package upgrades, to compile the modules only once
+#        servers.sh up [--two] [RELEASE]
+#                                      boot all nodes (--two: node1 and node2) with new disks
+#        servers.sh start|kill NODE    power on, or cut the power; NODE is 1, 2 or 3
+#        servers.sh off NODE           shut down cleanly
+#        servers.sh reboot NODE        shut down cleanly, then boot the newest installed kernel
+#        servers.sh unplug NODE        disconnect the node from the network, until "down"
+#        servers.sh enlarge            grow the shared disk from 2 to 3 GB while the nodes run
+#        servers.sh run NODE COMMAND   run COMMAND over SSH, with this script's standard input
+#        servers.sh down               power off all nodes and delete their disks
+# SERVERS=DIRECTORY sets the directory for the disks and console logs of the running servers (default: build/servers/state).
 set -euo pipefail
 shopt -s extglob
 export LC_ALL=C
@@ -24,21 +27,21 @@ here=$(cd "$(dirname "$0")" && pwd)
 build=$(dirname "$(dirname "$here")")/build
 packages=$build/packages
 state=${SERVERS:-$build/servers/state}
-boot_limit=900 # s
+boot_timeout=900 # seconds
 
 die() {
   printf 'images/cloud/servers.sh: %s\n' "$1" >&2
   exit "${2:-3}"
 }
 
-# The same package with a higher version, to upgrade to.
-next_release() { # DEB NEXT
+# Repackages DEB as NEXT with a higher version number, for testing upgrades.
+make_upgrade_package() { # DEB NEXT
   local unpacked version source
   unpacked=$(mktemp -d)
   dpkg-deb --raw-extract "$1" "$unpacked/package"
   version=$(dpkg-deb --field "$1" Version)
   sed -i 's/^Version: .*/&+next/' "$unpacked/package/DEBIAN/control"
-  # DKMS knows modules by the version in their folder.
+  # DKMS identifies a module by the version in the name of its source directory.
   for source in "$unpacked"/package/usr/src/*-"$version"; do
     [ -d "$source" ] || continue
     sed -i "s/${version//./[.]}/&+next/g" "$source/dkms.conf" "$unpacked"/package/DEBIAN/{postinst,prerm}
@@ -49,9 +52,9 @@ next_release() { # DEB NEXT
   rm -rf "$unpacked"
 }
 
-# Runs in the new root before it is closed: what a person types on a server.
+# mmdebstrap hook that installs the packages in the new root, with the commands that an administrator would use on a server.
 install_hook() { # ROOT
-  typed() { DEBIAN_FRONTEND=noninteractive chroot "$root" apt-get -q install -y "$@"; }
+  apt_install() { DEBIAN_FRONTEND=noninteractive chroot "$root" apt-get -q install -y "$@"; }
   root=$1
   mkdir -p "$1/root/o2lab"
   cp "$packages"/{o2member,ocfs2-membership}*.deb "$1/root/o2lab/"
@@ -59,30 +62,31 @@ install_hook() { # ROOT
   agent=/root/o2lab/$(basename "$packages"/o2member_*.deb)
   modules=/root/o2lab/$(basename "$packages"/ocfs2-membership-dkms_*.deb)
   chroot "$1" apt-get -q update
-  # The kernel of the last point release, and once the packages are there Debian's update of it.
+  # Install the kernel of the last point release first. Debian's kernel update is installed after o2lab's packages.
   # shellcheck source=/dev/null
   release=$(. "$root/etc/os-release" && echo "$VERSION_CODENAME")
   if [ "$updates" = yes ]; then release=/$release; else release=; fi
-  typed "linux-image-amd64$release" "linux-headers-amd64$release"
-  # mmdebstrap switches recommended packages off, a plain Debian has them on. All fence agents would be 500 packages more on Debian 13.
-  typed -o APT::Install-Recommends=true "$agent" "$modules" pacemaker sbd fence-agents-
-  # To install it again, as its updates do.
+  apt_install "linux-image-amd64$release" "linux-headers-amd64$release"
+  # mmdebstrap disables recommended packages, but a standard Debian installs them. fence-agents is excluded because it would add
+  # 500 packages on Debian 13.
+  apt_install -o APT::Install-Recommends=true "$agent" "$modules" pacemaker sbd fence-agents-
+  # The test reinstalls this package to simulate a corosync update.
   chroot "$1" sh -c 'cd /root/o2lab && apt-get -q download corosync'
   [ "$updates" = yes ] || return 0
-  typed linux-image-amd64 linux-headers-amd64
-  next_release "$packages"/o2member_*.deb "$1/root/o2lab/next.deb"
-  next_release "$packages"/ocfs2-membership-dkms_*.deb "$1/root/o2lab/next-modules.deb"
-  # A server without KVM would compile for half an hour, so it gets the objects in a compiler cache.
-  typed ccache
+  apt_install linux-image-amd64 linux-headers-amd64
+  make_upgrade_package "$packages"/o2member_*.deb "$1/root/o2lab/next.deb"
+  make_upgrade_package "$packages"/ocfs2-membership-dkms_*.deb "$1/root/o2lab/next-modules.deb"
+  # Without KVM, a server would compile the upgraded modules for half an hour, so ccache is filled in advance.
+  apt_install ccache
   cat >"$1/root/o2lab/upgrade-modules" <<'END'
 #!/bin/sh
-# ccache finds an object only with the same locale and other variables as when it was stored.
+# The environment is fixed because ccache only finds objects that were stored with the same locale and variables.
 exec env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C DEBIAN_FRONTEND=noninteractive CCACHE_DIR=/srv/ccache CCACHE_DEPEND=true \
   apt-get -q install -y -o DPkg::Path=/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin /root/o2lab/next-modules.deb
 END
   chmod +x "$1/root/o2lab/upgrade-modules"
   chroot "$1" /root/o2lab/upgrade-modules
-  typed --allow-downgrades "$modules"
+  apt_install --allow-downgrades "$modules"
 }
 
 configure() { # ROOT
@@ -95,13 +99,13 @@ configure() { # ROOT
       >"$1/etc/systemd/network/80-node$node.network"
   done
   chroot "$1" systemctl --quiet enable systemd-networkd
-  # Beside other work a server without KVM may need longer than the two minutes that are usual.
+  # On a busy host without KVM, an operation may take longer than the default timeout of two minutes.
   mkdir -p "$1/etc/o2member"
   sed 's/timeout="120s"/timeout="600s"/' "$1/usr/share/o2member/volume.xml" >"$1/etc/o2member/volume.xml"
   tr -d - </proc/sys/kernel/random/uuid >"$1/etc/machine-id"
-  # As after the first boot, which has more to do.
+  # These stamp files make systemd skip the extra work of a first boot.
   touch "$1/etc/.updated" "$1/var/.updated"
-  # root logs in from any node to any other.
+  # Allow root to log in from any node to any other.
   ssh-keygen -q -t ed25519 -N '' -C 'o2lab servers' -f "$image/user_key"
   install -d -m 0700 "$1/root/.ssh"
   install -m 0600 "$image/user_key.pub" "$1/root/.ssh/authorized_keys"
@@ -115,12 +119,12 @@ copy_kernel() { # VERSION NAME
   cp "$root/boot/initrd.img-$1" "$image/initrd.img.$2"
 }
 
-build_image() { # RELEASE yes|no: although it is there
-  local include root options=() option made_of kernel kernels hook=install-hook
+build_image() { # RELEASE REFRESH (yes: rebuild even if the image is up to date)
+  local include root options=() option input_hash kernel kernels hook=install-hook
   [ "$updates" = yes ] || hook+=' --no-updates'
   [ -f "$packages/Packages" ] || die "no packages in $packages: run make packages"
-  made_of="$(cat "$here/servers.sh" "$here/packages" "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum) updates=$updates"
-  if [ "$2" = no ] && [ "$(cat "$image/made-of" 2>/dev/null)" = "$made_of" ]; then return; fi
+  input_hash="$(cat "$here/servers.sh" "$here/packages" "$packages"/{o2member,ocfs2-membership}*.deb | sha256sum) updates=$updates"
+  if [ "$2" = no ] && [ "$(cat "$image/made-of" 2>/dev/null)" = "$input_hash" ]; then return; fi
   rm -rf "$image"
   mkdir -p "$image"
   root=$(mktemp -d)
@@ -131,7 +135,7 @@ build_image() { # RELEASE yes|no: although it is there
   "$here/../debian-sources.sh" "$1" "$1-updates" "$1-security" |
     mmdebstrap --mode=root --variant=apt --format=directory --include="$include" --dpkgopt=force-unsafe-io "${options[@]}" \
       --customize-hook="$here/servers.sh $hook \"\$1\"" "$1" "$root" - >"$image/log" 2>&1 ||
-    die "cannot make the image: $(tail -n1 "$image/log") (log $image/log)"
+    die "cannot build the image: $(tail -n1 "$image/log") (log $image/log)"
   for kernel in "$root"/lib/modules/*; do
     compgen -G "$kernel/updates/dkms/ocfs2.ko*" >/dev/null ||
       die "${kernel##*/} has no modules of ocfs2-membership-dkms: $(grep "${kernel##*/} keeps" "$image/log" || echo "see $image/log")"
@@ -142,19 +146,19 @@ build_image() { # RELEASE yes|no: although it is there
   copy_kernel "${kernels[-1]#vmlinuz-}" newest
   mke2fs -q -t ext4 -L server -d "$root" "$image/disk.img" 6G
   rm -rf --one-file-system "$root"
-  echo "$made_of" >"$image/made-of"
+  echo "$input_hash" >"$image/made-of"
 }
 
-in_network() { nsenter --net="/proc/$(cat "$state/network.pid")/ns/net" "$@"; }
+in_namespace() { nsenter --net="/proc/$(cat "$state/network.pid")/ns/net" "$@"; }
 
 start() { # NODE
   local kernel accelerator=tcg cpu=max,-cx16 # QEMU 7.2 can leave garbage in the flags after cmpxchg16b
-  [ -d "$state" ] || die "no servers: run $0 up" 2
-  [ ! -d "/proc/$(cat "$state/node$1.pid" 2>/dev/null || echo none)" ] || die "node$1 runs already" 2
-  # /dev/kvm may open and still boot no guest, so o2lab tries it.
+  [ -d "$state" ] || die "the servers are not running; run $0 up" 2
+  [ ! -d "/proc/$(cat "$state/node$1.pid" 2>/dev/null || echo none)" ] || die "node$1 is already running" 2
+  # On some hosts /dev/kvm opens but cannot boot a guest, so use the result of the KVM probe of `o2lab doctor`.
   if "$build/o2lab" doctor 2>/dev/null | grep -q '^ok *KVM'; then accelerator=kvm cpu=max; fi
   kernel=$(cat "$state/node$1.kernel" 2>/dev/null || echo first)
-  in_network setsid qemu-system-x86_64 -name "node$1" -machine "q35,usb=off,accel=$accelerator" -cpu "$cpu" -m 1024 \
+  in_namespace setsid qemu-system-x86_64 -name "node$1" -machine "q35,usb=off,accel=$accelerator" -cpu "$cpu" -m 1024 \
     -nodefaults -no-user-config -display none -pidfile "$state/node$1.pid" -monitor "pipe:$state/node$1.monitor" \
     -chardev "file,id=console,path=$state/node$1.console,append=on" -serial chardev:console \
     -kernel "$state/image/vmlinuz.$kernel" -initrd "$state/image/initrd.img.$kernel" \
@@ -169,68 +173,68 @@ start() { # NODE
 }
 
 run() { # NODE COMMAND
-  [ -d "$state" ] || die "no servers: run $0 up" 2
-  in_network ssh -i "$state/image/user_key" -o UserKnownHostsFile="$state/image/known_hosts" -o BatchMode=yes \
+  [ -d "$state" ] || die "the servers are not running; run $0 up" 2
+  in_namespace ssh -i "$state/image/user_key" -o UserKnownHostsFile="$state/image/known_hosts" -o BatchMode=yes \
     -o ConnectTimeout=60 -o ServerAliveInterval=10 "root@10.0.0.$1" "$2"
 }
 
-wait_up() { # NODE
-  local end=$((SECONDS + boot_limit)) last
+wait_for_ssh() { # NODE
+  local end=$((SECONDS + boot_timeout)) last
   until last=$(run "$1" true 2>&1 </dev/null); do
-    ((SECONDS < end)) || die "node$1 does not answer after $boot_limit s: $last; its console: $(tail -n1 "$state/node$1.console")"
+    ((SECONDS < end)) || die "node$1 does not accept SSH logins after $boot_timeout s: $last; last console line: $(tail -n1 "$state/node$1.console")"
     sleep 1
   done
 }
 
 up() {
   local node
-  [ -f "$image/made-of" ] || die "no image of $release: run $0 build $release"
+  [ -f "$image/made-of" ] || die "there is no image for $release; run $0 build $release"
   down
   mkdir -p "$state"
   ln -s "$image" "$state/image"
   truncate -s 2G "$state/shared.img"
   truncate -s 8M "$state/fencing.img"
-  # Without a name, so that it ends with the last process in it.
-  # shellcheck disable=SC2016  # expanded there
+  # The namespace is anonymous, so it disappears when its last process exits.
+  # shellcheck disable=SC2016  # the inner shell expands these
   setsid unshare --net sh -c 'echo $$ >"$1" && exec sleep infinity' - "$state/network.pid" </dev/null >/dev/null 2>&1 &
   until [ -s "$state/network.pid" ]; do sleep 0.1; done
-  in_network ip link set lo up
-  in_network ip link add nodes type bridge
-  in_network ip address add 10.0.0.254/24 dev nodes
-  in_network ip link set nodes up
+  in_namespace ip link set lo up
+  in_namespace ip link add nodes type bridge
+  in_namespace ip address add 10.0.0.254/24 dev nodes
+  in_namespace ip link set nodes up
   for node in "${nodes[@]}"; do
-    in_network ip tuntap add "node$node" mode tap
-    in_network ip link set "node$node" master nodes up
+    in_namespace ip tuntap add "node$node" mode tap
+    in_namespace ip link set "node$node" master nodes up
     qemu-img create -q -f qcow2 -b "$image/disk.img" -F raw "$state/node$node.qcow2"
     mkfifo "$state/node$node.monitor.in"
     touch "$state/node$node.monitor.out"
     start "$node"
   done
-  for node in "${nodes[@]}"; do wait_up "$node"; done
+  for node in "${nodes[@]}"; do wait_for_ssh "$node"; done
 }
 
 enlarge() {
   local pid
   for pid in "$state"/node?.pid; do
-    [ -e "$pid" ] || die "no servers: run $0 up" 2
+    [ -e "$pid" ] || die "the servers are not running; run $0 up" 2
     echo 'block_resize shared 3G' 1<>"${pid%.pid}.monitor.in"
   done
 }
 
-end_process() { # PIDFILE NAME
+kill_by_pidfile() { # PIDFILE NAME
   local pid
   pid=$(cat "$1" 2>/dev/null) || return 0
   if [ "$(cat "/proc/$pid/comm" 2>/dev/null)" = "$2" ]; then kill -9 "$pid"; fi
   rm -f "$1"
 }
-cut_power() { end_process "$state/node$1.pid" qemu-system-x86; } # NODE
+cut_power() { kill_by_pidfile "$state/node$1.pid" qemu-system-x86; } # NODE
 
 shut_down() { # NODE
   local pid
   pid=$(cat "$state/node$1.pid" 2>/dev/null) || die "node$1 is off" 2
-  # ssh may lose its connection before it has the answer.
+  # The shutdown may close the connection before ssh receives the exit status.
   run "$1" 'systemctl poweroff' </dev/null || true
-  timeout $boot_limit tail --pid="$pid" -f /dev/null || die "node$1 is still on after $boot_limit s; its console: $(tail -n1 "$state/node$1.console")"
+  timeout $boot_timeout tail --pid="$pid" -f /dev/null || die "node$1 has not powered off after $boot_timeout s; last console line: $(tail -n1 "$state/node$1.console")"
   rm -f "$state/node$1.pid"
 }
 
@@ -238,17 +242,17 @@ reboot() { # NODE
   shut_down "$1"
   echo newest >"$state/node$1.kernel"
   start "$1"
-  wait_up "$1"
+  wait_for_ssh "$1"
 }
 
 down() {
   local node
   for node in 1 2 3; do cut_power $node; done
-  end_process "$state/network.pid" sleep
+  kill_by_pidfile "$state/network.pid" sleep
   rm -rf "$state"
 }
 
-if [[ ${1:-} == @(start|kill|off|reboot|unplug|run) && -n ${2:-} && $2 != [123] ]]; then die "NODE is 1, 2 or 3, not $2" 2; fi
+if [[ ${1:-} == @(start|kill|off|reboot|unplug|run) && -n ${2:-} && $2 != [123] ]]; then die "NODE must be 1, 2 or 3, not $2" 2; fi
 refresh=no updates=yes nodes=(1 2 3)
 while :; do
   case "${1:-} ${2:-}" in
@@ -265,7 +269,7 @@ case ${1:-}:$# in
     [ $EUID -eq 0 ] || die "needs root: sudo -E $0"
     if [[ $1 == @(build|up) ]]; then
       release=${2:-$(. /etc/os-release && echo "$VERSION_CODENAME")}
-      [[ $release =~ ^[a-z]+$ ]] || die "RELEASE is a name such as trixie, not $release" 2
+      [[ $release =~ ^[a-z]+$ ]] || die "RELEASE must be the name of a Debian release, such as trixie, not $release" 2
       image=$build/servers/$release
     fi
     case $1 in
@@ -273,9 +277,9 @@ case ${1:-}:$# in
       up) up ;;
       kill) cut_power "$2" ;;
       off) shut_down "$2" ;;
-      unplug) in_network ip link set "node$2" nomaster ;;
+      unplug) in_namespace ip link set "node$2" nomaster ;;
       install-hook) install_hook "$2" ;;
-      start) start "$2" && wait_up "$2" ;;
+      start) start "$2" && wait_for_ssh "$2" ;;
       *) "$@" ;;
     esac
     ;;

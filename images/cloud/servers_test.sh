@@ -1,21 +1,21 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests plain Debian servers with our packages (servers.sh), step by step:
-#   up        three of them boot
-#   manual    the commands of o2member(8) are typed, word for word, up to the volume that fails over
-#   failover  node3 loses power while it writes: it is fenced, its journal replayed, and it comes back
-#   update    Debian's update of the kernel: booted node by node, while the others write
-#   upgrade   o2member gets its next release, node by node, while all write; node3 that of the modules too
-#   modules   node3 boots with the kernel's own modules: it does not mount, and says why
-#   removal   without our packages: Debian's own o2cb and disk heartbeat have the volume, as the manual says
-#   daily     on node1: the volume is enlarged, gets a service, and goes into standby under a shell for an upgrade of corosync
-#   split     of two servers: the network between them fails, and the one that the manual delays survives
-#   off       unmounted and shut down, for whoever checks the volume
+# Tests o2lab's packages on the standard Debian servers of servers.sh. The steps are:
+#   up        boot the servers
+#   manual    run the setup commands of o2member(8) verbatim, until all nodes have mounted the volume
+#   failover  cut the power of node3 while it writes; it must be fenced, have its journal replayed, and rejoin
+#   update    boot Debian's kernel update on one node at a time, while the other nodes write
+#   upgrade   upgrade o2member on one node at a time while all nodes write; on node3, also upgrade the modules
+#   modules   boot node3 with the kernel's stock modules; it must refuse to mount and report the reason
+#   removal   remove o2lab's packages as the manual describes, and mount with Debian's o2cb and disk heartbeat
+#   daily     grow the volume, add a service, and put node1 into standby for a corosync upgrade while a process uses the volume
+#   split     with two servers, cut the network; node1, which the manual gives the fencing delay, must survive
+#   off       unmount and shut down, so that the caller can check the volume
 # No acknowledged write may be lost. Needs root and the image of `servers.sh build`.
-# usage: servers_test.sh [--keep] [--two] [--release RELEASE] [STEP...]
-#   --keep     leaves the servers, so that single steps can follow; STEP: if none is named, all but daily and split
-#   --two      two servers, of which node2 loses power; without a STEP: up manual failover daily split off
-# $SERVERS/steps has each step with its seconds, $SERVERS/nodeN.console its console, nodeN.journal its journal.
+# usage: servers_test.sh [--keep] [--two] [--release RELEASE] [STEP...]    the default is all steps except daily and split
+#   --keep     leave the servers running, so that further steps can be run later
+#   --two      use two servers, of which node2 loses power; the default steps are: up manual failover daily split off
+# $SERVERS/steps lists the duration of each step in seconds. $SERVERS/nodeN.console and nodeN.journal are the logs of each node.
 set -euo pipefail
 export LC_ALL=C
 
@@ -24,7 +24,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 manual=$here/../agent/o2member.8
 servers=$here/servers.sh
 state=${SERVERS:-$here/../../build/servers/state}
-acked=$state/acked # what writers were told is on disk, a file each
+acked=$state/acked # one file per writer, with the writes that were acknowledged as synced
 all_steps='up manual failover update upgrade modules removal daily split off'
 usual_steps=${all_steps/daily split /}
 keep=no release=() two=() nodes=(1 2 3)
@@ -38,9 +38,9 @@ while [[ ${1:-} == --* ]]; do
   shift
 done
 for step; do
-  [[ " $all_steps " == *" $step "* ]] || { echo "servers_test.sh: no such step: $step; there are: $all_steps" >&2; exit 2; }
+  [[ " $all_steps " == *" $step "* ]] || { echo "servers_test.sh: no such step: $step; available steps: $all_steps" >&2; exit 2; }
 done
-declare -A writer=() file=() # by node
+declare -A writer=() file=() # the pid of each node's writer, and the name of its file
 finish() {
   local node
   for node in "${!writer[@]}"; do kill "${writer[$node]}" 2>/dev/null || true; done
@@ -48,14 +48,15 @@ finish() {
 }
 trap finish EXIT
 
-say() { printf '[%4d s] %s\n' $SECONDS "$1"; }
+log_progress() { printf '[%4d s] %s\n' $SECONDS "$1"; }
 fail() {
-  say "FAILED: $1"
-  keep_journals
+  log_progress "FAILED: $1"
+  save_journals
   exit 1
 }
 on() { "$servers" run "$@"; }
-keep_journals() { # of those that run
+# Copies the systemd journal of each running node to the host.
+save_journals() {
   local node
   for node in 1 2 3; do
     if [ -e "$state/node$node.pid" ]; then
@@ -64,67 +65,69 @@ keep_journals() { # of those that run
   done
 }
 
-# Asks until COMMAND succeeds; what it said last is told when the time is over.
-wait_for() { # WHAT LIMIT COMMAND...
-  local what=$1 end=$((SECONDS + $2)) last
+# Runs COMMAND once a second until it succeeds. After TIMEOUT seconds, fails the test with the command's last output.
+wait_for() { # DESCRIPTION TIMEOUT COMMAND...
+  local description=$1 end=$((SECONDS + $2)) last
   shift 2
   until last=$("$@" 2>&1 </dev/null); do
-    ((SECONDS < end)) || fail "$what: not yet; last seen: $last"
+    ((SECONDS < end)) || fail "$description: not yet; last seen: $last"
     sleep 1
   done
-  say "$what"
+  log_progress "$description"
 }
 
-# The text of the manual's examples that a comment of this name stands before; several in order.
-examples() { # NAME
+# Prints the example blocks of the manual page that follow the roff comment NAME, adapted to these servers.
+manual_examples() { # NAME
   mark=".\\\" $1" awk '$0 == ENVIRON["mark"] { wanted = 1 } wanted && $0 == ".fi" { wanted = inside = 0 }
     inside && $0 !~ /^[.]/ { print } wanted && $0 == ".nf" { inside = 1 }' "$manual" |
     sed -e 's/\\-/-/g' -e "s,by-id/,by-id/virtio-,g" -e 's,^apt upgrade,apt install -y --reinstall /root/o2lab/corosync_*.deb,' |
-    if ((${#two[@]})); then as_two; else cat; fi
+    if ((${#two[@]})); then adapt_to_two_nodes; else cat; fi
 }
-# What TWO SERVERS in the manual says to change.
-as_two() { sed -z -e 's/  node {\n *name: node3[^}]*}\n//' -e 's/ node3;/;/g' -e 's/quorum {\n/&  two_node: 1\n/'; }
-type_all() { # NAME
+# Applies the changes that the section TWO SERVERS of the manual page describes.
+adapt_to_two_nodes() { sed -z -e 's/  node {\n *name: node3[^}]*}\n//' -e 's/ node3;/;/g' -e 's/quorum {\n/&  two_node: 1\n/'; }
+# Runs each command of the manual's examples NAME on node1.
+run_manual_commands() { # NAME
   local command count=0
   while IFS= read -r command <&3; do
     count=$((count + 1))
-    say "node1# $command"
+    log_progress "node1# $command"
     if [[ $command == cibadmin* ]]; then
       wait_for "Pacemaker has all nodes online" 900 on 1 "crm_mon -1 | grep 'Online: .*${nodes[*]/#/node}'"
     fi
     on 1 "$command" </dev/null || fail "the command ended with $?"
-  done 3< <(examples "$1")
-  say "$count commands typed"
+  done 3< <(manual_examples "$1")
+  log_progress "$count commands typed"
 }
 
-# A line, then its number once it is on disk. The pause leaves the CPU to the others.
-write_on() { # NODE
+# Starts a background writer that appends numbered lines to a file and prints each number after the sync. The sleep keeps the
+# writer from using all the CPU.
+start_writer() { # NODE
   file[$1]=log.node$1.$(find "$acked" -name "log.node$1.*" | wc -l)
   on "$1" "rm -f /run/enough; i=0; until [ -e /run/enough ]; do
       echo \$((i += 1)) >>/srv/shared/${file[$1]} && sync /srv/shared/${file[$1]} && echo \$i || exit; sleep 0.2; done" \
     </dev/null >"$acked/${file[$1]}" 2>/dev/null &
   writer[$1]=$!
-  wait_for "node$1 writes" 300 written_more_than "$1" 5
+  wait_for "node$1 writes" 300 has_acked_more_than "$1" 5
 }
-written() { wc -l <"$acked/${file[$1]}"; } # NODE
-written_more_than() { # NODE NUMBER
+acked_count() { wc -l <"$acked/${file[$1]}"; } # NODE
+has_acked_more_than() { # NODE NUMBER
   local now
-  now=$(written "$1")
+  now=$(acked_count "$1")
   echo "line $now"
   ((now > $2))
 }
-goes_on() { wait_for "node$1 goes on writing" 300 written_more_than "$1" $(($(written "$1") + 5)); } # NODE
+wait_for_more_writes() { wait_for "node$1 goes on writing" 300 has_acked_more_than "$1" $(($(acked_count "$1") + 5)); } # NODE
 stop_writing() { # NODE
   on "$1" 'touch /run/enough' </dev/null
   wait_for "node$1 has closed its file" 300 on "$1" "! grep -lq '[l]og\.node$1' /proc/[0-9]*/cmdline"
   unset "writer[$1]"
 }
-writes_on() { # NODE...
+ensure_writers() { # NODE...
   local node
-  for node; do if [ -z "${writer[$node]:-}" ]; then write_on "$node"; fi; done
+  for node; do if [ -z "${writer[$node]:-}" ]; then start_writer "$node"; fi; done
 }
 
-check_written() { # NODE that reads them
+check_acked_writes() { # NODE, which reads the files
   local log count lines=0 script=
   for log in "$acked"/log.*; do
     count=$(wc -l <"$log")
@@ -133,11 +136,11 @@ check_written() { # NODE that reads them
 "
   done
   on "$1" "bash -s" <<<"$script" || fail "acknowledged writes are gone"
-  say "all $lines acknowledged writes are there"
+  log_progress "all $lines acknowledged writes are there"
 }
 
 has_volume() { on "$1" 'grep " /srv/shared ocfs2 " /proc/mounts'; }  # NODE
-replays() { cat "$state"/node?.console | grep -c 'Begin replay journal' || true; }
+journal_replay_count() { cat "$state"/node?.console | grep -c 'Begin replay journal' || true; }
 
 step_up() {
   "$servers" up "${two[@]}" "${release[@]}"
@@ -145,67 +148,67 @@ step_up() {
 }
 
 step_manual() {
-  examples /etc/corosync/corosync.conf | on 1 'cat >/etc/corosync/corosync.conf'
-  type_all commands
-  if ((${#two[@]})); then type_all two; fi
+  manual_examples /etc/corosync/corosync.conf | on 1 'cat >/etc/corosync/corosync.conf'
+  run_manual_commands commands
+  if ((${#two[@]})); then run_manual_commands two; fi
   for node in "${nodes[@]}"; do wait_for "node$node has the volume" 600 has_volume "$node"; done
   on 1 'o2member check' </dev/null || fail 'o2member check is not content'
 }
 
-# The last node is lost by this command of servers.sh while it writes, and the one before it writes on.
-lose_last() { # COMMAND
+# Makes the last node fail with the servers.sh command COMMAND while it writes. The previous node must continue to write.
+fail_last_node() { # COMMAND
   local lost before last=${nodes[-1]}
-  writes_on "${nodes[-2]}" "$last"
-  before=$(replays)
+  ensure_writers "${nodes[-2]}" "$last"
+  before=$(journal_replay_count)
   "$servers" "$1" "$last"
   lost=$SECONDS
-  say "node$last is lost: $1"
-  wait_for "the journal of node$last is replayed" 300 eval "((\$(replays) > $before))"
-  goes_on "${nodes[-2]}"
-  say "that took $((SECONDS - lost)) s"
+  log_progress "node$last is lost: $1"
+  wait_for "the journal of node$last is replayed" 300 eval "((\$(journal_replay_count) > $before))"
+  wait_for_more_writes "${nodes[-2]}"
+  log_progress "that took $((SECONDS - lost)) s"
   wait_for "node$last is fenced" 300 on 1 "stonith_admin --history node$last | grep -i node$last"
   kill "${writer[$last]}" 2>/dev/null || true
   unset "writer[$last]"
-  check_written 1
+  check_acked_writes 1
 }
 
 step_failover() {
-  lose_last kill
+  fail_last_node kill
   "$servers" start "${nodes[-1]}"
   wait_for "node${nodes[-1]} has the volume again" 600 has_volume "${nodes[-1]}"
 }
 
-boot_of() { on "$1" 'cat /proc/sys/kernel/random/boot_id' </dev/null; } # NODE
+boot_id_of() { on "$1" 'cat /proc/sys/kernel/random/boot_id' </dev/null; } # NODE
 
 step_daily() {
   local boot node
-  boot=$(boot_of 1)
+  boot=$(boot_id_of 1)
   if [ -n "${writer[1]:-}" ]; then stop_writing 1; fi
-  writes_on 2
+  ensure_writers 2
   "$servers" enlarge
   for node in "${nodes[@]}"; do
     wait_for "node$node sees the larger disk" 60 on "$node" 'blockdev --getsize64 /dev/disk/by-id/virtio-shared | grep -x 3221225472'
     on "$node" 'cat >/etc/systemd/system/web.service' <<<$'[Service]\nWorkingDirectory=/srv/shared\nExecStart=sleep infinity'
   done
-  type_all enlarge
+  run_manual_commands enlarge
   wait_for 'node2 has the larger volume' 60 on 2 'df -BG /srv/shared | grep " 3G "'
-  type_all service
+  run_manual_commands service
   wait_for 'the service runs on node1' 300 on 1 'systemctl is-active web'
   on 1 "cd /srv/shared && trap '' TERM && { setsid sleep 3601 & } </dev/null >/dev/null 2>&1" </dev/null
-  type_all stack
+  run_manual_commands stack
   wait_for 'node1 has the volume and the service again' 600 on 1 'systemctl is-active web && grep " /srv/shared ocfs2 " /proc/mounts'
   if on 1 "grep -la '[3]601' /proc/[0-9]*/cmdline" </dev/null; then fail 'the shell in the volume has outlived the standby'; fi
-  [ "$(boot_of 1)" = "$boot" ] || fail 'node1 was reset'
-  goes_on 2
-  check_written 1
+  [ "$(boot_id_of 1)" = "$boot" ] || fail 'node1 was reset'
+  wait_for_more_writes 2
+  check_acked_writes 1
 }
 
 step_split() {
   local boot
   ((${#two[@]})) || fail 'the step split needs --two'
-  boot=$(boot_of 1)
-  lose_last unplug
-  [ "$(boot_of 1)" = "$boot" ] || fail 'node1 was reset'
+  boot=$(boot_id_of 1)
+  fail_last_node unplug
+  [ "$(boot_id_of 1)" = "$boot" ] || fail 'node1 was reset'
   "$servers" kill 2
 }
 
@@ -213,52 +216,52 @@ step_split() {
 reboot_under_load() { # NODE
   local other others=(1 2 3)
   unset "others[$1 - 1]"
-  writes_on "${others[@]}"
+  ensure_writers "${others[@]}"
   if [ -n "${writer[$1]:-}" ]; then stop_writing "$1"; fi
   "$servers" reboot "$1" || fail "node$1 does not boot again"
-  for other in "${others[@]}"; do goes_on "$other"; done
+  for other in "${others[@]}"; do wait_for_more_writes "$other"; done
 }
-check_is_content() { wait_for 'o2member check is content' 600 on 1 'o2member check'; }
+wait_for_clean_check() { wait_for 'o2member check is content' 600 on 1 'o2member check'; }
 
-needs_updates() { ! grep -q 'updates=no' "$state/image/made-of" || fail 'the image was built with --no-updates: make servers'; }
+require_image_with_updates() { ! grep -q 'updates=no' "$state/image/made-of" || fail 'the image was built with --no-updates: make servers'; }
 
 step_update() {
   local node
-  needs_updates
+  require_image_with_updates
   for node in 3 2 1; do
     reboot_under_load $node
     wait_for "node$node has the volume again, on Linux $(on $node 'uname -r' </dev/null)" 600 has_volume $node
-    check_is_content
+    wait_for_clean_check
   done
-  check_written 1
+  check_acked_writes 1
 }
 
 step_upgrade() {
   local node
-  needs_updates
-  writes_on 1 2 3
+  require_image_with_updates
+  ensure_writers 1 2 3
   for node in 1 2 3; do
     on $node 'DEBIAN_FRONTEND=noninteractive apt-get install -y /root/o2lab/next.deb' </dev/null || fail "no upgrade on node$node"
-    goes_on $node
+    wait_for_more_writes $node
   done
   on 3 /root/o2lab/upgrade-modules </dev/null >"$state/upgrade-modules" 2>&1 || fail "no upgrade of the modules: $(tail -n 1 "$state/upgrade-modules")"
   grep 'stay until the next boot' "$state/upgrade-modules" || fail 'the upgrade does not say that the old modules stay loaded'
-  for node in 1 2 3; do goes_on $node; done
+  for node in 1 2 3; do wait_for_more_writes $node; done
   reboot_under_load 3
   wait_for 'node3 has the volume with the next release of the modules' 600 on 3 \
     'grep +next /sys/module/ocfs2/version && grep " /srv/shared ocfs2 " /proc/mounts'
-  check_is_content
-  check_written 1
+  wait_for_clean_check
+  check_acked_writes 1
 }
 
 step_modules() {
-  local ours
-  ours="ocfs2-membership/\$(dpkg-query -W -f '\${Version}' ocfs2-membership-dkms) -k \$(uname -r)"
-  on 3 "dkms uninstall $ours" </dev/null
+  local dkms_module
+  dkms_module="ocfs2-membership/\$(dpkg-query -W -f '\${Version}' ocfs2-membership-dkms) -k \$(uname -r)"
+  on 3 "dkms uninstall $dkms_module" </dev/null
   reboot_under_load 3
   wait_for 'node3 says why it has no volume' 600 on 1 "o2member check | grep 'node3: MISSING modules'"
   if has_volume 3 </dev/null; then fail 'node3 has mounted with the wrong modules'; fi
-  on 3 "dkms install $ours" </dev/null
+  on 3 "dkms install $dkms_module" </dev/null
   reboot_under_load 3
   wait_for 'node3 has the volume again' 600 has_volume 3
 }
@@ -266,32 +269,32 @@ step_modules() {
 step_removal() {
   local node boots=()
   for node in "${!writer[@]}"; do stop_writing "$node"; done
-  type_all removal
+  run_manual_commands removal
   for node in 1 2 3; do
     "$servers" reboot $node &
     boots[node]=$!
   done
   for node in 1 2 3; do wait "${boots[node]}" || fail "node$node does not boot again"; done
-  type_all o2cb
+  run_manual_commands o2cb
   for node in 1 2 3; do has_volume $node </dev/null || fail "node$node has no volume"; done
   if on 2 'modinfo -F version ocfs2 | grep .' </dev/null; then fail "node2 still has the modules of ocfs2-membership-dkms"; fi
-  writes_on 2 3
-  check_written 1
+  ensure_writers 2 3
+  check_acked_writes 1
 }
 
 step_off() {
   for node in "${!writer[@]}"; do stop_writing "$node"; done
-  keep_journals
+  save_journals
   for node in 1 2 3; do
     if [ -e "$state/node$node.pid" ]; then "$servers" off $node || fail "node$node does not shut down"; fi
   done
 }
 
-if [ $# -eq 0 ]; then read -ra wanted <<<"$usual_steps"; else wanted=("$@"); fi
-for step in "${wanted[@]}"; do
-  say "== $step"
-  begun=$SECONDS
+if [ $# -eq 0 ]; then read -ra selected_steps <<<"$usual_steps"; else selected_steps=("$@"); fi
+for step in "${selected_steps[@]}"; do
+  log_progress "== $step"
+  start_time=$SECONDS
   "step_$step"
-  printf '%s %d\n' "$step" $((SECONDS - begun)) >>"$state/steps"
+  printf '%s %d\n' "$step" $((SECONDS - start_time)) >>"$state/steps"
 done
-say passed
+log_progress passed
