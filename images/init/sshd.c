@@ -9,7 +9,7 @@
 
 #include "files.h"
 #include "log.h"
-#include "run.h"
+#include "spawn_program.h"
 
 #define LOG_FILE "/run/sshd.log"
 #define SSH_PORT 22

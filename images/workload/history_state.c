@@ -9,7 +9,7 @@
 
 #include "commands.h"
 #include "common.h"
-#include "history_fact.h"
+#include "history_property.h"
 #include "options.h"
 #include "record.h"
 #include "stamp.h"

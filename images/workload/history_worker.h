@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "history.h"
-#include "history_fact.h"
+#include "history_property.h"
 #include "walk_run.h"
 
 /* A row of the file "table". Each thread publishes the current versions of its properties in its own row.

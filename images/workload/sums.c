@@ -13,7 +13,7 @@
 #include "commands.h"
 #include "common.h"
 #include "crc32c.h"
-#include "facts.h"
+#include "metadata.h"
 #include "options.h"
 
 /* At most this much is read of each file. The audit runs on every node after every case, so more would be

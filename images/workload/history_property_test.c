@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "history_fact.h"
+#include "history_property.h"
 
 #include <errno.h>
 #include <fcntl.h>
