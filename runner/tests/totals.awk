@@ -6,7 +6,7 @@
   passed += count[1]; failed += count[3]; skipped += count[5]
 }
 
-# The Makefile announces the unit tests. A run of cases prints GoogleTest's lines too, but has a line of the form above as well.
+# all.sh announces the unit tests. A run of cases prints GoogleTest's lines too, but has a line of the form above as well.
 FNR == 1 { in_unit_tests = 0 }
 /^# unit tests of / { in_unit_tests = 1; repeated = /again/ }
 # GoogleTest's brief output has no number of failed tests.

@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `make runner`: configures and compiles build/o2lab.
+# Usage: build.sh COMPILER 'PACKAGE…' [LIBRARY_PATTERN…]
+# The packages, and the installed packages that match the patterns, are compiled into the program: the bundle of a failed case
+# lists them as its requirements.
+set -euo pipefail
+
+# shellcheck source=runner/tests/make_lib.sh
+source "$(dirname "$0")/tests/make_lib.sh"
+compiler=$1 packages=$2
+shift 2
+
+# CMake refuses a build directory that was configured at another path, as in a copy of a checkout.
+for cache in build/*/CMakeCache.txt; do
+  if [[ -e $cache ]] && ! grep -qF "CMAKE_HOME_DIRECTORY:INTERNAL=$root/" "$cache"; then rm -rf "${cache%/*}"; fi
+done
+
+# When the compiler changes, CMake discards its cache together with the options of this call.
+compiler_name=${compiler##*/}
+cache=build/runner/CMakeCache.txt
+if [[ -e $cache ]] && ! grep -qE "^CMAKE_CXX_COMPILER:[A-Z]+=(.*/)?${compiler_name//+/[+]}\$" "$cache"; then rm -rf build/runner; fi
+
+# dpkg-query fails if a pattern matches no package.
+libraries=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n' "$@" 2>/dev/null | sed -n 's/^installed //p' | paste -sd' ') || true
+
+configure_cmake runner runner -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_COMPILER="$compiler" \
+  -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache -DO2LAB_PACKAGES="$packages $libraries"
+run_step 'compiling o2lab' 1800 TERM ninja -C build/runner --quiet o2lab
+ln -sfn runner/o2lab build/o2lab

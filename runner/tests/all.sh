@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `make test`: runs all tests that need no VM, after build/o2lab has been built. Stops at the first step that fails.
+# totals.awk recognises the lines "# unit tests of …".
+set -euo pipefail
+
+# shellcheck source=runner/tests/make_lib.sh
+source "$(dirname "$0")/make_lib.sh"
+
+if [[ -n ${CI:-} ]]; then run_step 'linters' 1200 TERM make lint; fi
+run_step 'kernel build tests' 600 TERM kernel-config/test.sh
+run_step 'image build tests' 600 TERM images/test.sh
+
+configure_cmake images/agent agent -DCMAKE_BUILD_TYPE=Debug -DO2MEMBER_TESTS=ON -DO2MEMBER_SANITIZE=ON \
+  -DCMAKE_CXX_COMPILER_LAUNCHER=ccache
+run_step 'compiling the membership agent' 1200 TERM ninja -C build/agent --quiet
+echo '# unit tests of the membership agent'
+run_step 'membership agent tests' 300 ABRT build/agent/o2member_test --gtest_brief=1
+O2MEMBER=$root/build/agent/o2member run_step 'membership agent command line' 120 TERM images/agent/test/cli_test.sh
+
+run_step 'compiling the tests' 1800 TERM ninja -C build/runner --quiet o2lab_test
+echo '# unit tests of o2lab'
+run_step 'unit tests' 600 ABRT build/runner/o2lab_test --gtest_brief=1
+
+configure_cmake runner asan -DCMAKE_BUILD_TYPE=Debug -DO2LAB_SANITIZE=ON \
+  -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache
+run_step 'compiling the tests with sanitizers' 2400 TERM ninja -C build/asan --quiet o2lab_test
+echo '# unit tests of o2lab, again with sanitizers'
+run_step 'unit tests with sanitizers' 900 ABRT build/asan/o2lab_test --gtest_brief=1
+
+O2LAB=$root/$o2lab run_step 'command line tests' 600 TERM runner/tests/cli_test.sh
+run_step 'script tests' 120 TERM runner/tests/scripts_test.sh
+run_step 'build system tests' 300 TERM runner/tests/build_test.sh
+run_step 'tests of unfinished runs' 300 TERM runner/tests/unfinished_test.sh
+run_step 'installed program tests' 300 TERM runner/tests/installed_test.sh
+run_step 'compiling the cases of earlier releases' 600 TERM ninja -C build/runner --quiet releases
+exec_step 'compatibility tests' 300 TERM runner/tests/promises_test.sh

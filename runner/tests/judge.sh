@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# `make judge-test`: builds the image with the cluster stacks, then runs the cases on kernels with planted defects.
+set -euo pipefail
+
+# shellcheck source=runner/tests/make_lib.sh
+source "$(dirname "$0")/make_lib.sh"
+
+build_stack_image
+run_judge_test exec_step
