@@ -8,8 +8,8 @@ unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 # shellcheck source=lib/common.sh
 . "$here/lib/common.sh"
-# shellcheck source=lib/input.sh
-. "$here/lib/input.sh"
+# shellcheck source=lib/series.sh
+. "$here/lib/series.sh"
 
 usage() {
   cat <<'TEXT'
@@ -26,13 +26,12 @@ TEXT
 most_mib=64
 most_mails=1000
 
-# files_of FOLDER: NUL after each.
-files_of() {
-  local name
+print_with_nul() { printf '%s\0' "$1"; }
+
+# list_input_files DIR: prints the files to read from a directory, in order, each followed by NUL.
+list_input_files() {
   if [[ -f $1/series ]]; then
-    while IFS= read -r name; do
-      if [[ $name == /* ]]; then printf '%s\0' "$name"; else printf '%s\0' "$1/$name"; fi
-    done < <(unix_text "$1/series" | sed -E -e 's/#.*//' -e 's/[[:space:]]+-p ?[0-9]+[[:space:]]*$//' -e 's/^[[:space:]]+|[[:space:]]+$//g' -e '/^$/d')
+    parse_series_file "$1/series" true print_with_nul
   elif [[ -d $1/cur && -d $1/new ]]; then
     find "$1/cur" "$1/new" -type f -print0 | LC_ALL=C sort -z
   else
@@ -107,7 +106,7 @@ read_input() {
     read_file /dev/null 'standard input'
   elif [[ -d $1 ]]; then
     if [[ -f $1/series ]]; then listed=true; fi
-    while IFS= read -rd '' file <&4; do read_file "$file" "$file"; done 4< <(files_of "${1%/}")
+    while IFS= read -rd '' file <&4; do read_file "$file" "$file"; done 4< <(list_input_files "${1%/}")
   else
     read_file "$1" "$1"
   fi

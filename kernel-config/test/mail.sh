@@ -119,6 +119,9 @@ test_folder_and_several_files() {
   printf '0002-b.patch -p1\n0001-a.patch\n' >"$repo/out/series"
   read_mails "$repo/out"
   expect_same 'by its series file' "$(got_diffs)" "$(diff_of 15; diff_of 5)"
+  printf '# part without a title\r\n\r\n  %s/0002-b.patch # absolute\r\n0001-a.patch\t-p 1\r\n' "$repo/out" >"$repo/out/series"
+  read_mails "$repo/out"
+  expect_same 'series file with comments and CR LF' "$(got_diffs)" "$(diff_of 15; diff_of 5)"
 }
 
 refused_mail() { # SED_SCRIPT TEXT
