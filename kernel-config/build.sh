@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Builds one kernel flavour for the lab from Debian's source package or a tree of one's own.
+# Builds one kernel flavour for the lab, from Debian's source package or from the user's tree or tarball.
 set -euo pipefail
 shopt -s nullglob inherit_errexit
-# What may be read in a node must not depend on who may read the files here.
+# File permissions in a node must not depend on the umask of the user who builds the kernel.
 umask 022
-# An ordinary Debian user has no /usr/sbin in PATH, where modprobe and depmod are.
+# The PATH of an ordinary Debian user lacks /usr/sbin, which has modprobe and depmod.
 PATH=$PATH:/usr/sbin:/sbin
 
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-for part in common debian source series fixes config compile probe result stock prefixes modules; do
+for library in common debian source series fixes config compile probe result stock prefixes modules; do
   # shellcheck source=/dev/null
-  . "$here/lib/$part.sh"
+  . "$here/lib/$library.sh"
 done
 trap 'on_exit $?' EXIT
 
@@ -20,33 +20,34 @@ usage() {
   cat <<'TEXT'
 usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config | --prefixes | --modules | --whole | --files DIR PATH...]
 
-  KERNEL      what to build: stock (Debian's ready-made kernel, with fs/ocfs2 built anew), lab, debug, or any other of --flavours;
-              default: stock, and lab for a tree or tarball. debian or debian-VERSION is Debian's unpatched kernel, whatever
-              KERNEL_SRC and SERIES say
-  KERNEL_SRC  6.1, 6.12 (default) or 7.3 for Debian's kernel of that version, fetched into the cache; or a kernel tree or tarball, which is
-              copied, never changed
-  SERIES      another series file, a directory that holds one, or patches as mail.sh reads them (mbox, folder of git format-patch);
-              none for the source as it is
-  FIXES       none for the series without the patches of fixes/, which otherwise come first as far as they fit
-  KERNEL_LINK another name than FLAVOUR for the link, to keep two builds of one flavour side by side
-  SERIES_END  the series only up to the end of this part (a name of --parts, fixes for those alone, none for the source as it is); for --modules
-  WITHOUT     numbers of fixes, blank-separated, that are left out; for --modules
-  PATCHES     files, blank-separated or one a line, that are applied after that; for --modules
-  JOBS        parallel compilers (default: number of processors)
+  KERNEL      the flavour to build: stock (Debian's binary kernel with fs/ocfs2 rebuilt), lab, debug, or any other of --flavours;
+              default: stock, or lab for a tree or tarball. debian or debian-VERSION is Debian's unpatched kernel, regardless of
+              KERNEL_SRC and SERIES
+  KERNEL_SRC  6.1, 6.12 (default) or 7.3 for Debian's kernel of that version, which is downloaded to the cache; or a kernel tree or
+              tarball, which is copied and never modified
+  SERIES      another series file, a directory that contains one, or patches in a format of mail.sh (mbox, output directory of
+              git format-patch); none for the unpatched source
+  FIXES       none to omit the patches of fixes/; by default, those that apply cleanly are applied before the series
+  KERNEL_LINK the name of the link instead of FLAVOUR, to keep two builds of one flavour side by side
+  SERIES_END  for --modules: apply the series only up to the end of this part (a name from --parts; fixes for only the fixes; none
+              for the unpatched source)
+  WITHOUT     for --modules: numbers of fixes to omit, separated by spaces
+  PATCHES     for --modules: patch files to apply last, separated by spaces or newlines
+  JOBS        the number of parallel compilers (default: the number of processors)
 
-  --flavours  print what KERNEL may be
-  --parts     print the parts of the series, a line each: name, number of patches, title
-  --patches   print the patches for the source that is built, a line each: part, path
-  --config    only the configuration of a flavour built from source: seconds; prints where it is
-  --prefixes  also the modules of every prefix of the series, part by part (`# part NAME: TITLE` in the series file),
-              all for one vmlinux; the link is build/kernel/FLAVOUR-prefixes
-  --modules   only the modules, of the series up to SERIES_END with PATCHES on top, for the vmlinux of the whole series: seconds
-              after a change to fs/ocfs2, fs/dlm or fs/gfs2; give the link a name by KERNEL_LINK
-  --whole     the same with a vmlinux of its own, so that PATCHES may change any file; not for stock
-  --files     build nothing: copy these files of the source into DIR, as --modules would compile them
+  --flavours  print the valid values of KERNEL
+  --parts     print the parts of the series, one per line: name, number of patches, title
+  --patches   print the patches for the selected source, one per line: part, path
+  --config    only generate the configuration of a flavour that is built from source, and print its path; takes seconds
+  --prefixes  also build the modules after each part of the series (`# part NAME: TITLE` in the series file), all for the same
+              vmlinux; the link is build/kernel/FLAVOUR-prefixes
+  --modules   build only the modules, with the series up to SERIES_END and then PATCHES, for the vmlinux of the whole series; takes
+              seconds after a change to fs/ocfs2, fs/dlm or fs/gfs2; needs KERNEL_LINK
+  --whole     like --modules, but also build vmlinux, so that PATCHES may change any file; not for stock
+  --files     build nothing: copy these source files to DIR, patched as --modules would compile them
 
 The result is build/kernel/FLAVOUR, a link into $XDG_CACHE_HOME/o2lab/kernel.
-Exit: 0 built or up to date, 2 bad usage or input, 3 the environment could not carry the build or a patch does not apply,
+Exit codes: 0 built or up to date, 2 bad usage or input, 3 a problem of the host or a patch that does not apply,
 4 the source does not build.
 TEXT
 }
@@ -58,7 +59,7 @@ cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
 cache=$cache_root/kernel
 build_dir=${here%/*}/build
 
-# Asks Debian for nothing before the first build.
+# Selects the patches for --patches. Before the first build, Debian's archive is not queried for the package version.
 patches_of_source() {
   flavour=${KERNEL:-stock}
   if [[ $source_kind == debian && ! -f $cache/debian/$source_base ]]; then source_version=; else source_choose_version; fi
@@ -82,33 +83,34 @@ case ${1:-} in
     ;;
   --config | --prefixes | --modules | --whole) mode=${1#--} ;;
   --files)
-    (($# >= 2)) || die 2 "--files: into which directory?"
+    (($# >= 2)) || die 2 "--files: the target directory is missing: use --files DIR PATH..."
     mode=files
     ;;
   -h | --help)
     usage
     exit 0
     ;;
-  *) die 2 "unknown argument $1 (--help lists what is known)" ;;
+  *) die 2 "unknown argument $1 (see --help)" ;;
 esac
 
-[[ ${KERNEL_LINK:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@-]*$ ]] || die 2 "KERNEL_LINK=$KERNEL_LINK: a plain name, please"
+[[ ${KERNEL_LINK:-x} =~ ^[A-Za-z0-9][A-Za-z0-9._@-]*$ ]] || die 2 "KERNEL_LINK=$KERNEL_LINK: invalid name: use letters, digits and ._@-, and start with a letter or digit"
 source_resolve_debian_name
 source_identify
 flavour=${KERNEL:-$(if [[ $source_kind == debian ]]; then echo stock; else echo lab; fi)}
 known=$(flavour_names)
 [[ $'\n'$known$'\n' == *$'\n'"$flavour"$'\n'* ]] ||
   die 2 "KERNEL=$flavour: no such flavour; known: ${known//$'\n'/ }, and debian or debian-VERSION for Debian's unpatched kernel"
-[[ $mode-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock is configured by Debian"
+[[ $mode-$flavour != config-stock ]] || die 2 "--config: KERNEL=stock uses Debian's configuration: use KERNEL=lab"
 [[ $mode-$flavour != whole-stock ]] || die 2 "--whole: KERNEL=stock has Debian's vmlinux: use KERNEL=lab"
 
+# Prints the cache key of a build: a hash of all its inputs, including these scripts.
 input_hash() {
   {
     printf '%s\n' "$flavour" "$source_id" "$compiler" "$module_flags"
     if ((${#patches[@]})); then (cd / && sha256sum "${patches[@]}" | cut -c1-64); fi
     # Without patches, build.json lists the fixes that the source lacks.
     if ((${#patches[@]} == 0)) && [[ -d $here/fixes ]]; then find "$here/fixes/" -type f -print0 | LC_ALL=C sort -z | xargs -0 cat; fi
-    parts_whole
+    complete_parts
     cat "${fragments[@]}" "$here/build.sh" "$here"/lib/*.sh
     if [[ -d $here/probe ]]; then probe_files | while IFS= read -r file; do cat "$file"; done; fi
   } | hash_of
@@ -150,7 +152,7 @@ build() { # DIR
   need_cache
   mkdir -p "$cache/work"
   work=$cache/work/$flavour-$source_key
-  # Flavours have nothing in common but the unpacked source, which has a lock of its own.
+  # Each flavour has its own lock. Flavours share only the unpacked source, which has a separate lock.
   exec 9>"$work.lock"
   if ! flock -w 1 9; then
     notice "another build holds $work.lock: waiting for it"

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Line coverage of the files that the series changes, by all cases of a run on the gcov kernel.
+# Reports the line coverage of the files that the series changes, summed over all cases of a run on the gcov kernel.
 # Usage: kernel-config/coverage.sh [RUN_DIR [KERNEL_DIR]]   (results/latest, build/kernel/gcov)
-# Prints a line a file: executable lines, the share that ran, and the same for the lines that are new with the series; then
-# every new line that never ran. A line counts as new when its text is nowhere in the unpatched files of its folder, so moved
-# code does not count. A node that died (fenced, powered off by the case) took its counters with it.
-# Exit: 0, 2 for a run without counters, 3 for a missing tool or kernel.
+# Prints one line per file: the number of executable lines, the percentage that ran, and the same for the lines that the series
+# adds. Then prints every new line that never ran. A line is new if its text occurs in no unpatched file of its directory, so
+# moved code does not count. The counters of a node that was fenced or powered off are lost.
+# Exit codes: 0 success, 2 the run has no counters, 3 a tool or the kernel is missing.
 set -euo pipefail
 
 unset CDPATH
@@ -17,19 +17,19 @@ die() {
   exit "$1"
 }
 for tool in gcov gcov-tool tar jq; do command -v "$tool" >/dev/null || die 3 "$tool is missing: run \`make deps\`"; done
-[[ -d $kernel/coverage ]] || die 3 "$kernel/coverage: not there: run \`make kernel KERNEL=gcov\`"
+[[ -d $kernel/coverage ]] || die 3 "$kernel/coverage: not found: run \`make kernel KERNEL=gcov\`"
 mapfile -t archives < <(find "$run/" -name 'coverage-node*.tar.gz' | LC_ALL=C sort)
 ((${#archives[@]})) || die 2 "$run: no coverage-node*.tar.gz: run the cases with --kernel gcov"
 
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# All counters of all nodes and cases in one tree.
+# Merge the counters of all nodes and cases into one tree.
 for archive in "${archives[@]}"; do
   rm -rf "$scratch/one" "$scratch/raw"
   mkdir -p "$scratch/raw" "$scratch/one"
   tar -xzf "$archive" -C "$scratch/raw"
-  # The counters stand below the absolute path of the build.
+  # The archive has the counters below the absolute path of the build directory.
   root=$(find "$scratch/raw" -type d -path '*/fs/ocfs2' -print -quit)
   [[ -n $root ]] || continue
   mv "${root%/ocfs2}" "$scratch/one/fs"
@@ -41,14 +41,14 @@ for archive in "${archives[@]}"; do
     mv "$scratch/one" "$scratch/sum"
   fi
 done
-[[ -d $scratch/sum ]] || die 2 "$run: no counters of fs/ocfs2 in it"
+[[ -d $scratch/sum ]] || die 2 "$run: the run has no coverage counters for fs/ocfs2"
 
 source=$(jq -r .source.version "$kernel/build.json")
-# Named as source_named in lib/source.sh does.
+# The directory name must match source_key in lib/source.sh.
 pristine=${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/kernel/src/debian-${source//[^A-Za-z0-9.+-]/_}
-[[ -d $pristine/fs/ocfs2 ]] || die 3 "$pristine: the unpatched source is not there: run \`make kernel\`"
+[[ -d $pristine/fs/ocfs2 ]] || die 3 "$pristine: the unpatched source was not found: run \`make kernel\`"
 
-# The graphs name the sources from the object tree: ../src.
+# The .gcno files refer to the sources as ../src, relative to the object tree.
 ln -s "$(realpath "$kernel/coverage")" "$scratch/src"
 cd "$kernel/coverage"
 printf '%-36s %7s %8s %7s %8s\n' file lines ran new ran
@@ -61,7 +61,7 @@ while IFS= read -r file; do
   cp "${file%.c}.gcno" "$scratch/gcov/"
   if [[ -f $counters ]]; then cp "$counters" "$scratch/gcov/"; fi
   (cd "$scratch/gcov" && gcov "$(basename "${file%.c}.gcno")" >/dev/null 2>&1)
-  [[ -f $scratch/gcov/${file##*/}.gcov ]] || continue # no code of its own
+  [[ -f $scratch/gcov/${file##*/}.gcov ]] || continue # the file has no executable code
   cat "$pristine/${file%/*}"/*.[ch] >"$scratch/old"
   awk -v file="$file" -v missing="$scratch/missing" '
     function trim(text) { gsub(/^[ \t]+|[ \t]+$/, "", text); return text }
@@ -72,18 +72,18 @@ while IFS= read -r file; do
       if (number == 0 || count == "-") next
       lines++; ran += count !~ /#|=/
       if (trim(text[number]) in old) next
-      fresh++
+      added++
       if (count ~ /#|=/) printf "%s:%d:%s\n", file, number, text[number] >>missing
-      else fresh_ran++
+      else added_ran++
     }
     END {
-      printf "%-36s %7d %7.1f%% %7d", file, lines, lines ? 100 * ran / lines : 0, fresh
-      if (fresh) printf " %7.1f%%\n", 100 * fresh_ran / fresh
+      printf "%-36s %7d %7.1f%% %7d", file, lines, lines ? 100 * ran / lines : 0, added
+      if (added) printf " %7.1f%%\n", 100 * added_ran / added
       else print "        -"
     }
   ' "$scratch/old" "$file" "$scratch/gcov/$(basename "$file").gcov"
 done < <(find fs/ocfs2 -name '*.c' | LC_ALL=C sort) | tee "$scratch/table"
-awk '{ lines += $2; ran += $2 * $3 / 100; fresh += $4; fresh_ran += $4 * $5 / 100 }
-  END { printf "%-36s %7d %7.1f%% %7d %7.1f%%\n", "all", lines, 100 * ran / lines, fresh, fresh ? 100 * fresh_ran / fresh : 0 }' "$scratch/table"
+awk '{ lines += $2; ran += $2 * $3 / 100; added += $4; added_ran += $4 * $5 / 100 }
+  END { printf "%-36s %7d %7.1f%% %7d %7.1f%%\n", "all", lines, 100 * ran / lines, added, added ? 100 * added_ran / added : 0 }' "$scratch/table"
 printf '\nnew lines that never ran:\n'
 cat "$scratch/missing"

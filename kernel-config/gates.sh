@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# What the series has to pass before it could be posted, on each version of Debian's kernel that it is for: checkpatch, and fs/ocfs2 with
-# W=1 gives no warning that the source alone does not give. Some minutes a version. `git am` is in test.sh.
+# Checks the patches before they are posted, on each supported version of Debian's kernel: checkpatch must pass, and building
+# fs/ocfs2 with W=1 must give no new warnings. Takes a few minutes per version. test.sh checks that `git am` accepts the patches.
 # usage: gates.sh [VERSION...]
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-for part in common debian source series fixes config compile probe result stock; do
+for library in common debian source series fixes config compile probe result stock; do
   # shellcheck source=/dev/null
-  . "$here/lib/$part.sh"
+  . "$here/lib/$library.sh"
 done
 trap 'on_exit $?' EXIT
 
@@ -19,7 +19,7 @@ cache=$cache_root/kernel
 flavour=stock vmlinux_from='' module_flags=''
 failed=0 passed=0
 
-verdict() { # TEXT FILE: the file holds what is wrong
+report_check() { # TEXT FILE: the check has passed if FILE is empty
   if [[ -s $2 ]]; then
     failed=$((failed + 1))
     printf 'not ok %s\n' "$1"
@@ -30,24 +30,25 @@ verdict() { # TEXT FILE: the file holds what is wrong
   fi
 }
 
-# A patch that moves code leaves its style alone, and MAINTAINERS learns of new files once for all. Older versions of checkpatch do not
-# know Assisted-by, and the source has no history to look commits up in; `make posting` lists the missing Fixes: tags.
-style() {
+# Prints the complaints of checkpatch. The patch that only moves code is skipped, and MAINTAINERS is updated once for all new
+# files. Older versions of checkpatch do not know Assisted-by, and the source has no git history in which to look up commits.
+# `make posting` lists the missing Fixes: tags.
+run_checkpatch() {
   local patch
   for patch in "${patches[@]}"; do
     if [[ $patch == *-move-the-heartbeat-core-* ]]; then continue; fi
-    # By standard input: a file that git knows is taken for source.
+    # The patch is passed on standard input, because checkpatch treats a file that git tracks as source code.
     perl "$pristine/scripts/checkpatch.pl" --no-tree --strict --terse --show-types --ignore FILE_PATH_CHANGES,UNKNOWN_COMMIT_ID,MISSING_FIXES_TAG - \
       < <(sed '/^Assisted-by: /d' "$patch") |
       grep -E '^-?:?[0-9]*:? ?.*(ERROR|WARNING|CHECK):' | sed "s,^,${patch##*/}:," || true
   done
 }
 
-# Without line numbers, which the series moves.
-warnings() {
+# Prints the compiler warnings without line numbers, because the series changes those.
+list_warnings() {
   series_apply >&2
   stock_make M="$src/fs/ocfs2" clean >/dev/null 2>&1
-  stock_make W=1 M="$src/fs/ocfs2" modules >"$work/log/w1.log" 2>&1 || die_of_source "$work/log/w1.log" 'compiling failed'
+  stock_make W=1 M="$src/fs/ocfs2" modules >"$work/log/w1.log" 2>&1 || die_after_build_failure "$work/log/w1.log" 'compiling failed'
   grep -E ': warning: ' "$work/log/w1.log" | sed -E 's/:[0-9]+:[0-9]+:/:/' | sort -u || true
 }
 
@@ -64,16 +65,16 @@ for KERNEL_SRC; do
   source_prepare
   stock_packages
   all=("${patches[@]}")
-  style >"$work/style"
-  verdict "checkpatch on Linux $source_version" "$work/style"
+  run_checkpatch >"$work/style"
+  report_check "checkpatch on Linux $source_version" "$work/style"
   patches=()
-  warnings >"$work/warnings.before"
+  list_warnings >"$work/warnings.before"
   patches=("${all[@]}")
-  warnings >"$work/warnings"
+  list_warnings >"$work/warnings"
   comm -13 "$work/warnings.before" "$work/warnings" >"$work/warnings.new"
-  verdict "no new warning on Linux $source_version" "$work/warnings.new"
+  report_check "no new warning on Linux $source_version" "$work/warnings.new"
 done
-# What failed is told above: no stage of a build has.
+# Failed checks are reported above. The EXIT trap would misreport them as a failed build stage.
 trap - EXIT
 printf '%d passed, %d failed\n' "$passed" "$failed"
 ((failed == 0))

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Reads patches as people have them and leaves a series: for `o2lab try`, `o2lab bisect --series` and SERIES= of build.sh.
+# Converts patches in the forms in which they are posted into a directory with a series file. Used by `o2lab try`, `o2lab bisect
+# --series` and SERIES= of build.sh.
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 
@@ -15,16 +16,16 @@ usage() {
   cat <<'TEXT'
 usage: mail.sh --into DIR INPUT...
 
-INPUT is a diff, a mail, an mbox (also gzipped), the output of git log -p, a folder of them, a maildir, a folder with a series file,
-or - for standard input.
-Prints the name of a folder below DIR that holds the patches of the newest version in their order, a file `series` that lists them,
-and about.json. What is left out, replaced, reordered or missing is reported on standard error.
-Exit: 0 read, 2 no patch or a damaged one, 3 the environment failed.
+INPUT is a diff, a mail, an mbox (optionally gzipped), the output of git log -p, a directory of such files, a maildir, a directory with
+a series file, or - for standard input.
+Prints the path of a directory below DIR. That directory has the patches of the newest version, a file `series` that lists them in
+order, and about.json. Patches that are left out, replaced, reordered or missing are reported on standard error.
+Exit codes: 0 success, 2 no patch or a damaged one, 3 a problem of the host.
 TEXT
 }
 
-most_mib=64
-most_mails=1000
+max_mib=64
+max_mails=1000
 
 print_with_nul() { printf '%s\0' "$1"; }
 
@@ -39,25 +40,26 @@ list_input_files() {
   fi
 }
 
-decode_mail() { # FILE [OPTION]: leaves the files message and text
+decode_mail() { # FILE [OPTION]: writes the files $work/message and $work/text
   LC_ALL=C awk -f "$here/mail/no_html.awk" "$1" |
     git -C "$work" -c mailinfo.scissors=false mailinfo -k --quoted-cr=strip "${@:2}" message text 2>"$work/log"
 }
 
-extract_diff() { # from standard input; prints fields of the record
+extract_diff() { # reads standard input; prints fields of the mail's record
   DIFF=$work/$mails.diff SECTIONS=$work/sections LC_ALL=C awk -f "$here/mail/diff.awk"
 }
 
-# read_mail FILE NAME: leaves the mail's diff, and adds its record (see mail/records.jq) to the file records.
+# read_mail FILE NAME: saves the mail's diff, and appends the mail's record (see mail/records.jq) to $work/records.
 read_mail() {
   local header info='' date='' diff
   mails=$((mails + 1))
-  ((mails <= most_mails)) || die 2 "$2: more than $most_mails mails: give one thread"
+  ((mails <= max_mails)) || die 2 "$2: more than $max_mails mails: pass a single thread"
   header=$(LC_ALL=C awk -f "$here/mail/header.awk" "$1")
   if [[ -z $header ]]; then
     diff=$(extract_diff <"$1")
   else
-    # "charset=y" is what git send-email writes for a wrong answer to its prompt. The diff needs no conversion.
+    # Retry without charset conversion, which the diff does not need. git send-email writes "charset=y" if its prompt gets a wrong
+    # reply.
     info=$(decode_mail "$1") || info=$(decode_mail "$1" -n) || die 2 "$2: not readable as a mail: $(tail -n1 "$work/log")"
     if [[ $header == *$'\nhtml: true'* ]]; then html=yes; fi
     date=${header%%$'\n'*}
@@ -78,20 +80,20 @@ read_file() { # FILE NAME
   [[ -e $1 ]] || die 2 "$2: no such file or folder"
   [[ -r $1 ]] || die 2 "$2: Permission denied"
   inputs=$((inputs + 1))
-  if [[ $2 == 'standard input' ]]; then gzip -dcf; else gzip -dcf <"$1"; fi 2>"$work/log" | head -c $((most_mib * 1024 * 1024 + 1)) >"$work/raw" || true
-  (($(stat -c %s "$work/raw") <= most_mib * 1024 * 1024)) || die 2 "$2: more than $most_mib MiB: give one thread"
+  if [[ $2 == 'standard input' ]]; then gzip -dcf; else gzip -dcf <"$1"; fi 2>"$work/log" | head -c $((max_mib * 1024 * 1024 + 1)) >"$work/raw" || true
+  (($(stat -c %s "$work/raw") <= max_mib * 1024 * 1024)) || die 2 "$2: more than $max_mib MiB: pass a single thread"
   [[ ! -s $work/log ]] || die 2 "$2: $(tail -n1 "$work/log")"
   unix_text "$work/raw" | LC_ALL=C sed '/./,$!d' >"$work/mbox"
   if [[ ! -s $work/mbox ]]; then return; fi
   rm -rf "$work/split"
   mkdir "$work/split"
-  count=$(SPLIT=$work/split MAX_COMMITS=$most_mails LC_ALL=C awk -f "$here/mail/git_log.awk" "$work/mbox")
+  count=$(SPLIT=$work/split MAX_COMMITS=$max_mails LC_ALL=C awk -f "$here/mail/git_log.awk" "$work/mbox")
   if [[ -n $count ]]; then
     from_log=true unit=commit
-    ((count <= most_mails)) || die 2 "$2: more than $most_mails commits: give git log a range"
+    ((count <= max_mails)) || die 2 "$2: more than $max_mails commits: pass a range to git log"
   else
     count=$(git -C "$work" mailsplit -b --mboxrd -osplit mbox 2>"$work/log") || die 2 "$2: not readable as an mbox: $(tail -n1 "$work/log")"
-    ((count <= most_mails)) || die 2 "$2: more than $most_mails mails: give one thread"
+    ((count <= max_mails)) || die 2 "$2: more than $max_mails mails: pass a single thread"
   fi
   for mail in "$work"/split/*; do
     if ((count > 1)); then read_mail "$mail" "$2, $unit $((10#${mail##*/}))"; else read_mail "$mail" "$2"; fi
@@ -112,7 +114,7 @@ read_input() {
   fi
 }
 
-# write_series DIR: a patch keeps the name of its file, if it had one of its own.
+# write_series DIR: writes the patches, the series file and about.json. A patch that came from a patch file keeps its file name.
 write_series() {
   local diff name title file count=0
   mkdir "$1"
@@ -125,7 +127,7 @@ write_series() {
     fi
     git_style_patch "$work/$diff.diff" >"$1/$file"
     if grep -qE '^(--- |\+\+\+ |diff --git |(rename|copy) (from|to) )(.*[ /])?[.][.]/' "$1/$file"; then
-      die 2 "$name: it names a file outside the kernel's tree"
+      die 2 "$name: the patch changes a file outside the kernel's tree"
     fi
     printf '%s\n' "$file" >>"$1/series"
   done < <(jq -r '.patches[] | .diff, (.name, .title | gsub("[\n\r]"; " "))' "$work/about.json")
@@ -142,7 +144,7 @@ into=$2
 shift 2
 need_tool git git
 need_tool jq jq
-mkdir -p "$into" || die 3 "$into: cannot be made"
+mkdir -p "$into" || die 3 "cannot create the directory $into"
 work=$(mktemp -d "$into/mail.XXXXXX")
 work=$(realpath "$work")
 trap 'code=$?; rm -rf "$work"; on_exit $code' EXIT
@@ -157,16 +159,16 @@ error=$(jq -r .error "$work/about.json")
 if [[ $(jq '.patches | length' "$work/about.json") == 0 ]]; then
   name=$*
   if [[ $name == - ]]; then name='standard input'; fi
-  [[ $html == no ]] || die 2 "$name: a mail in HTML, without a diff as plain text: ask for it by git send-email"
-  [[ ! -d $1 || $mails != 0 ]] || die 2 "$name holds no file named series, and no *.patch, *.diff, *.eml or *.mbox"
-  die 2 "$name: no patch in it: a cover letter or a reply? Give the whole thread, or a diff made by git diff or diff -u"
+  [[ $html == no ]] || die 2 "$name: the mail is in HTML and has no plain-text diff: ask the author to use git send-email"
+  [[ ! -d $1 || $mails != 0 ]] || die 2 "$name contains no file named series, and no *.patch, *.diff, *.eml or *.mbox"
+  die 2 "$name: no patch in it: it may be a cover letter or a reply: pass the whole thread, or a diff from git diff or diff -u"
 fi
 write_series "$work/out"
-jq -r '(select(.older_versions != []) | "v\(.version) counts; left out: \(.older_versions | map("v\(.)") | join(", "))"),
+jq -r '(select(.older_versions != []) | "using v\(.version); left out: \(.older_versions | map("v\(.)") | join(", "))"),
   (select(.missing != "") | "missing in the series: part \(.missing)"),
   (select(.replies_with_diff > 0) | "left out: diffs in replies (\(.replies_with_diff))"),
   (.remarks[] | gsub("[[:cntrl:]]"; " ")) | "kernel: " + .' "$work/about.json" >&2
 out=$into/$(cd "$work/out" && sha256sum -- * | hash_of)
-# Named by what it holds: if it is there, it is the same.
+# The directory is named after the hash of its contents, so an existing one is identical.
 [[ -d $out ]] || mv -T "$work/out" "$out" 2>/dev/null || [[ -d $out ]]
 printf '%s\n' "$out"

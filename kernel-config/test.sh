@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Tests of build.sh that build no kernel: a tree of four files stands in for one. Runs in seconds. The tests are in test/.
-# Usage: test.sh [PATTERN]: only the tests whose names match.
+# Tests the scripts of kernel-config/ on a tiny fake kernel tree, without building a real kernel. The tests are in test/.
+# Usage: test.sh [PATTERN]    runs only the tests whose names match PATTERN
 set -euo pipefail
 
 unset CDPATH

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# The kernels of `o2lab try`: fits a series of mail.sh to a base, and builds the base with and without it.
+# Builds the kernels for `o2lab try`: applies a series from mail.sh to a base kernel, and builds the base with and without it.
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 
@@ -18,24 +18,26 @@ usage() {
 usage: [WHOLE=yes] try.sh apply BASE DIR SERIES_DIR
        [WHOLE=yes] try.sh build BASE DIR COUNT
 
-BASE is FLAVOUR or FLAVOUR@NAME as for variant.sh; or debian, debian-VERSION, a version of Debian's kernel, a tree or a tarball, each as it is.
-apply  leaves in DIR: applied.json; and if the series applies, exact/ (each patch made anew for this base), new/ (the changed files)
-       and changes.diff (all changes, without context)
-build  builds the base with the first COUNT patches, and prints its name in build/kernel
-WHOLE  the patches may change any file: kernels get a vmlinux of their own, and lab takes the place of stock
+BASE is FLAVOUR or FLAVOUR@NAME as for variant.sh, or an unpatched source: debian, debian-VERSION, a version of Debian's kernel, a tree
+or a tarball.
+apply  writes DIR/applied.json. If the series applies, it also writes exact/ (each patch refreshed for this base), new/ (the changed
+       files) and changes.diff (all changes, without context)
+build  builds the base with the first COUNT patches, and prints the name of its link in build/kernel
+WHOLE  lets the patches change any file: vmlinux is rebuilt too, and the flavour lab replaces stock
 TEXT
 }
 
 not_compiled='(Documentation|tools|samples|LICENSES)/|(MAINTAINERS|CREDITS|[.]mailmap)$'
 
-# choose_base BASE: sets the variables of build.sh, and own_name if the base is a kernel that the lab knows by that name.
+# choose_base BASE: sets the environment variables for build.sh. Sets base_link to BASE if BASE is the name of a kernel in
+# build/kernel.
 choose_base() {
   local built=${here%/*}/build/kernel/${1%%@*}/build.json version
-  own_name=
+  base_link=
   unset SERIES_END WITHOUT
   PATCHES=
   if [[ $1 =~ ^(stock|lab|debug|kasan|gcov)(@([A-Za-z0-9._-]+))?$ ]]; then
-    KERNEL=${BASH_REMATCH[1]} own_name=$1
+    KERNEL=${BASH_REMATCH[1]} base_link=$1
     local variant=${BASH_REMATCH[3]}
     if [[ $variant && -f $here/planted/$variant.patch ]]; then PATCHES=$here/planted/$variant.patch$'\n'; else export SERIES_END=$variant; fi
     if [[ -f $built && -z ${KERNEL_SRC:-} ]]; then
@@ -46,24 +48,25 @@ choose_base() {
       if [[ -z ${SERIES:-} && $series != */kernel-config/patches/series ]]; then SERIES=$series; fi
     fi
   elif version=$(debian_name_version "$1"); then
-    KERNEL=stock KERNEL_SRC=$version SERIES=none own_name=$1
+    KERNEL=stock KERNEL_SRC=$version SERIES=none base_link=$1
   elif [[ -e $1 ]]; then
     KERNEL=lab KERNEL_SRC=$(realpath "$1") SERIES=none
   elif [[ $1 =~ ^v?[0-9]+\.[0-9]+$ ]]; then
     KERNEL=stock KERNEL_SRC=$1 SERIES=none
   else
-    die 2 "--base $1: no kernel of the lab (debian, stock@none, stock, debug@none, ...), no version (7.3), and no tree or tarball"
+    die 2 "--base $1: no such kernel: use a kernel name (debian, stock@none, stock, debug@none, ...), a version (7.3), or the path of a tree or tarball"
   fi
   if [[ ${WHOLE:-} == yes ]]; then
-    own_name=
+    base_link=
     if [[ $KERNEL == stock ]]; then KERNEL=lab; fi
   fi
   export KERNEL KERNEL_SRC SERIES PATCHES
 }
 
-compiled_part() { # PATCH
+# Prints the patch without its changes to files that are not compiled, such as documentation.
+filter_compiled_files() { # PATCH
   awk -v unwanted="^[ab]/($not_compiled)" '
-    # A window of three lines, as a patch may be large.
+    # Only three lines are kept in memory, because a patch may be large.
     function print_first() {
       if (first ~ /^diff --git /) { split(first, word, /[ \t]/); path = word[4]; header = 1 }
       if (first ~ /^--- / && second ~ /^\+\+\+ / && third ~ /^@@ /) {
@@ -79,7 +82,7 @@ compiled_part() { # PATCH
     END { push(""); push("") }' "$1"
 }
 
-difference() { # OLD_DIR NEW_DIR OPTION PATH...
+diff_files() { # OLD_DIR NEW_DIR OPTION PATH...
   local path old new
   for path in "${@:4}"; do
     old=("a/$path" "$1/$path") new=("b/$path" "$2/$path")
@@ -89,12 +92,13 @@ difference() { # OLD_DIR NEW_DIR OPTION PATH...
   done
 }
 
-# fit PATCH FROM OPTION...: sets fit_paths[] to the files that the patch names, and leaves in $dir/next what it makes of those in the
-# folder FROM. To copy the files of the whole series for each patch would take quadratic time.
-fit() {
+# apply_to_copy PATCH FROM OPTION...: copies the files that the patch touches from the directory FROM to $dir/next, and applies
+# the patch there. Sets patch_paths[] to those files. Copying the files of the whole series for each patch would take quadratic
+# time.
+apply_to_copy() {
   local path present=()
-  mapfile -t fit_paths < <(touched_paths "$1")
-  for path in "${fit_paths[@]}"; do
+  mapfile -t patch_paths < <(touched_paths "$1")
+  for path in "${patch_paths[@]}"; do
     if [[ -f $2/$path ]]; then present+=("$path"); fi
   done
   rm -rf "$dir/next"
@@ -103,23 +107,25 @@ fit() {
   patch -p1 -f -u --no-backup-if-mismatch -r - -d "$dir/next" -i "$1" "${@:3}" </dev/null >"$dir/patch.log" 2>&1
 }
 
-take_next() { # DIR
-  env -C "$1" rm -f -- "${fit_paths[@]}"
+# Copies the result of the last apply_to_copy back to DIR.
+accept_copy() { # DIR
+  env -C "$1" rm -f -- "${patch_paths[@]}"
   cp -rf "$dir/next/." "$1"
 }
 
-is_all_in() {
+is_series_already_applied() {
   local i
   cp -r "$dir/old" "$dir/back"
   for ((i = ${#given[@]} - 1; i >= 0; i--)); do
     if [[ ! -s ${given[i]} ]]; then continue; fi
-    fit "${given[i]}" "$dir/back" -R -l -F0 || return 1
-    take_next "$dir/back"
+    apply_to_copy "${given[i]}" "$dir/back" -R -l -F0 || return 1
+    accept_copy "$dir/back"
   done
 }
 
-# other_file PATCH: the first file whose blob is not the one that the patch was made for, with that one's id.
-other_file() {
+# first_mismatched_blob PATCH: prints the first file whose git blob differs from the one that the patch was made for, and the expected blob
+# ID.
+first_mismatched_blob() {
   local path blob
   while read -r path blob; do
     if [[ -f $dir/new/$path && $(git hash-object --no-filters --stdin <"$dir/new/$path") != "$blob"* ]]; then
@@ -129,6 +135,7 @@ other_file() {
   done < <(awk '/^diff --git / { path = substr($3, 3) } /^index [0-9a-f]+\.\./ { sub(/\..*/, "", $2); print path, substr($2, 1, 12) }' "$1")
 }
 
+# Writes applied.json and exits.
 finish() { # OUTCOME [PATCH_NUMBER REASON]
   jq -s --arg outcome "$1" --argjson patch "${2:-0}" --arg reason "${3:-}" --arg made_for "$made_for" --arg outside "$outside" \
     --arg paths "$(printf '%s\n' "${paths[@]}")" --arg left_out "$left_out" '
@@ -139,28 +146,28 @@ finish() { # OUTCOME [PATCH_NUMBER REASON]
   exit 0
 }
 
-# apply_one NUMBER: as exactly as it goes.
+# apply_one NUMBER: applies one patch with the strictest options that work.
 apply_one() {
   local patch=${given[$1 - 1]} options reason=
-  : "${made_for:=$(other_file "$patch")}"
+  : "${made_for:=$(first_mismatched_blob "$patch")}"
   for options in -F0 '-F0 -l' -R -F2 '-F2 -l'; do
-    # Before any fuzz, with which a patch that only adds lines would go in a second time.
+    # Check whether the patch is already applied before allowing fuzz. With fuzz, a patch that only adds lines would apply twice.
     if [[ $options == -R ]]; then
-      if fit "$patch" "$dir/new" -R -l -F0; then reason='it is in this source already' && break; fi
+      if apply_to_copy "$patch" "$dir/new" -R -l -F0; then reason='it is in this source already' && break; fi
       continue
     fi
     # shellcheck disable=SC2086
-    fit "$patch" "$dir/new" $options || continue
+    apply_to_copy "$patch" "$dir/new" $options || continue
     awk -v loose="$([[ $options == *-l ]] && echo true || echo false)" '
       match($0, /offset -?[0-9]+/) { n = substr($0, RSTART + 7, RLENGTH - 7) + 0; if (n < 0) n = -n; if (n > offset) offset = n }
       match($0, /fuzz [0-9]/) { n = substr($0, RSTART + 5, 1) + 0; if (n > fuzz) fuzz = n }
       END { printf "{\"offset\": %d, \"fuzz\": %d, \"loose_blanks\": %s}\n", offset, fuzz, loose }' "$dir/patch.log" >>"$dir/fits.json"
-    difference "$dir/new" "$dir/next" -u "${fit_paths[@]}" >"$dir/exact/${patch##*/}"
-    take_next "$dir/new"
+    diff_files "$dir/new" "$dir/next" -u "${patch_paths[@]}" >"$dir/exact/${patch##*/}"
+    accept_copy "$dir/new"
     return
   done
   : "${reason:=$(describe_failure "$patch" "$dir/patch.log")}"
-  if is_all_in; then finish in_already; fi
+  if is_series_already_applied; then finish in_already; fi
   finish fails "$1" "$reason"
 }
 
@@ -173,11 +180,11 @@ apply() { # SERIES_DIR
   while IFS= read -r name; do
     whole+=("$1/$name")
     given+=("$dir/given/$(printf '%04d' "${#whole[@]}")-${name#[0-9][0-9][0-9][0-9]-}")
-    compiled_part "$1/$name" >"${given[-1]}"
+    filter_compiled_files "$1/$name" >"${given[-1]}"
   done <"$1/series"
   mapfile -t paths < <(touched_paths "${given[@]}")
   left_out=$(touched_paths "${whole[@]}" | grep -E "^($not_compiled)") || true
-  outside=$(printf '%s\n' "${paths[@]}" | grep -vE "^($module_folders)/") || true
+  outside=$(printf '%s\n' "${paths[@]}" | grep -vE "^($module_dirs)/") || true
   if ((!${#paths[@]})); then finish no_change; fi
   if [[ -n $outside && ${WHOLE:-} != yes ]]; then finish needs_whole; fi
   "$here/build.sh" --files "$dir/old" "${paths[@]}"
@@ -185,16 +192,16 @@ apply() { # SERIES_DIR
   for ((number = 1; number <= ${#given[@]}; number++)); do
     if [[ -s ${given[number - 1]} ]]; then apply_one "$number"; else : >"$dir/exact/${given[number - 1]##*/}"; fi
   done
-  difference "$dir/old" "$dir/new" -U0 "${paths[@]}" >"$dir/changes.diff"
+  diff_files "$dir/old" "$dir/new" -U0 "${paths[@]}" >"$dir/changes.diff"
   if [[ -s $dir/changes.diff ]]; then finish applies; else finish no_change; fi
 }
 
-# announce_whole LINK: a flavour that is built lends its vmlinux to its variants.
-announce_whole() {
+# announce_full_build LINK: warns before a full kernel build. A variant of a flavour that is already built reuses its vmlinux.
+announce_full_build() {
   local kernels=${here%/*}/build/kernel cpus=${JOBS:-$(nproc)}
-  if [[ $KERNEL == stock || -e $kernels/$1 || (-n $own_name && -e $kernels/$KERNEL) ]]; then return; fi
-  # CPU minutes of the smallest and the largest flavour.
-  notice "the base is compiled whole, once: $(((24 + cpus - 1) / cpus)) to $(((40 + cpus - 1) / cpus)) minutes on this host, unless the cache has it"
+  if [[ $KERNEL == stock || -e $kernels/$1 || (-n $base_link && -e $kernels/$KERNEL) ]]; then return; fi
+  # The smallest flavour takes 24 CPU minutes, and the largest takes 40.
+  notice "the base kernel needs a full build, once: $(((24 + cpus - 1) / cpus)) to $(((40 + cpus - 1) / cpus)) minutes on this host, unless the cache has it"
 }
 
 build() { # COUNT
@@ -205,17 +212,17 @@ build() { # COUNT
   done
   if [[ ${WHOLE:-} == yes ]]; then mode=--whole; fi
   link=try-$({ printf '%s\n' "$base" "$mode" "${KERNEL_SRC:-}" "${SERIES:-}"; cat /dev/null "${exact[@]}"; } | hash_of)
-  if (($1 == 0)) && [[ -n $own_name ]]; then link=$own_name; fi
-  if (($1 == 0)); then announce_whole "$link"; fi
+  if (($1 == 0)) && [[ -n $base_link ]]; then link=$base_link; fi
+  if (($1 == 0)); then announce_full_build "$link"; fi
   if [[ $link == "$KERNEL" ]]; then "$here/build.sh"; else KERNEL_LINK=$link "$here/build.sh" "$mode"; fi
-  printf 'kernel: what was asked is ready: %s\n' "$link"
+  printf 'kernel: the requested kernel is ready: %s\n' "$link"
 }
 
 if [[ ${1:-} == -h || ${1:-} == --help ]]; then
   usage
   exit 0
 fi
-[[ $# == 4 && $1 =~ ^(apply|build)$ ]] || die 2 "usage: try.sh apply|build BASE DIR ... (--help says more)"
+[[ $# == 4 && $1 =~ ^(apply|build)$ ]] || die 2 "usage: try.sh apply|build BASE DIR ... (see --help)"
 base=$2
 mkdir -p "$3"
 dir=$(realpath "$3")

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Builds a kernel beside a flavour, for nodes that are to run another one than the rest.
-# Usage: variant.sh FLAVOUR@NAME. NAME: a part of the series, which it then ends with; fixes for those alone; none for the source as it is;
-# or a patch of planted/, by its name without .patch, which then comes after the series. Further variables: build.sh.
+# Builds a variant of a kernel flavour with other modules, for example for nodes that run a different kernel than the rest.
+# Usage: variant.sh FLAVOUR@NAME
+# NAME is the last part of the series to apply, `fixes` for only the fixes, `none` for the unpatched source, or the name of a
+# patch in planted/ (without .patch) to apply after the series. See build.sh for the environment variables.
 set -euo pipefail
 
 unset CDPATH

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Puts fs/ocfs2 with fixes and series into DIRECTORY/VERSION, for each version of Debian's kernel that the series is for: the same
-# sources, chosen the same way, as KERNEL=stock is built from.
+# Writes the patched fs/ocfs2 to DIRECTORY/VERSION for each supported version of Debian's kernel. The sources and patches are the
+# same as for KERNEL=stock.
 # usage: source.sh DIRECTORY
 set -euo pipefail
 shopt -s nullglob inherit_errexit
@@ -15,15 +15,15 @@ mkdir -p "$1"
 out=$(realpath "$1")
 unset CDPATH
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-for part in common debian source series fixes; do
+for library in common debian source series fixes; do
   # shellcheck source=/dev/null
-  . "$here/lib/$part.sh"
+  . "$here/lib/$library.sh"
 done
 trap 'on_exit $?' EXIT
 unset SERIES FIXES
 cache_root=${XDG_CACHE_HOME:-${HOME:?set it, or XDG_CACHE_HOME}/.cache}/o2lab
 cache=$cache_root/kernel
-# What messages and the library call this build.
+# The functions of lib/ use this name in their progress messages.
 flavour=dkms
 
 put_source() { # VERSION
@@ -48,5 +48,6 @@ for tool in patch:patch dpkg-parsechangelog:dpkg-dev; do need_tool "${tool%:*}" 
 need_cache
 release=$(dpkg-parsechangelog -l "$here/dkms/debian/changelog" -S Version)
 for version in $(debian_versions); do put_source "$version"; done
-# The kernel's own modules have no version. With one DKMS takes these for others than those, and `modinfo` tells which are in use.
+# The kernel's own modules have no version. A version makes DKMS treat these modules as different, and lets `modinfo` show which
+# ones are in use.
 grep -rl --include='*.c' '^MODULE_LICENSE' "$out" | xargs sed -i "/^MODULE_LICENSE/a MODULE_VERSION(\"$release\");"

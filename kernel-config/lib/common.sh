@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Messages, stages and the clock. Sourced by build.sh and test.sh.
+# Helpers for all scripts of kernel-config/: error messages, progress output, hashing and checks of the host.
 
-# The folders whose modules can be built without the rest of a kernel, as a regular expression.
-module_folders='fs/ocfs2|fs/dlm|fs/gfs2'
+# The source directories whose modules can be built without the rest of the kernel, as a regular expression.
+module_dirs='fs/ocfs2|fs/dlm|fs/gfs2'
 
-# The version of Debian's kernel that is built unless another is named.
+# The default version of Debian's kernel.
 default_version=6.12
 
 # debian_name_version NAME: prints the Linux version of the kernel name debian or debian-VERSION. Fails for any other name.
@@ -13,7 +13,8 @@ debian_name_version() {
   [[ $1 =~ ^debian(-([0-9]+\.[0-9]+))?$ ]] && printf '%s' "${BASH_REMATCH[2]:-$default_version}"
 }
 
-# die CODE TEXT: one line on stderr, then exit. 2 bad usage or input, 3 environment.
+# die CODE TEXT: prints one line to stderr and exits. CODE is 2 for bad usage or input, 3 for a problem of the host, and 4 for a
+# source that does not build.
 die() {
   local code=$1
   shift
@@ -31,7 +32,7 @@ clear_counter() {
   if [[ -t 1 ]]; then printf '\r\033[K'; fi
 }
 
-# Milliseconds on a clock that only has to serve for differences.
+# Prints the wall clock time in milliseconds, for measuring durations.
 now_ms() {
   local t=${EPOCHREALTIME/[.,]/}
   printf '%s' "$((t / 1000))"
@@ -60,30 +61,30 @@ need_tool() { # TOOL PACKAGE
   command -v "$1" >/dev/null || die 3 "$1 is not installed; run: make deps (package $2)"
 }
 
-# hash_of: first 12 digits of the SHA-256 of standard input.
+# hash_of: prints the first 12 digits of the SHA-256 of standard input.
 hash_of() {
   local sum
   sum=$(sha256sum)
   printf '%s' "${sum:0:12}"
 }
 
-# need_cache: the folder that all builds share, said by the name of what moves it.
+# need_cache: creates the cache directory that all builds share, and exits if it is not writable.
 need_cache() {
   { mkdir -p "$cache" 2>/dev/null && [[ -w $cache ]]; } ||
-    die 3 "$cache: no folder that you may write to: set XDG_CACHE_HOME to one"
+    die 3 "$cache: the cache directory is not writable: set XDG_CACHE_HOME to a writable directory"
 }
 
-# need_space DIR GIGABYTES: said before the build, not by a compiler half way through it.
+# need_space DIR GIGABYTES: checks the free space before the build, so that the compiler does not fail halfway through.
 need_space() {
   local free
   free=$(df -k --output=avail "$1" | tail -n1)
   ((free >= $2 * 1024 * 1024)) ||
-    die 3 "$1 has $((free / 1024 / 1024)) GB free, a first build of a flavour needs $2: free some, or set XDG_CACHE_HOME"
+    die 3 "$1 has $((free / 1024 / 1024)) GB free, but the first build of a flavour needs $2 GB: free some space, or set XDG_CACHE_HOME"
 }
 
-# For the EXIT trap: a command that failed where nobody looked is the environment's failure too.
+# The EXIT trap. Reports the failure of an unchecked command as a problem of the host (exit code 3).
 on_exit() { # CODE
   case $1 in
-    1 | 12[5-7]) die 3 "stage ${stage_name:-start} failed: the line above says why" ;;
+    1 | 12[5-7]) die 3 "stage ${stage_name:-start} failed: see the error above" ;;
   esac
 }

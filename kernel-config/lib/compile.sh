@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Running the kernel's make: outside the source tree, through ccache, with nothing of this host
-# or this minute in the result.
+# Runs the kernel's make: outside the source tree, through ccache, and without the host name or the time in the result.
 
 compile_environment() {
   export CCACHE_DIR=${O2LAB_CCACHE_DIR:-$cache_root/ccache}
-  # Paths below the work tree become relative, so any work tree, flavour or home directory hits.
+  # ccache makes paths below the work tree relative, so that all work trees, flavours and home directories share cache entries.
   export CCACHE_BASEDIR=$work CCACHE_NOHASHDIR=1
   export CCACHE_COMPILERCHECK=content
   export KBUILD_BUILD_TIMESTAMP='Thu Jan  1 00:00:00 UTC 1970'
@@ -14,8 +13,8 @@ compile_environment() {
   jobs=${JOBS:-$(nproc)}
 }
 
-# clean_env COMMAND...: make takes any variable of the environment for its own (KCONFIG_CONFIG, LLVM, W, CONFIG_X), and none is part of
-# a build's hash. So kbuild gets only what finds the tools and their caches.
+# clean_env COMMAND...: runs COMMAND with only the environment variables that locate tools and their caches. kbuild reads many
+# other variables (KCONFIG_CONFIG, LLVM, W, CONFIG_X), and those are not part of a build's cache key.
 clean_env() {
   local name kept=()
   for name in $(compgen -e); do
@@ -29,28 +28,29 @@ clean_env() {
   env -i "${kept[@]}" "$@"
 }
 
-# Objects of vmlinux that get debug information too: their types are those that crash(8) wants of a memory dump (tasks,
-# run queues, pages and slabs, modules, timers, the log, what is mounted), and what reads configfs, block and network
-# state. The code is the same with it; these are 88 of some 1,500 objects, and vmlinux.debug is 37 MB with them, not 21. A
-# name stands for the object in every folder, and must be none whose CFLAGS a Makefile sets: this takes their place.
-typed_objects="fork exit signal pid workqueue kthread fair build_policy build_utility printk main irqdesc manage timekeeping timer
+# The objects of vmlinux that are compiled with debug information. They define the types that crash(8) needs to read a memory dump
+# (tasks, run queues, pages and slabs, modules, timers, the log, mounts), and the types of configfs, block and network state. The
+# generated code does not change. With these 88 of about 1,500 objects, vmlinux.debug has 37 MB instead of 21 MB. A name applies
+# to the object of that name in every directory. Do not list an object whose CFLAGS a kernel Makefile sets: they would be
+# overridden.
+debug_info_objects="fork exit signal pid workqueue kthread fair build_policy build_utility printk main irqdesc manage timekeeping timer
   hrtimer tree mutex rwsem slub slab_common page_alloc vmalloc memory mmap filemap dcache inode namespace file_table super buffer
   blk-core blk-mq genhd dev sock tcp af_inet neighbour xarray radix-tree idr process_64 traps setup dir item virtio_blk ksysfs
   crash_core bdev class bus dumpstack_64 cpu_entry_area ptrace kcore binfmt_elf irq_64 maple_tree"
 
 kernel_make() {
   local typed=() object
-  for object in $typed_objects; do typed+=("CFLAGS_$object.o=-g -fdebug-prefix-map=$obj=."); done
-  # ccache shows the compiler ../src: without the map that would be the file name in every WARN.
-  # Modules get debug information for decoding an oops to file and line; most of vmlinux keeps to symbols:
-  # most of the code is there, and building it with more is what makes kernel builds long.
+  for object in $debug_info_objects; do typed+=("CFLAGS_$object.o=-g -fdebug-prefix-map=$obj=."); done
+  # ccache passes paths with ../src to the compiler. Without the prefix map, every WARN would show that prefix in its file name.
+  # Modules get debug information, so that an oops can be decoded to file and line. Most of vmlinux has only symbols, because
+  # debug information for that much code would make the build slow.
   clean_env make -C "$src" O="$obj" -j"$jobs" CC='ccache gcc' HOSTCC='ccache gcc' \
     KCFLAGS='-fmacro-prefix-map=../src/= -fdebug-prefix-map=../src/=' CFLAGS_MODULE="-g -fdebug-prefix-map=$obj=. $module_flags" \
     "${typed[@]}" "$@" </dev/null
 }
 
-# watch_steps LOG TEXT: keeps make's output in LOG and counts its steps, TEXT after the count; a counter on a terminal,
-# a line a minute elsewhere.
+# watch_steps LOG TEXT: copies make's output to LOG and shows the number of build steps, followed by TEXT. A terminal gets a live
+# counter; any other output gets one line per minute.
 watch_steps() {
   local line steps=0 shown=0 next=60000 elapsed
   while IFS= read -r line; do
@@ -76,13 +76,13 @@ compile_all() {
   need_tool ccache ccache
   if [[ -f $work/steps.full ]]; then expected=$(<"$work/steps.full"); fi
   expected=" of about $expected"
-  # How much of a tree that was built once is built again, nobody knows beforehand.
+  # The number of steps of an incremental build is not known in advance.
   if [[ -f $work/compiled ]]; then expected=; fi
-  # A prefix has the vmlinux of the whole series.
+  # A build of a part of the series reuses the vmlinux of the whole series.
   if [[ -n $vmlinux_from ]]; then targets=(modules); elif is_kasan; then targets+=(bzImage); fi
   stage_begin compile
   if ! kernel_make "${targets[@]}" 2>&1 | watch_steps "$log" "$expected"; then
-    die_of_source "$log" 'compiling failed'
+    die_after_build_failure "$log" 'compiling failed'
   fi
   steps=$(<"$work/log/steps")
   if [[ ! -f $work/compiled ]]; then printf '%d' "$steps" >"$work/steps.full"; fi
@@ -90,19 +90,20 @@ compile_all() {
   stage_end "$steps steps"
 }
 
-# A kernel with KASAN does not boot as a PVH vmlinux, and its shadow takes an eighth of the memory.
+# A kernel with KASAN does not boot as a PVH vmlinux, and its shadow memory takes an eighth of the RAM.
 is_kasan() { grep -qx CONFIG_KASAN=y "$obj/.config"; }
 
-# die_of_source LOG WHAT: what fails here fails anywhere, unless the log says that this host ran out of something.
-die_of_source() {
+# die_after_build_failure LOG TEXT: exits after a failed build step. The exit code blames the source (4), unless the log shows that the host
+# ran out of disk space or memory, or had an I/O error (3).
+die_after_build_failure() {
   local code=4 first
-  first=$(log_reason "$1")
+  first=$(first_log_error "$1")
   if grep -qE 'No space left on device|Killed signal|Cannot allocate memory|Input/output error' "$1"; then code=3; fi
   die "$code" "$2: ${first#"$src/"} (log $1)"
 }
 
-# log_reason LOG: the line of a make log that says why, not the last one, which only says that.
-log_reason() {
+# first_log_error LOG: prints the first error of a make log. The last line usually reports only that make failed.
+first_log_error() {
   grep -m1 -E ": (fatal )?error: |^ERROR: |undefined reference|: not found$" "$1" ||
     grep -m1 -F "*** " "$1" || tail -n1 "$1"
 }

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Kernels that Debian has, from whichever of its releases: found and fetched with the host's apt, into the cache. Nothing is
-# installed, and neither the host's package lists nor its sources change. kernel-config/versions says where each version is.
+# Finds and downloads kernel packages of any Debian release into the cache, using the host's apt. Nothing is installed, and the
+# host's package lists and sources do not change. kernel-config/versions lists the suites that have each kernel version.
 
 debian_versions() { sed -e '/^#/d' -e 's/ .*//' "$here/versions" | uniq; }
 
-# debian_places VERSION: "SUITES TRIED" a line, that of the host's own release first.
-debian_places() {
+# debian_suites VERSION: prints lines of "SUITES TESTED_PACKAGE_VERSION", starting with the host's own Debian release.
+debian_suites() {
   local release
   # shellcheck source=/dev/null
   release=$(. /etc/os-release 2>/dev/null && printf '%s' "${VERSION_CODENAME:-}")
@@ -14,7 +14,7 @@ debian_places() {
     sort -s -k1,1 | cut -d' ' -f2-
 }
 
-# suite_apt SUITE PROGRAM ARGUMENT...: apt-get or apt-cache that knows this suite alone.
+# suite_apt SUITE PROGRAM ARGUMENT...: runs apt-get or apt-cache with only this suite as its source.
 suite_apt() {
   local dir=$cache_root/apt/$1 program=$2
   shift 2
@@ -23,19 +23,19 @@ suite_apt() {
     -o APT::Sandbox::User="$(id -un)" "$@"
 }
 
-# suite_update SUITE: fetches its package lists; what apt says goes to a log.
+# suite_update SUITE: downloads the package lists of the suite. The output of apt goes to update.log.
 suite_update() {
   local dir=$cache_root/apt/$1
   mkdir -p "$dir/lists/partial" "$dir/cache/archives/partial"
   : >>"$dir/status"
-  # The lists that are there must go on serving when this fails.
+  # The existing package lists must remain usable if this step fails.
   "${here%/*}/images/debian-sources.sh" "$1" >"$dir/sources.new" || return
   mv "$dir/sources.new" "$dir/sources.list"
   suite_apt "$1" apt-get update -o APT::Update::Error-Mode=any >"$dir/update.log" 2>&1
 }
 
-# debian_find VERSION: sets source_version, suite and recorded_version. Debian is asked once a day; without a network what is in the
-# cache goes on serving.
+# debian_find VERSION: sets source_version, suite and recorded_version (the package version that the series was tested on).
+# Debian's archive is queried at most once a day. Without a network, the cached result is used.
 debian_find() {
   local record=$cache/debian/$1 suites found
   if [[ -f $record && -n $(find "$record" -mmin -1440) ]]; then
@@ -55,13 +55,13 @@ debian_find() {
       source_version=$(awk -F' *[|] *' 'NR == 1 { print $2 }' <<<"$found")
       if [[ -n $source_version ]]; then break 2; fi
     done
-  done < <(debian_places "$1")
+  done < <(debian_suites "$1")
   exec 7>&-
   if [[ -n $source_version ]]; then
     printf '%s %s %s\n' "$source_version" "$suite" "$recorded_version" >"$record"
   elif [[ -f $record ]]; then
     read -r source_version suite recorded_version <"$record"
-    notice "Debian cannot be asked for a newer Linux $1: taking $source_version"
+    notice "cannot query Debian's archive for a newer Linux $1: using $source_version"
   else
     die 3 "cannot fetch Linux $1 from Debian: $(suite_error "$suite")"
   fi
@@ -73,13 +73,13 @@ suite_error() { # SUITE
   printf '%s (log %s)' "${line#E: }" "$log"
 }
 
-# debian_download DIR PACKAGE=VERSION...: unpacks them there.
+# debian_download DIR PACKAGE=VERSION...: downloads the packages and unpacks them into DIR.
 debian_download() {
   local dir=$1 log=$cache_root/apt/$suite/download.log deb
   shift
   rm -rf "$dir"
   mkdir -p "$dir/debs"
-  # A cache may have been made on another day than the package lists.
+  # The cached package lists may be outdated, so they are updated after a failure.
   if ! (cd "$dir/debs" && suite_apt "$suite" apt-get download "$@") >"$log" 2>&1; then
     suite_update "$suite" || die 3 "cannot fetch $*: $(suite_error "$suite")"
     (cd "$dir/debs" && suite_apt "$suite" apt-get download "$@") >"$log" 2>&1 ||
@@ -92,15 +92,15 @@ debian_download() {
   rmdir "$dir/debs"
 }
 
-# debian_tarball VERSION: the source of that version in the cache; sets source_path.
+# debian_tarball VERSION: downloads the source tarball of this version into the cache, and sets source_path.
 debian_tarball() {
-  local part=$cache/debian/source.part.$$
+  local partial=$cache/debian/source.part.$$
   source_path=$cache/debian/linux-source-$source_version.tar.xz
   if [[ -f $source_path ]]; then return; fi
   need_space "$cache" 1
   stage_begin fetch
-  debian_download "$part" "linux-source-$1=$source_version"
-  mv "$part/usr/src/linux-source-$1.tar.xz" "$source_path"
-  rm -rf "$part"
+  debian_download "$partial" "linux-source-$1=$source_version"
+  mv "$partial/usr/src/linux-source-$1.tar.xz" "$source_path"
+  rm -rf "$partial"
   stage_end "linux-source-$1 $source_version"
 }

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Series, patches and fragments as editors, Windows and diff(1) leave them. The user's file is never changed.
+# Normalises series files, patches and fragments: encodings, line endings and path prefixes. The user's file is never modified.
 
 unix_text() { # FILE: prints it as UTF-8 with LF after every line
   local LC_ALL=C start='' line_ends=()
   read -rN4096 start <"$1" || true
-  # Lines that end in CR alone. An editor may have added one LF at the end.
+  # Detect lines that end in CR alone. An editor may have added one LF at the end.
   start=${start%$'\n'}
   if [[ $start == *$'\r'?* && $start != *$'\n'* ]]; then line_ends=(-e 's/\r/\n/g'); fi
   if [[ $start == $'\xff\xfe'* || $start == $'\xfe\xff'* ]]; then
@@ -15,13 +15,13 @@ unix_text() { # FILE: prints it as UTF-8 with LF after every line
   fi | LC_ALL=C sed -e '1s/^\xef\xbb\xbf//' -e 's/\r*$//' "${line_ends[@]}" -e "\$a\\"
 }
 
-# is_mail PATH: whether it is for mail.sh to read, and no list of patches.
+# is_mail PATH: true if PATH is input for mail.sh (patches or mails), and not a series file.
 is_mail() {
   if [[ $1 == - || -d $1 || -p $1 ]]; then return; fi
   [[ -f $1 ]] && [[ $1 == *.gz || $(unix_text "$1" | grep -aciE '^(subject:|@@ -[0-9]|diff --git )') != 0 ]]
 }
 
-# git_style_patch FILE: prints it with the paths a/PATH and b/PATH, wherever the diff was made.
+# git_style_patch FILE: prints the patch with paths of the form a/PATH and b/PATH, whichever directory the diff was made in.
 git_style_patch() {
   unix_text "$1" | LC_ALL=C awk '
     function top(path) { sub(/\/.*/, "", path); return path }
@@ -35,11 +35,11 @@ git_style_patch() {
       return path
     }
     function name(header) { sub(/\t.*/, "", header); gsub(/"/, "", header); return substr(header, 5) }
-    # The time stays: by it diff -N says that there is no such file.
+    # The timestamp is kept, because diff -N uses it to mark a missing file.
     function renamed(header, path) {
       return name(header) == "/dev/null" ? header : substr(header, 1, 4) path (match(header, /\t/) ? substr(header, RSTART) : "")
     }
-    # A window of three lines, as a patch may be large.
+    # Only three lines are kept in memory, because a patch may be large.
     function print_first() {
       if (first ~ /^diff --git / && split(first, word, " ") == 4) {
         first = "diff --git a/" in_tree(word[3], word[3]) " b/" in_tree(word[4], word[4])
@@ -57,11 +57,12 @@ git_style_patch() {
     END {
       push(""); push("")
       exit !changes
-    }' || die 2 "$1: no unified diff in it: make it by git diff or diff -u"
+    }' || die 2 "$1: contains no unified diff: create the patch with git diff or diff -u"
 }
 
-# converted FUNCTION FILE: prints the path of what the function makes of the file: the file itself, or a copy of the same name in the cache.
-converted() {
+# converted_path FUNCTION FILE: converts FILE with FUNCTION and prints the path of the result. The result is FILE itself if nothing
+# changed, or else a file of the same name in the cache.
+converted_path() {
   local text copy
   text=$("$1" "$2" && echo .) || exit
   text=${text%.}
@@ -77,15 +78,16 @@ converted() {
   printf '%s' "$copy"
 }
 
-# convert_patches ARRAY: replaces the patches that git would have written otherwise. One process finds them: every build asks.
+# convert_patches ARRAY: replaces each patch that is not in git's format by a converted copy. A single grep checks all patches,
+# because this runs for every build.
 convert_patches() {
   local -n given=$1
-  local -A usual=()
+  local -A git_style=()
   local path i
   if ((!${#given[@]})); then return; fi
-  while IFS= read -r path; do usual[$path]=1; done < <(
+  while IFS= read -r path; do git_style[$path]=1; done < <(
     LC_ALL=C grep -lzP '(?s)\A(?!\xef\xbb\xbf)(?!.*\r\n)(?!.*\n\+\+\+ (?!b/|/dev/null))(.*\n)?(--- a|\+\+\+ b)/.*\n\z' "${given[@]}" 2>/dev/null || true)
   for i in "${!given[@]}"; do
-    if [[ -z ${usual[${given[i]}]:-} ]]; then given[i]=$(converted git_style_patch "${given[i]}"); fi
+    if [[ -z ${git_style[${given[i]}]:-} ]]; then given[i]=$(converted_path git_style_patch "${given[i]}"); fi
   done
 }

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# One kernel beside the series: its modules up to the end of a part, with patches of one's own on top, and the vmlinux of
-# the whole series. A kernel directory like any other, so that it is booted, and costs no more than what it changes.
+# Implements build.sh --modules, --whole and --files. --modules builds the modules with the series up to the end of a part and
+# optional extra patches, and reuses the vmlinux of the whole series. The result is a complete, bootable kernel directory.
 
-# modules_choose: sets end, chosen[] (what the kernel has of the series) and extra[] (the patches on top).
+# modules_choose: sets chosen[] (the patches taken from the series), end (their end index) and extra[] (the patches of PATCHES).
 modules_choose() {
   local all=("${patches[@]}") without given patch found
   end=${#patches[@]} extra=()
   if [[ -n ${SERIES_END:-} ]]; then end=$(part_end "$SERIES_END"); fi
   read -ra without <<<"${WITHOUT:-}"
   patches=("${all[@]:0:end}")
-  fixes_take_out "${without[@]}"
+  fixes_remove "${without[@]}"
   chosen=("${patches[@]}")
   patches=("${all[@]}")
   if [[ ${PATCHES:-} == *$'\n'* ]]; then mapfile -t given < <(grep . <<<"$PATCHES"); else read -ra given <<<"${PATCHES:-}"; fi
   for patch in "${given[@]}"; do
-    patch_for "$(realpath "$patch")" || die 2 "PATCHES: no such patch: $patch"
+    find_patch_variant "$(realpath "$patch")" || die 2 "PATCHES: no such patch: $patch"
     if [[ -n $found ]] && ! is_among "$found" "${chosen[@]}"; then extra+=("$found"); fi
   done
   convert_patches extra
@@ -25,10 +25,10 @@ modules_main() {
   local all=("${patches[@]}") end extra chosen full
   modules_choose
   [[ -n ${KERNEL_LINK:-} && $KERNEL_LINK != "$flavour" ]] ||
-    die 2 "--$mode: give the kernel a name of its own by KERNEL_LINK, so that it does not take the place of $flavour"
+    die 2 "--$mode: set KERNEL_LINK to a new name, so that this kernel does not replace $flavour"
   if [[ $mode == modules ]]; then
-    if ((${#all[@]})); then modules_only "${all[@]}"; fi
-    if ((${#extra[@]})); then modules_alone "${extra[@]}"; fi
+    if ((${#all[@]})); then require_shared_vmlinux "${all[@]}"; fi
+    if ((${#extra[@]})); then require_only_module_changes "${extra[@]}"; fi
     hash=$(input_hash)
     full=$cache/$flavour-$hash
     if [[ ! -f $full/build.json ]]; then build "$full"; fi
@@ -46,15 +46,15 @@ modules_main() {
   notice "$KERNEL_LINK is ready: $cache/$flavour-$hash"
 }
 
-# modules_files: a path that the source has not is not in DIR either.
+# modules_files: copies the patched files to DIR. A path that does not exist in the source is skipped.
 modules_files() { # DIR PATH...
   local out=$1 end extra chosen patch path work
   shift
   modules_choose
   patches=("${chosen[@]}" "${extra[@]}")
   need_cache
-  source_for_trial
-  if [[ $source_kind == debian && $(printf '%s\n' "$@" | grep -cvE "^($module_folders)/") != 0 ]]; then
+  source_for_patch_check
+  if [[ $source_kind == debian && $(printf '%s\n' "$@" | grep -cvE "^($module_dirs)/") != 0 ]]; then
     source_unpack "$cache/src/$source_key"
   fi
   work=$out.work
@@ -74,6 +74,7 @@ is_among() { # FILE FILE...
   return 1
 }
 
+# Prints the number of patches up to the end of this part.
 part_end() { # NAME
   local i
   if [[ $1 == none ]]; then
@@ -93,11 +94,11 @@ part_end() { # NAME
   die 2 "SERIES_END=$1: $(series_label) has no such part; there are: none ${fixes[0]:+fixes }${part_names[*]}"
 }
 
-# The vmlinux is that of the whole series: a patch of one's own that changes more would not be in it.
-modules_alone() { # PATCH...
+# Exits if a patch changes a file outside the modules. The reused vmlinux would not contain that change.
+require_only_module_changes() { # PATCH...
   local path
   while IFS= read -r path; do
-    [[ $path =~ ^($module_folders|Documentation)/ ]] ||
-      die 2 "PATCHES change $path, which is not in a module of the cluster: build a kernel with SERIES instead"
+    [[ $path =~ ^($module_dirs|Documentation)/ ]] ||
+      die 2 "PATCHES change $path, which is outside fs/ocfs2, fs/dlm and fs/gfs2: build a kernel with SERIES instead"
   done < <(touched_paths "$@")
 }

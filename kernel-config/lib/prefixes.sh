@@ -1,18 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Every prefix of the series: prefix 0 is the source as it is, each further one has the patches of one more part. They
-# share one object tree and one vmlinux; only the modules differ, and they are built one prefix after the other, so that
-# a part compiles no more than the files it changes.
+# Implements build.sh --prefixes, which builds the modules for every prefix of the series. Prefix 0 is the unpatched source, and
+# each further prefix adds the patches of one part. All prefixes share one object tree and one vmlinux. They are built in order,
+# so that each part recompiles only the files that it changes.
 #
-# The result, FLAVOUR-prefixes, is a kernel directory like any other; its modules.erofs holds the module tree of the
-# whole series at its top and that of prefix N under prefix/N, files that are the same in two of them once. A node
-# that booted with it goes from one prefix to another by a bind mount. prefixes.json says which modules (build ids)
-# each prefix is made of.
+# The result, FLAVOUR-prefixes, is an ordinary kernel directory. Its modules.erofs has the module tree of the whole series at the
+# top and the tree of prefix N under prefix/N; identical files are stored once. A running node switches between prefixes with a
+# bind mount. prefixes.json lists the modules (build IDs) of each prefix.
 
 prefixes_main() {
   local full all=("${patches[@]}") number end dirs=() started base=0
   prefixes_check
-  # For a bisection, which must not blame the first patch for what the fixes change.
+  # A bisection sets this marker, so that it does not blame the first patch for the effects of the fixes.
   if grep -qx '# every prefix has the fixes' "$series_file"; then base=$fixes_end; fi
   hash=$(input_hash)
   full=$cache/$flavour-$hash
@@ -37,8 +36,8 @@ prefixes_main() {
   notice "$flavour: ${#dirs[@]} prefixes are ready after $(seconds $(($(now_ms) - started))) s: $out"
 }
 
-# prefix_hash LATER_PATCH...: sets hash to the key of patches[] with the vmlinux of the whole series. Where a later
-# patch is in that, a build of patches[] alone has another vmlinux, and must not pass for this one or the other way round.
+# prefix_hash LATER_PATCH...: sets hash to the cache key for the modules of patches[] with the vmlinux of the whole series. If a
+# later patch changes vmlinux, the key must differ from that of a standalone build of patches[], which has a different vmlinux.
 prefix_hash() {
   local patch built_in=()
   for patch; do
@@ -56,27 +55,27 @@ prefix_label() { # NUMBER
   fi
 }
 
-# Nodes boot once, with the vmlinux of the whole series: a patch to it is there at every prefix. Only a fix within
-# configfs (no header) may do that.
+# Nodes boot once, with the vmlinux of the whole series, so a patch to vmlinux is in effect at every prefix. That is allowed only
+# for the C files of fs/configfs.
 prefixes_check() {
   ((${#patches[@]} > fixes_end)) || die 2 "$(series_label): there is no prefix to build"
-  modules_only "${patches[@]}"
+  require_shared_vmlinux "${patches[@]}"
 }
 
-modules_only() { # PATCH...
+require_shared_vmlinux() { # PATCH...
   local path
   while IFS= read -r path; do
     case $path in
       fs/ocfs2/* | fs/configfs/*.c | Documentation/* | MAINTAINERS) ;;
-      fs/dlm/* | fs/gfs2/*) [[ $mode == modules ]] || die 2 "the series changes $path: running nodes swap the modules of fs/ocfs2 only" ;;
+      fs/dlm/* | fs/gfs2/*) [[ $mode == modules ]] || die 2 "the series changes $path: running nodes can swap only the modules of fs/ocfs2" ;;
       *) die 2 "the series changes $path, which is not a module: prefixes share one vmlinux and swap modules only" ;;
     esac
   done < <(touched_paths "$@")
 }
 
-# Sets out.
+# Assembles the directory FLAVOUR-prefixes, and sets out to its path.
 prefixes_result() { # FULL DIR...
-  local full=$1 id part tree number
+  local full=$1 id partial tree number
   shift
   id=$(printf '%s\n' "$full" "$@" "${part_names[@]}" "${part_titles[@]}" | hash_of)
   out=$cache/$flavour-prefixes-$id
@@ -84,24 +83,24 @@ prefixes_result() { # FULL DIR...
     work=$cache/work/$flavour-$source_key
     mkdir -p "$work/log"
     stage_begin prefixes
-    part=$out.part.$$
-    tree=$part/.mods
-    rm -rf "$part"
+    partial=$out.part.$$
+    tree=$partial/.mods
+    rm -rf "$partial"
     mkdir -p "$tree/prefix"
     prefix_extract "$full" "$tree"
     for ((number = 0; number < $#; number++)); do
       prefix_extract "${@:number+1:1}" "$tree/prefix/$number"
-      share_files "$tree/prefix/$((number > 0 ? number - 1 : 0))" "$tree/prefix/$number"
+      hardlink_identical_files "$tree/prefix/$((number > 0 ? number - 1 : 0))" "$tree/prefix/$number"
     done
-    share_files "$tree/prefix/$(($# - 1))" "$tree"
-    modules_image "$tree" "$part/modules.erofs"
+    hardlink_identical_files "$tree/prefix/$(($# - 1))" "$tree"
+    modules_image "$tree" "$partial/modules.erofs"
     rm -rf "$tree"
     for file in vmlinux vmlinux.debug bzImage initrd config release build.json; do
-      if [[ -f $full/$file ]]; then ln "$full/$file" "$part/$file"; fi
+      if [[ -f $full/$file ]]; then ln "$full/$file" "$partial/$file"; fi
     done
-    prefixes_json "$@" >"$part/prefixes.json"
+    prefixes_json "$@" >"$partial/prefixes.json"
     rm -rf "$out"
-    mv -T "$part" "$out"
+    mv -T "$partial" "$out"
     stage_end "$(($(stat -c %s "$out/modules.erofs") / 1024)) KiB for $# prefixes"
   fi
   result_link "$out" "${KERNEL_LINK:-$flavour}-prefixes"
@@ -113,8 +112,8 @@ prefix_extract() { # KERNEL_DIR DIR
     die 3 "cannot read $1/modules.erofs: $(tail -n1 "$work/log/extract.log"); remove $1"
 }
 
-# share_files FROM TO: files of TO that are the same in FROM become links to those.
-share_files() {
+# hardlink_identical_files FROM TO: replaces each file in TO that is identical in FROM by a hard link.
+hardlink_identical_files() {
   local path
   [[ $1 != "$2" ]] || return 0
   while IFS= read -r path; do

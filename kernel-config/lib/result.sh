@@ -1,28 +1,28 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# The directory that a lab run takes its kernel from: made aside, then renamed, so that it is
-# either whole or not there.
+# Writes the kernel directory that the lab boots from. The directory is written under a temporary name and then renamed, so that
+# it is either complete or absent.
 
 result_make() { # DIR
   stage_begin result
-  local part=$1.part
-  rm -rf "$part"
-  mkdir -p "$part"
-  result_vmlinux "$part"
-  result_modules "$part"
-  cp "$obj/.config" "$part/config"
+  local partial=$1.part
+  rm -rf "$partial"
+  mkdir -p "$partial"
+  result_vmlinux "$partial"
+  result_modules "$partial"
+  cp "$obj/.config" "$partial/config"
   result_finish "$1"
 }
 
-# result_finish: what every flavour has, then the name it goes by.
+# result_finish: adds the files that all flavours have, and renames the directory to its final name.
 result_finish() { # DIR
-  local part=$1.part
-  printf "%s\n" "$release" >"$part/release"
-  # Of the files that this build had to compile.
-  { grep -F ': warning: ' "$work/log/compile.log" || true; } >"$part/warnings"
-  result_json "$part" >"$part/build.json"
+  local partial=$1.part
+  printf "%s\n" "$release" >"$partial/release"
+  # The warnings cover only the files that this build had to compile.
+  { grep -F ': warning: ' "$work/log/compile.log" || true; } >"$partial/warnings"
+  result_json "$partial" >"$partial/build.json"
   rm -rf "$1"
-  mv "$part" "$1"
+  mv "$partial" "$1"
   stage_end "$1"
 }
 
@@ -32,10 +32,10 @@ result_vmlinux() { # DIR
     if is_kasan; then ln "$vmlinux_from/bzImage" "$1/"; fi
     return
   fi
-  # crash(8) would read the stacks of all exceptions, fails at those that this configuration has not (machine checks, VC), and
-  # gives up. It finds them by this symbol, and does without them where it is not there.
+  # crash(8) reads all exception stacks, and aborts at those that this configuration lacks (machine check, #VC). It finds the
+  # stacks through this symbol, and skips them if the symbol is missing.
   objcopy --strip-symbol=cpu_tss_rw "$obj/vmlinux" "$1/vmlinux.debug"
-  # Symbols only cost reading time at boot. The PVH note is loaded, so it stays.
+  # Symbols would only slow down the boot. The PVH note is in a loaded segment, so strip keeps it.
   strip -s -o "$1/vmlinux" "$obj/vmlinux"
   if is_kasan; then cp "$obj/arch/x86/boot/bzImage" "$1/"; fi
 }
@@ -44,13 +44,13 @@ result_modules() { # DIR
   local mods=$1/.mods log=$work/log/install.log file
   release=$(<"$obj/include/config/kernel.release")
   kernel_make INSTALL_MOD_PATH="$mods" INSTALL_MOD_STRIP=1 modules_install >"$log" 2>&1 ||
-    die 3 "modules_install failed: $(log_reason "$log") (log $log)"
+    die 3 "modules_install failed: $(first_log_error "$log") (log $log)"
   rm -f "$mods/lib/modules/$release/build" "$mods/lib/modules/$release/source"
   [[ -f $mods/lib/modules/$release/kernel/fs/ocfs2/ocfs2.ko ]] ||
-    die 4 "the build made no fs/ocfs2/ocfs2.ko (log $work/log/compile.log)"
+    die 4 "the build did not produce fs/ocfs2/ocfs2.ko (log $work/log/compile.log)"
   probe_install "$mods" "$1"
   modules_image "$mods/lib/modules" "$1/modules.erofs"
-  # With symbols and line numbers, for decoding an oops.
+  # Keep the modules with symbols and line numbers, for decoding an oops.
   (cd "$obj" && find fs -name "*.ko") | while IFS= read -r file; do
     mkdir -p "$1/modules/${file%/*}"
     if [[ -n $vmlinux_from ]] && cmp -s "$obj/$file" "$vmlinux_from/modules/$file"; then
@@ -63,7 +63,7 @@ result_modules() { # DIR
   rm -rf "$mods"
 }
 
-# What gcov wants beside the counters of a run: the graphs of the objects, and the sources they were made of.
+# Copies the files that gcov needs in addition to the counters of a run: the .gcno files and their sources.
 result_coverage() { # DIR
   local file
   (cd "$obj" && find fs -name "*.gcno") | while IFS= read -r file; do
@@ -73,7 +73,7 @@ result_coverage() { # DIR
   done
 }
 
-# modules_image DIR IMAGE: same bytes for the same files.
+# modules_image DIR IMAGE: creates a reproducible EROFS image of DIR.
 modules_image() {
   need_tool mkfs.erofs erofs-utils
   mkfs.erofs -T0 -U 00000000-0000-0000-0000-000000000000 --all-root --quiet "$2" "$1" \
@@ -84,10 +84,10 @@ result_json() { # DIR
   local file
   jq -n --arg flavour "$flavour" --arg hash "$hash" --arg release "$release" \
     --arg kind "$source_kind" --arg path "$source_path" --arg base "$source_base" --arg version "$source_version" \
-    --argjson memory_mib "$(least_memory)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
+    --argjson memory_mib "$(min_memory_mib)" --arg recorded "$recorded_version" --arg series "$series_file" --arg compiler "$compiler" \
     --slurpfile patch_list <(patches_json) --arg without "${WITHOUT:-}" --arg not_built "${not_built:-}" \
-    --argjson parts "$(parts_whole | jq -R . | jq -s .)" \
-    --argjson found_parts "$(parts_found "$src" | jq -R . | jq -s .)" \
+    --argjson parts "$(complete_parts | jq -R . | jq -s .)" \
+    --argjson found_parts "$(parts_in_source "$src" | jq -R . | jq -s .)" \
     --argjson missing_fixes "$(fixes_missing | jq -R . | jq -s .)" \
     --argjson fragments "$(for file in "${fragments[@]}"; do
       jq -n --arg name "${file##*/}" --arg sha256 "$(sha256_of "$file")" '{$name, $sha256}'
@@ -104,12 +104,12 @@ result_json() { # DIR
 # patches_json: name, checksum and origin (fixes, membership, planted or other) of each patch in patches[]. The contents decide the
 # origin, as they decide the cache key: builds that reach the same patch by different paths share one build.json.
 patches_json() {
-  local folder file sum patch
+  local directory file sum patch
   local -A origins=()
-  for folder in fixes patches planted; do
+  for directory in fixes patches planted; do
     while read -r sum file; do
-      origins[${sum#\\}]=${folder/patches/membership}
-    done < <(find "$here/$folder/" -name '*.patch' -exec sha256sum {} + 2>/dev/null)
+      origins[${sum#\\}]=${directory/patches/membership}
+    done < <(find "$here/$directory/" -name '*.patch' -exec sha256sum {} + 2>/dev/null)
   done
   for patch in "${patches[@]}"; do
     sum=$(sha256_of "$patch")
@@ -117,8 +117,8 @@ patches_json() {
   done | jq -Rn '[inputs | {name: ., sha256: input, origin: input}]'
 }
 
-# least_memory: what a node needs at least, in MiB; 0 for no need of its own.
-least_memory() { if [[ -f ${obj:-}/.config ]] && is_kasan; then echo 512; else echo 0; fi; }
+# min_memory_mib: prints the minimum memory of a node for this kernel in MiB, or 0 if the kernel has no special requirement.
+min_memory_mib() { if [[ -f ${obj:-}/.config ]] && is_kasan; then echo 512; else echo 0; fi; }
 
 sha256_of() {
   local sum
@@ -134,7 +134,7 @@ result_link() { # DIR NAME
   local link=$build_dir/kernel/$2
   mkdir -p "${link%/*}"
   if [[ $(readlink "$link" 2>/dev/null) == "$1" ]]; then return; fi
-  # Renamed into place: a run that starts now sees the old kernel or the new one.
+  # The link is replaced atomically, so that a run that starts now sees either the old kernel or the new one.
   ln -s "$1" "$link.part.$$"
   mv -T "$link.part.$$" "$link"
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# From the records of the mails to about.json: the patches to apply, in their order, and what is left out or missing.
+# Turns the records of the mails into about.json: the patches to apply, in order, and those that are left out or missing.
 
 include "records";
 include "git_order";
@@ -7,7 +7,7 @@ include "threads";
 
 def left_out($reason): map({subject, title, target, version, message_id: .id, $reason});
 
-# On {kept, left_out}: leaves out each posting that shares one of its keys with a posting of higher rank.
+# Input and output: {kept, left_out}. Leaves out each posting that shares one of its keys with a posting of higher rank.
 def keep_best(keys; rank; $reason):
   (.kept | map({posting: ., rank: rank, keys: [keys]})) as $entries
   | ($entries | sort_by(.rank) | map({key: .keys[], rank}) | table(.key)) as $best
@@ -21,7 +21,7 @@ def work_keys: .patches[] | ["title", title_key], ["thread", .thread];
 def keep_newest_version:
   keep_best(work_keys, (.patches[] | select(.parts) | ["series", .input, .author]); .version; "older_version");
 
-# Mainline, or else the newest stable kernel.
+# Prefers the patches for mainline, or else those for the newest stable kernel.
 def keep_one_target: keep_best(work_keys; .target | if . == "" then [1] else [0, [scan("[0-9]+") | tonumber]] end; "backport");
 
 # Commits may share a title ("wip"), so outside a thread only the date of posting or RESEND shows that a patch was sent again.
@@ -36,8 +36,8 @@ def with_batches:
   group_by([.thread, .sender])
   | map(foreach sort_by(.date)[] as $posting (null; $posting + {batch: (if . and $posting.date - .date <= 60 then .batch else $posting.date end)}));
 
-# As in b4, a series comes before single patches, a single patch of another sender is a suggestion, and a later one of the same
-# sender is a new version. Mails that the user names one by one are all wanted.
+# As in b4, a series has priority over single patches. A single patch from another sender is a suggestion, and a later patch from
+# the same sender is a new version. Mails that the user passes as separate arguments are all kept.
 def keep_one_of_thread($starters):
   keep_best(.patches[0] | select(.sent) | [.thread, .argument];
             if .parts then [1, .has_cover, -.batch] else [0, .sender == (.thread | lookup($starters).sender), .batch] end; "other_patch");
@@ -56,7 +56,8 @@ def count_of($noun): "\(length) \($noun)\(if length == 1 then "" else "s" end)";
 
 def first_title: "\"\(.[0].title)\"" + if length > 1 then " and \(length - 1) more" else "" end;
 
-# What the keys older_versions, missing and replies_with_diff do not say. The most important comes first, as the answer of `try` has little room.
+# Returns remarks on decisions that the keys older_versions, missing and replies_with_diff do not cover. The most important remark
+# comes first, because the summary of `o2lab try` is short.
 def remarks($mails):
   def with_reason($reason): .left_out | map(select(.reason == $reason)) | select(length > 0);
   (.kept | map(.patches[])) as $patches | ($patches | map(.version) | max) as $version

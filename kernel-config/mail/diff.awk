@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# Copies the unified diff in a text, and nothing else, to the file $DIFF: patch(1) would also take a script for ed.
+# Copies only the unified diff of a text to the file $DIFF. The rest is dropped, because patch(1) would also run an ed script.
 # Prints fields of the mail's record: "has_diff", "damage" with the reason if the diff is damaged, and "blobs" with the
-# OLD..NEW ids of its first files. Three lines are in memory at a time; the sections are kept in the folder $SECTIONS.
+# OLD..NEW ids of its first files. Three lines are in memory at a time; the sections are kept in the directory $SECTIONS.
 
 function read_line(   text) {
   if ((getline text) <= 0) return ""
@@ -22,7 +22,7 @@ function refuse(reason) {
 
 function refuse_wrapped(text) {
   refuse("the mail program wrapped or changed a line of the diff for " file ", at \"" substr(text, 1, 40) \
-    "\": ask for it by git send-email, or take the mail from lore")
+    "\": ask the author to use git send-email, or download the mail from lore.kernel.org")
 }
 
 function section_file(section) { return ENVIRON["SECTIONS"] "/" section }
@@ -44,7 +44,7 @@ function take_hunk(   word, old, new, mark) {
   for (take_line(); old > 0 || new > 0 || line ~ /^\\ /; take_line()) {
     # Editors drop the empty lines at the end of a text.
     if (number > lines_read && (old != new || old > 3)) refuse("the diff for " file " ends in the middle of a hunk: the mail is cut off")
-    # No-break spaces of a mail that was HTML once.
+    # A mail that was converted from HTML may have no-break spaces.
     if (line ~ /^[-+ ]?\302\240/) gsub(/\302\240/, " ", line)
     if (line == "" || line ~ /^\t/) line = " " line
     mark = substr(line, 1, 1)
@@ -52,11 +52,11 @@ function take_hunk(   word, old, new, mark) {
     if (mark == " " || mark == "+") new--
     if (old < 0 || new < 0 || index(" -+\\", mark) == 0) refuse_wrapped(line)
   }
-  # patch(1) would drop such a line without a word.
+  # patch(1) would silently drop an added or removed line after the end of the hunk.
   if (line ~ /^[-+]/ && line !~ /^(-+ ?$|--- |--[^ \t])/) refuse_wrapped(line)
 }
 
-function files_equal(one, other,   a, b, equal) { # of one size
+function files_equal(one, other,   a, b, equal) { # the files must have the same size
   for (equal = 1; equal && (getline a <one) > 0 && (getline b <other) > 0;) equal = (a "" == b "")
   close(one); close(other)
   return equal
@@ -90,14 +90,14 @@ BEGIN {
       in_header = 1
       take_line()
     } else if (in_header && line ~ /^(GIT binary patch|Binary files |(new file |old |new )mode 1[26]0000|index .* 1[26]0000$)/) {
-      refuse(file " is a binary file or a link: only changes to text are taken")
+      refuse(file " is a binary file or a link: only changes to text files are supported")
     } else if (in_header && line ~ /^(index|(old|new|new file|deleted file) mode|(dis)?similarity index|(rename|copy) (from|to)) /) {
       if (line ~ /^(rename|copy) /) changes = 1
       if (sections < 20 && match(line, /^index [0-9a-f]+\.\.[0-9a-f]+/)) blobs = blobs substr(line, 6, RLENGTH - 5)
       take_line()
     } else if (line ~ /^--- / && second ~ /^\+\+\+ / && is_hunk_header(third)) {
       if (!in_header) end_section()
-      # As the mm tree names the old file.
+      # Patches from the -mm tree append ~PATCH-NAME to the name of the old file.
       sub(/~[^\/\t]*/, "", line)
       file = substr(second ~ /\/dev\/null/ ? line : second, 5); sub(/\t.*/, "", file); sub(/^[ab]\//, "", file)
       take_line(); take_line()
@@ -105,7 +105,7 @@ BEGIN {
       changes = 1
       end_section()
     } else if (file != "" && is_hunk_header(line)) {
-      # A hunk that belongs to no file: the lines before it were not what their header counted.
+      # This hunk belongs to no file, so the previous hunk had more lines than its header states.
       refuse_wrapped(previous)
     } else {
       advance()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# Splits the output of git log -p or git show into one mail per commit in the folder $SPLIT, and prints their number.
+# Splits the output of git log -p or git show into one mail per commit in the directory $SPLIT, and prints their number.
 # Prints nothing for any other text.
 
 function begin_commit() {

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # git log prints the newest commit first, unless it was given --reverse. Patches must be applied oldest first.
 
-# Whether a commit changes a blob that an earlier commit of the array has made.
+# True if a commit changes a blob that an earlier commit in the array has created.
 def builds_on_earlier:
   [range(length) as $at | .[$at].blobs[] | {$at, blob: .[0], made: false}, {$at, blob: .[1], made: true} | select(.blob | ltrimstr("0000000") == .)]
   | any(group_by(.blob)[]; (map(select(.made).at) | min) as $made | $made and any(.[]; (.made | not) and .at > $made));

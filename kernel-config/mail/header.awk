@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-only
-# Prints the header fields of a mail that git mailinfo does not report, as fields of the mail's record. Prints nothing if the text is no mail.
+# Prints the header fields of a mail that git mailinfo does not report, as fields of the mail's record. Prints nothing if the text is not a mail.
 
 # Sets id[1..N] to the message ids in the text, and returns N.
 function split_ids(text,   piece, pieces, i, count) {
@@ -21,7 +21,7 @@ END {
   if (written_by_git) print "written_by_git: true"
   if (field["content-type"] ~ /text\/html/) print "html: true"
   if (split_ids(field["message-id"])) print "id: " id[1]
-  # The root of the thread and the nearest ancestors: with --chain-reply-to, each mail names all the mails before it.
+  # Keep only the root of the thread and the nearest ancestors. With --chain-reply-to, each mail references all earlier mails.
   count = split_ids(field["references"])
   for (i = 1; i <= count; i++) if (i == 1 || i > count - 10) references = references " " id[i]
   if (split_ids(field["in-reply-to"])) references = references " " id[1]

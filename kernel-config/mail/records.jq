@@ -2,7 +2,7 @@
 # Parses the records of mail.sh: "key: value" lines, and an empty line after each mail. The fields of a mail:
 #
 #   number, input, argument   the position of the mail, of its file, and of the command line argument that names the file
-#   diff                      the name of its diff in the folder of mail.sh
+#   diff                      the name of its diff in the directory of mail.sh
 #   listed, from_log          a series file lists it; it is a commit of git log. Neither has tags in its subject.
 #   id, references            the Message-Id; the ids of its ancestors, from the root of the thread to the parent
 #   sent                      it went through a mail program, so that its date is the time of posting, not of the commit

@@ -2,10 +2,11 @@
 # Joins mails to threads, and the patches of a thread to postings. A posting is one version of a series, or one patch without a number.
 # Mails are matched through sorting and look-up tables, never pair by pair: there may be 1,000 of them.
 
-# Turns an array of links (indexes into the same array) into the ends of the chains. Ten doublings cover 1,024 links, and end in a cycle too.
+# Replaces each link (an index into the same array) by the end of its chain. Ten rounds of pointer doubling cover 1,024 links, and
+# terminate even if there is a cycle.
 def follow_links: reduce range(10) as $round (.; . as $links | map($links[.]));
 
-# A look-up table. Of several elements with one key, the last is kept.
+# Builds a lookup table. If several elements have the same key, the last one is kept.
 def table(key): map({(key | tojson): .}) | add // {};
 def lookup($table): $table[tojson];
 
@@ -13,7 +14,7 @@ def with_index: [range(length) as $index | .[$index] + {$index}];
 
 def is_posted: (.reply | not) and (.has_diff or .part == 0);
 
-# The greater, the newer.
+# A sort key: newer mails have greater values.
 def age_rank: [.version, .date, .resent, .number];
 
 # Adds `thread`, `has_parent` (the direct parent is in the input), and `above`: the index of the nearest patch or cover letter up the thread.
@@ -60,7 +61,7 @@ def join_pieces:
            | if ($all | (unique_by(.part) | length) == length and (map(select(.references != []).thread) | unique | length) <= 1)
              then $all else .[] end));
 
-# From patches to postings, each an array of mails. A second mail with the same part number begins another posting.
+# Groups patches into postings, each an array of mails. A second mail with the same part number starts another posting.
 def group_postings:
   map(select(.parts == null) | [.])
   + (map(select(.parts)) | group_by([series_key, .anchor, .part])

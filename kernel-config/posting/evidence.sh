@@ -1,21 +1,24 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# What the runs stored in $results say of a patch. A run counts only if its kernel had the patch as it is today.
+# Summarises the test results in $results for the cover letters. A run counts only if its kernel had the current version of the
+# patch.
 
-# sums_of: a JSON list of the checksums of these patches' texts, for all versions.
-sums_of() { # PATCH...
+# patch_checksums: prints a JSON list of the checksums of these patches, including their variants for older kernels.
+patch_checksums() { # PATCH...
   local patch
   for patch; do
     find "$here/fixes" "$here/patches" -name "${patch##*/}" -exec sha256sum {} +
   done | cut -c1-64 | jq -R . | jq -s .
 }
 
-# stored: this file of each run. Links such as latest would count a run twice; a run that was killed may have left half a file.
-stored() { # NAME
+# read_run_files: prints the JSON file NAME of each run. Links such as latest are skipped, because they would count a run twice. A
+# truncated file from a killed run is ignored.
+read_run_files() { # NAME
   if [[ -d $results ]]; then find "$results/" -mindepth 2 -maxdepth 2 -name "$1" -exec jq -c objects {} \; 2>/dev/null; fi
 }
 
-# plain_runs: each case of each stored run whose kernel is still in the cache, which says what it was made of.
+# plain_runs: prints one JSON object for each case of each stored `o2lab run`. The run's kernel must still be in the cache,
+# because its build.json lists the patches.
 plain_runs() {
   local run build
   for run in "$results"/*/results.json; do
@@ -28,7 +31,7 @@ plain_runs() {
   done
 }
 
-# fix_evidence: the runs of the bug by `o2lab repro`, or else those of its case by `o2lab run`.
+# fix_evidence: prints the results of `o2lab repro` for the bug, or else the results of `o2lab run` for its case.
 fix_evidence() { # PATCH BUG|(REASON)
   local text
   if [[ -z $2 || $2 == \(* ]]; then
@@ -40,11 +43,12 @@ fix_evidence() { # PATCH BUG|(REASON)
   printf '%s\n' "${text:-"\$ o2lab repro $2 --both"$'\n'No stored run with this version of the patch.}"
 }
 
-# run_evidence: Linux as it is, where the run has recognised the bug, against kernels that have the patch among others.
+# run_evidence: compares how often the bug was recognised on unpatched kernels with the failures on kernels that include the
+# patch.
 run_evidence() { # PATCH BUG
   local name
   name=$(sed -n 's/^case *= *"\(.*\)".*/\1/p' "${here%/*}/cases/bugs/$2/bug.toml" 2>/dev/null) || return 0
-  jq -rs --arg bug "$2" --arg name "$name" --argjson sums "$(sums_of "$1")" '
+  jq -rs --arg bug "$2" --arg name "$name" --argjson sums "$(patch_checksums "$1")" '
     map(select(.case == $name)) | group_by(.release)[]
     | map(select(.sums == [])) as $before
     | ($before | map(select(.known | contains("cases/bugs/\($bug)/"))) | length) as $shown
@@ -58,9 +62,9 @@ run_evidence() { # PATCH BUG
     ' "$work/plain-runs"
 }
 
-# repro_evidence: added up for each pair of kernels.
+# repro_evidence: prints the results of `o2lab repro`, summed for each pair of kernels.
 repro_evidence() { # PATCH BUG
-  stored reproduction.json | jq -rs --arg bug "$2" --argjson sums "$(sums_of "$1")" '
+  read_run_files reproduction.json | jq -rs --arg bug "$2" --argjson sums "$(patch_checksums "$1")" '
     def rate: "\(map(.shown) | add) of \(map(.shown + .clean + .other_failures) | add) runs show it"
       + (map(.other_failures) | add | if . > 0 then ", \(.) failed otherwise" else "" end) + " (\(.[0].kernel))";
     map(select(.bug == $bug and any(.good.patches[]?.sha256; IN($sums[]))))
@@ -70,10 +74,11 @@ repro_evidence() { # PATCH BUG
       (.[] | "Linux \(.[0].good.release), flavour \(.[0].good.flavour):", "  before: \(map(.bad) | rate)", "  after:  \(map(.good) | rate)")'
 }
 
-# series_evidence: the matrices of `o2lab series` whose last kernel is still in the cache, which says what it was made of.
+# series_evidence: summarises the runs of `o2lab series`. The last kernel of a run must still be in the cache, because its
+# build.json lists the patches.
 series_evidence() {
   local matrix build sums found=no
-  sums=$(sums_of "${patches[@]:fixes_end}")
+  sums=$(patch_checksums "${patches[@]:fixes_end}")
   echo '$ o2lab series'
   while IFS= read -r matrix; do
     for build in "$cache"/*-"$(jq -r '.parts[-1].hash' <<<"$matrix")"/build.json; do
@@ -83,6 +88,6 @@ series_evidence() {
       jq -r --arg release "$(jq -r .release "$build")" '"Linux \($release): \(.cases | length) cases, "
         + "\([.cases[][] | select(. != "skip")] | length) runs at points of the series,\n  \(.problems | length) unexpected results"' <<<"$matrix"
     done
-  done < <(stored matrix.json)
+  done < <(read_run_files matrix.json)
   if [[ $found == no ]]; then echo 'No stored run with this version of the series.'; fi
 }

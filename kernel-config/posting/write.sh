@@ -1,23 +1,23 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-only
-# Writes the mails that would post the fixes and the series, a folder for each file of groups/. Sends nothing.
+# Writes the mails for posting the fixes and the series, one directory for each file in groups/. Sends nothing.
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 unset CDPATH SERIES FIXES
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-for part in lib/common lib/debian lib/source lib/series lib/fixes posting/evidence; do
+for library in lib/common lib/debian lib/source lib/series lib/fixes posting/evidence; do
   # shellcheck source=/dev/null
-  . "$here/$part.sh"
+  . "$here/$library.sh"
 done
 
 if (($#)); then
   cat >&2 <<'TEXT'
 usage: [VARIABLE=VALUE...] write.sh
 
-  FROM        who sends and signs off, 'Name <address>'; asked for on a terminal
+  FROM        the sender, who also signs off: 'Name <address>'; prompted for on a terminal
   KERNEL_SRC  the source that the patches are made for, as for build.sh; default: Debian's newest
-  RESULTS     where the runs of `o2lab repro`, `run` and `series` are; default: results
+  RESULTS     the directory with the runs of `o2lab repro`, `run` and `series`; default: results
 
 The result is build/posting, which is replaced.
 TEXT
@@ -37,14 +37,14 @@ ask_sender() {
   sender_name=${BASH_REMATCH[1]} sender_address=${BASH_REMATCH[2]}
 }
 
-# Without the user's settings and hooks, which would change the mails.
+# Runs git without the user's settings and hooks, which would change the mails.
 tree_git() {
   env -i PATH="$PATH" GIT_CONFIG_NOSYSTEM=1 git -C "$work/tree" -c user.name="$sender_name" -c user.email="$sender_address" "$@"
 }
 
-field() { sed -n "/^\$/q; s/^$1: //p" "$group"; } # NAME: of the group's header
+group_field() { sed -n "/^\$/q; s/^$1: //p" "$group"; } # NAME: prints this header field of the group file
 
-# patches_named: paths, a line each. A fix that this source does not get has none.
+# patches_named: prints the paths of these patches, one per line. A fix that is not applied to this source is skipped.
 patches_named() { # NUMBER|fixes|series...
   local word i
   for word; do
@@ -56,12 +56,12 @@ patches_named() { # NUMBER|fixes|series...
 
 subject_of() { git mailinfo /dev/null /dev/null <"$1" | sed -n 's/^Subject: //p'; } # PATCH
 
-# commit_patches: as the sender's commits, with the sender's sign-off in place of ours.
+# commit_patches: commits the patches as the sender, and replaces the project's sign-off by the sender's.
 commit_patches() { # PATCH...
   local patch
   for patch; do
     tree_git apply --index --whitespace=nowarn "$patch" 2>"$work/log" ||
-      die 3 "$group: ${patch##*/} does not apply to Linux $source_version ($(head -n1 "$work/log")): name what it builds on in After:"
+      die 3 "$group: ${patch##*/} does not apply to Linux $source_version ($(head -n1 "$work/log")): list its prerequisites in the field After:"
     { subject_of "$patch"; sed -n '/^---$/q; /^Signed-off-by: /d; /^$/,$p' "$patch"; } | tree_git commit -q -s --cleanup=whitespace -F -
   done
 }
@@ -70,7 +70,7 @@ cover_text() {
   local patch
   sed '1,/^$/d' "$group"
   printf '\nBased on Linux %s' "${source_version%%-[0-9]*}"
-  if [[ $(field After) == fixes ]]; then
+  if [[ $(group_field After) == fixes ]]; then
     printf ' and %d fixes that are not part of this posting.\n' "${#after[@]}"
   elif ((${#after[@]})); then
     printf ' and:\n\n'
@@ -82,10 +82,10 @@ cover_text() {
   cat "$dir/evidence.txt"
 }
 
-# A single patch goes without a cover letter, as the list expects: the text stands below its "---".
+# A single patch has no cover letter, as is usual on the list. The cover text goes below its "---" line.
 write_mails() {
   local prefix letter=$dir/0000-cover-letter.patch text
-  prefix=$(field Prefix)
+  prefix=$(group_field Prefix)
   local format=(format-patch -q -o "$dir" --patience --no-signature --subject-prefix="${prefix:-PATCH}" "-${#own[@]}")
   if ((${#own[@]} == 1)); then
     cover_text | tree_git notes add -F -
@@ -94,19 +94,19 @@ write_mails() {
   fi
   tree_git "${format[@]}" --cover-letter
   text=$(<"$letter")
-  text=${text/'*** SUBJECT HERE ***'/"$(field Subject)"}
+  text=${text/'*** SUBJECT HERE ***'/"$(group_field Subject)"}
   printf '%s\n' "${text/'*** BLURB HERE ***'/"$(cover_text)"}" >"$letter"
 }
 
 write_checks() {
   local mail mails=() ignore=()
-  # Without history it knows no commit.
+  # Without git history, checkpatch cannot look up commit IDs.
   if [[ ! -e $pristine/.git ]]; then ignore=(--ignore UNKNOWN_COMMIT_ID); fi
   for mail in "$dir"/*.patch; do
     if [[ $mail == */0000-cover-letter.patch ]]; then continue; fi
     mails+=("$mail")
     printf '== %s\n' "${mail##*/}"
-    # It exits with 1 for any remark.
+    # checkpatch exits with 1 if it has any complaint.
     (cd "$pristine" && perl scripts/checkpatch.pl --no-tree --strict --terse --show-types --summary "${ignore[@]}" - <"$mail" 2>&1) || (($? == 1)) ||
       die 3 "checkpatch.pl of $pristine fails on ${mail##*/}"
   done >"$dir/checkpatch.txt"
@@ -114,7 +114,7 @@ write_checks() {
     die 3 "get_maintainer.pl of $pristine fails"
 }
 
-# index_entries: a paragraph of index.txt for each fix of the group.
+# index_entries: prints a paragraph of index.txt for each fix of the group.
 index_entries() {
   local number bug patch
   while read -r number bug; do
@@ -126,7 +126,7 @@ index_entries() {
     fi
     printf '  %s %s%s\n' "$number" "$(subject_of "$patch")" "$(grep -q '^Fixes: ' "$patch" || echo ' (no Fixes: tag)')"
     fix_evidence "$patch" "$bug" | sed 's/^/       /'
-  done < <(field Patch)
+  done < <(group_field Patch)
 }
 
 group_evidence() {
@@ -140,7 +140,7 @@ group_evidence() {
       fix_evidence "$patch" "$bug" | sed 's/^/    /'
       grep -q '^Fixes: \|^Cc: <stable+noautosel@' "$patch" || echo '    No Fixes: tag, as no commit was found that introduced it.'
     fi
-  done < <(field Patch)
+  done < <(group_field Patch)
 }
 
 # shellcheck disable=SC2046  # lists of numbers
@@ -148,23 +148,23 @@ write_group() {
   local name dir own after last
   name=$(basename "$group" .txt)
   dir=$work/posting/$name
-  { printf '\n%s: %s\n' "$name" "$(field State)"; index_entries; } >>"$work/posting/index.txt"
-  mapfile -t own < <(patches_named $(field Patch | cut -d' ' -f1))
-  if [[ -z $(field Subject) ]] || ((${#own[@]} == 0)); then return; fi
-  last=$(patches_named $(field Last))
+  { printf '\n%s: %s\n' "$name" "$(group_field State)"; index_entries; } >>"$work/posting/index.txt"
+  mapfile -t own < <(patches_named $(group_field Patch | cut -d' ' -f1))
+  if [[ -z $(group_field Subject) ]] || ((${#own[@]} == 0)); then return; fi
+  last=$(patches_named $(group_field Last))
   if [[ -n $last ]]; then mapfile -t own < <(printf '%s\n' "${own[@]}" | grep -vxF "$last"; printf '%s\n' "$last"); fi
-  mapfile -t after < <(patches_named $(field After))
+  mapfile -t after < <(patches_named $(group_field After))
   tree_git checkout -q --detach source
   commit_patches "${after[@]}" "${own[@]}"
   mkdir "$dir"
   group_evidence >"$dir/evidence.txt"
   write_mails
   write_checks
-  printf '%-22s %2d  %s\n' "$name" "${#own[@]}" "$(field Subject)"
+  printf '%-22s %2d  %s\n' "$name" "${#own[@]}" "$(group_field Subject)"
 }
 
 ask_sender
-[[ -z ${RESULTS:-} || -d $RESULTS ]] || die 2 "RESULTS=$RESULTS: no such folder"
+[[ -z ${RESULTS:-} || -d $RESULTS ]] || die 2 "RESULTS=$RESULTS: no such directory"
 for tool in git perl jq patch; do need_tool "$tool" "$tool"; done
 need_cache
 KERNEL_SRC=${KERNEL_SRC:-$(debian_versions | sed -n 1p)}
@@ -172,7 +172,7 @@ source_identify
 series_load
 source_choose_version
 fixes_put_first
-source_for_trial
+source_for_patch_check
 
 mkdir -p "${out%/*}"
 work=$(mktemp -d "$out.XXXXXX")

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* A backend that makes no regions: enough to be chosen, and to be in use by a cluster directory. */
+/* A dummy heartbeat backend. It can be selected and used by a cluster, but cannot create regions. */
 #include <linux/configfs.h>
 #include <linux/debugfs.h>
 #include <linux/err.h>
@@ -30,24 +30,24 @@ static struct o2hb_backend o2probe_backend = {
 };
 
 static DEFINE_MUTEX(o2probe_backend_mutex);
-static bool o2probe_backend_there;
+static bool o2probe_backend_registered;
 
-static int o2probe_backend_do(const char *line)
+static int o2probe_backend_command(const char *line)
 {
 	int ret;
 
 	if (!strcmp(line, "register")) {
 		ret = o2hb_register_backend(&o2probe_backend);
 		if (!ret)
-			o2probe_backend_there = true;
+			o2probe_backend_registered = true;
 		return ret;
 	}
 	if (!strcmp(line, "unregister")) {
-		if (!o2probe_backend_there)
+		if (!o2probe_backend_registered)
 			return -ENOENT;
 		ret = o2hb_unregister_backend(&o2probe_backend);
 		if (!ret)
-			o2probe_backend_there = false;
+			o2probe_backend_registered = false;
 		return ret;
 	}
 	return -EINVAL;
@@ -62,15 +62,15 @@ static ssize_t o2probe_backend_write(struct file *file, const char __user *from,
 	if (ret)
 		return ret;
 	mutex_lock(&o2probe_backend_mutex);
-	ret = o2probe_backend_do(line);
+	ret = o2probe_backend_command(line);
 	mutex_unlock(&o2probe_backend_mutex);
 	return ret ? ret : count;
 }
 
-/* whether the dummy is registered */
+/* Shows whether the dummy backend is registered. */
 static int o2probe_backend_show(struct seq_file *seq, void *unused)
 {
-	seq_printf(seq, "%s\n", o2probe_backend_there ? "registered" : "-");
+	seq_printf(seq, "%s\n", o2probe_backend_registered ? "registered" : "-");
 	return 0;
 }
 
@@ -96,8 +96,8 @@ int o2probe_backend_init(struct dentry *dir)
 
 void o2probe_backend_exit(void)
 {
-	/* an active backend holds this module, so that we do not get here */
-	if (o2probe_backend_there)
+	/* An active backend pins this module, so unregistering cannot fail. */
+	if (o2probe_backend_registered)
 		WARN_ON(o2hb_unregister_backend(&o2probe_backend));
 }
 #else

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Registered callbacks, and what they were called with. */
+/* Registers o2hb callbacks on request, and records each call to them. */
 #include <linux/atomic.h>
 #include <linux/debugfs.h>
 #include <linux/delay.h>
@@ -36,7 +36,7 @@ struct o2probe_event {
 	pid_t			ev_pid;
 };
 
-/* serialises register and unregister; o2hb pins configfs items in there */
+/* Serialises registration, which may sleep: o2hb pins configfs items. */
 static DEFINE_MUTEX(o2probe_callbacks_mutex);
 static LIST_HEAD(o2probe_callbacks);
 
@@ -46,7 +46,7 @@ static u64 o2probe_seq;
 static unsigned int o2probe_kept;
 static u64 o2probe_lost;
 
-/* how many deliveries are going on: o2hb promises one at a time */
+/* The number of running callbacks. o2hb guarantees at most one at a time. */
 static atomic_t o2probe_depth = ATOMIC_INIT(0);
 static u32 o2probe_delay_ms;
 
@@ -91,7 +91,7 @@ static void o2probe_down(struct o2nm_node *node, int num, void *data)
 	o2probe_record(data, num, false);
 }
 
-/* "UUID|- PRIORITY [hold]" */
+/* Parses "UUID|- PRIORITY [hold]". */
 static int o2probe_get_callback(const char __user *from, size_t count,
 				char *uuid, int *priority, bool *hold)
 {
@@ -155,7 +155,7 @@ free:
 	return ret;
 }
 
-static void o2probe_forget(struct o2probe_callback *cb)
+static void o2probe_unregister(struct o2probe_callback *cb)
 {
 	list_del(&cb->cb_item);
 	o2hb_unregister_callback(o2probe_uuid(cb->cb_uuid), &cb->cb_up);
@@ -193,7 +193,7 @@ static ssize_t o2probe_unregister_write(struct file *file, const char __user *fr
 	mutex_lock(&o2probe_callbacks_mutex);
 	cb = o2probe_find(uuid, priority);
 	if (cb)
-		o2probe_forget(cb);
+		o2probe_unregister(cb);
 	mutex_unlock(&o2probe_callbacks_mutex);
 	return cb ? count : -ENOENT;
 }
@@ -223,7 +223,7 @@ static int o2probe_events_show(struct seq_file *seq, void *unused)
 		for (at = event->ev_comm; *at; at++)
 			if (*at == ' ')
 				*at = '_';
-		/* an unbound callback hears first-up and last-down alone */
+		/* A callback without a region gets only a node's first up and last down. */
 		seq_printf(seq, "%llu %llu %s %d %s %d %d %s:%d %d\n",
 			   event->ev_seq, event->ev_time_ns,
 			   event->ev_up ? "up" : "down", event->ev_node,
@@ -288,6 +288,6 @@ void o2probe_events_exit(void)
 	struct o2probe_callback *cb, *next;
 
 	list_for_each_entry_safe(cb, next, &o2probe_callbacks, cb_item)
-		o2probe_forget(cb);
+		o2probe_unregister(cb);
 	o2probe_events_clear();
 }

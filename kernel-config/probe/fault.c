@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * What a kernel reports of itself, made to happen: for whoever reads the
- * reports. Each in a thread of its own, so that who asks for it goes on.
+ * Triggers kernel bug reports on request, to test the lab's console parser.
+ * Each fault runs in its own thread, so that the requesting process survives.
  */
 #include <linux/completion.h>
 #include <linux/debugfs.h>
@@ -21,7 +21,7 @@
 
 #include "o2probe.h"
 
-/* longest that a thread keeps a CPU, or waits */
+/* The maximum time for which a fault thread spins or waits. */
 #define O2PROBE_FAULT_SECS	30
 
 struct o2probe_fault {
@@ -55,7 +55,7 @@ static void o2probe_null(void)
 	WRITE_ONCE(none->done, 1);
 }
 
-/* The page behind each vmalloc() is never mapped. */
+/* The guard page after each vmalloc() area is never mapped. */
 static void o2probe_page(void)
 {
 	char *page = vmalloc(PAGE_SIZE);
@@ -67,7 +67,7 @@ static void o2probe_page(void)
 	vfree(page);
 }
 
-/* An address out of memory that was freed and poisoned. */
+/* Dereferences a pointer that has the slab poison value of freed memory. */
 static void o2probe_poison(void)
 {
 	unsigned long value = 0x6b6b6b6b6b6b6b6bUL;
@@ -128,7 +128,7 @@ static void o2probe_shift(void)
 	OPTIMIZER_HIDE_VAR(one);
 }
 
-/* KASAN looks at every object, KFENCE at one now and then. */
+/* KASAN checks every object, but KFENCE only samples, so retry. */
 static void o2probe_use_after_free(void)
 {
 	unsigned long end = jiffies + O2PROBE_FAULT_SECS * HZ;
@@ -148,12 +148,12 @@ static void o2probe_use_after_free(void)
 	}
 }
 
-/* The scheduler complains and puts the count right: there is nothing left to enable. */
+/* The scheduler reports the bug and resets the preempt count, so no preempt_enable() follows. */
 static void o2probe_atomic(void)
 {
 	preempt_disable();
 	msleep(20);
-	/* no tail call, which a trace would not show */
+	/* Prevents a tail call, which would hide this function in the trace. */
 	barrier();
 }
 
@@ -165,8 +165,8 @@ static void o2probe_might_sleep(void)
 }
 
 /*
- * The CPU runs nothing else, so that the grace period for which RCU waits
- * must have begun before.
+ * Causes an RCU stall. The CPU runs nothing else while it spins, so a grace
+ * period must already be in progress.
  */
 static void o2probe_spin(void)
 {
@@ -197,7 +197,7 @@ static void o2probe_hang_io(void)
 	wait_for_completion_io_timeout(&never, O2PROBE_FAULT_SECS * HZ);
 }
 
-/* Twice: the second one waits for the first. */
+/* Trigger this fault twice: the second thread waits for the first. */
 static void o2probe_hang_mutex(void)
 {
 	mutex_lock(&o2probe_mutex);
@@ -218,7 +218,7 @@ static void o2probe_lock_cycle(void)
 	mutex_unlock(&o2probe_other_mutex);
 }
 
-/* Two locks of one class, as of two inodes. */
+/* Takes two locks of the same lockdep class, like the locks of two inodes. */
 static void o2probe_lock_twice(void)
 {
 	struct mutex mutexes[2]; /* of one class */
@@ -274,7 +274,7 @@ static int o2probe_fault_thread(void *data)
 	const struct o2probe_fault *fault = data;
 
 	fault->fa_cause();
-	/* whom the fault has killed keeps the module, whose code it was in */
+	/* A thread that the fault kills never drops its module reference. */
 	module_put_and_kthread_exit(0);
 }
 
@@ -291,7 +291,7 @@ static ssize_t o2probe_fault_write(struct file *file, const char __user *from,
 	while (strcmp(line, fault->fa_name))
 		if (++fault == o2probe_faults + ARRAY_SIZE(o2probe_faults))
 			return -EINVAL;
-	/* marks where its report begins */
+	/* This line marks the start of the report in the kernel log. */
 	pr_notice("o2probe: fault %s\n", line);
 	__module_get(THIS_MODULE);
 	task = kthread_run(o2probe_fault_thread, (void *)fault, "o2probe");

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * o2probe: o2hb as its in-kernel users see it, through debugfs.
+ * o2probe: a test module that exposes the in-kernel API of o2hb in debugfs.
  *
  * /sys/kernel/debug/o2probe/
- *	register	w: "UUID|- PRIORITY [hold]": an up and a down callback;
- *			with hold, or before o2hb knew listeners, the region
- *			is in use as by a domain: busy, and own link fences
+ *	register	w: "UUID|- PRIORITY [hold]" registers an up and a down
+ *			callback. With hold, or on a kernel without listeners,
+ *			they pin the region as a DLM domain does: it cannot be
+ *			removed, and removing the node's own link fences it.
  *	unregister	w: "UUID|- PRIORITY"
- *	events		r: one line a delivery; w: anything, forgets them
+ *	events		r: one line per callback call; w: clears the list
  *	delay_ms	rw: how long each callback sleeps, to widen a race
- *	map		rw on one open file: "UUID|-", then the live nodes
- *	status		rw on one open file: "UUID|- NODE", then 0 or 1; ENOENT is a failed write
- *	backend		rw: "register" or "unregister" a dummy backend, o2probe
- *	fault		w: has the kernel report a fault of itself (fault.c names them)
+ *	map		write "UUID|-", then read the live nodes from the same fd
+ *	status		write "UUID|- NODE", then read 0 or 1 from the same fd;
+ *			the write fails with ENOENT for an unknown region
+ *	backend		rw: "register" or "unregister" the dummy backend o2probe
+ *	fault		w: triggers a kernel bug report (fault.c has the names)
  *
- * A failed request is a failed write, with o2hb's own errno.
+ * If a request fails, the write fails with the errno of o2hb.
  */
 #include <linux/debugfs.h>
 #include <linux/module.h>
@@ -64,15 +66,15 @@ static int __init o2probe_init(void)
 
 static void __exit o2probe_exit(void)
 {
-	/* waits for whoever is in one of the files */
+	/* This waits until all running file operations have returned. */
 	debugfs_remove(o2probe_dir);
 	o2probe_backend_exit();
 	o2probe_events_exit();
 }
 
 MODULE_LICENSE("GPL");
-MODULE_DESCRIPTION("o2hb as its in-kernel users see it");
-/* built by the build of the kernel: a taint would have the lab throw away the nodes that ran it */
+MODULE_DESCRIPTION("Test access to the in-kernel API of o2hb");
+/* Avoids the out-of-tree taint, because the lab does not reuse tainted nodes. */
 MODULE_INFO(intree, "Y");
 
 module_init(o2probe_init)

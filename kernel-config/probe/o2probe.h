@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-only */
+/* Declarations that the source files of the test module o2probe share. */
 #ifndef O2PROBE_H
 #define O2PROBE_H
 
@@ -10,17 +11,17 @@
 
 struct dentry;
 
-/* a resource's name, or O2PROBE_UNBOUND for none */
+/* The size of a resource name. O2PROBE_UNBOUND stands for no resource. */
 #define O2PROBE_UUID_LEN	(O2HB_MAX_REGION_NAME_LEN + 1)
 #define O2PROBE_UNBOUND		"-"
 
-/* longest line that any file takes, its NUL included */
+/* The maximum length of a line written to any file, including the NUL. */
 #define O2PROBE_LINE_LEN	96
 
-/* NULL for O2PROBE_UNBOUND: that is how o2hb spells it */
+/* Returns the word, or NULL for O2PROBE_UNBOUND, as o2hb expects. */
 const char *o2probe_uuid(const char *word);
 
-/* One line from user space, without its newline. -EINVAL on an empty or long one. */
+/* Copies a line from user space, without the newline. -EINVAL if it is empty or too long. */
 int o2probe_get_line(char *line, const char __user *from, size_t count);
 
 int o2probe_events_init(struct dentry *dir);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Maps and single nodes, for one resource or the union of all. Ask and be answered on one open file:
+ * Queries the node map, or the status of one node, for one resource or for all.
+ * Write the request and read the reply on the same open file:
  *	exec 3<>map; echo UUID >&3; cat <&3
  */
 #include <linux/bitmap.h>
@@ -12,7 +13,7 @@
 
 #include "o2probe.h"
 
-/* 255 numbers of three digits, a blank after each, and a newline */
+/* Room for 255 three-digit numbers, a space after each, and a newline. */
 #define O2PROBE_ANSWER_LEN	1032
 
 struct o2probe_query {
@@ -45,7 +46,7 @@ static ssize_t o2probe_query_read(struct file *file, char __user *to,
 	struct o2probe_query *query = file->private_data;
 	ssize_t ret;
 
-	/* the answer has a position of its own: that of the file moves with what is asked */
+	/* The reply has its own read position, independent of the file position. */
 	mutex_lock(&query->qu_mutex);
 	ret = simple_read_from_buffer(to, count, &query->qu_read,
 				      query->qu_answer, query->qu_len);

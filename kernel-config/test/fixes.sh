@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Which fixes a kernel gets before the series. Sourced by test.sh.
+# Tests of the selection of fixes that are applied before the series. Sourced by test.sh.
 
-add_fix() { # NAME LINE [WORDS]
+add_fix() { # NAME LINE [ATTRIBUTES]
   edited_copy
-  sed -i "s/line $2\$/line $2 mended/" "$(super)"
+  sed -i "s/line $2\$/line $2 fixed/" "$(edited_super_c)"
   add_patch "$1"
   sed -i '$d' "$repo/kernel-config/patches/series"
   mkdir -p "$repo/kernel-config/fixes"
@@ -12,7 +12,7 @@ add_fix() { # NAME LINE [WORDS]
   printf '%s %s\n' "$1" "${3:-}" >>"$repo/kernel-config/fixes/series"
 }
 
-two_fixes() { # [WORDS of the second]
+two_fixes() { # [ATTRIBUTES of the second fix]
   patch_line_twenty
   add_fix 01-a.patch 5
   add_fix 02-b.patch 12 "${1:-}"
@@ -24,7 +24,7 @@ expect_patches() { # LINK NAMES
 }
 
 test_fixes_come_first() {
-  fresh fixes_come_first
+  new_repo fixes_come_first
   two_fixes
   add_fix 03-c.patch 30 since=6.12
   run KERNEL_SRC="$tree"
@@ -41,7 +41,7 @@ test_fixes_come_first() {
   expect_patches x '02-b 0001-twenty'
   run_mode --modules KERNEL_SRC="$tree" KERNEL_LINK=x WITHOUT=0001
   expect_code 2
-  expect_says 'WITHOUT=0001: this kernel of Linux 6.1.9 gets no such fix'
+  expect_output 'WITHOUT=0001: no such fix is applied to Linux 6.1.9'
   run_mode --patches KERNEL_SRC="$tree"
   expect_same 'parts' "$(cut -f1 <<<"$out" | paste -sd' ')" 'fixes fixes 0001'
   run KERNEL_SRC="$tree" FIXES=some
@@ -49,7 +49,7 @@ test_fixes_come_first() {
 }
 
 test_fixes_in_prefixes() {
-  fresh fixes_in_prefixes
+  new_repo fixes_in_prefixes
   two_fixes
   local json=$repo/build/kernel/lab-prefixes/prefixes.json
   run_mode --prefixes KERNEL_SRC="$tree"
@@ -59,46 +59,46 @@ test_fixes_in_prefixes() {
   expect_same 'patches of each prefix' "$(jq -c '[.prefixes[].patches | length]' "$json")" '[2,1]'
 }
 
-test_fixes_and_an_own_tree() {
-  fresh fixes_and_an_own_tree
+test_unusable_fixes_are_left_out_for_a_user_tree() {
+  new_repo fixes_and_an_own_tree
   two_fixes needs=01
-  add_fix 03-c.patch 30 uses=mended
-  sed -i 's/line 5$/line 5 mended/' "$tree/fs/ocfs2/super.c"
+  add_fix 03-c.patch 30 uses=fixed
+  sed -i 's/line 5$/line 5 fixed/' "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree"
   expect_patches lab '02-b 03-c 0001-twenty'
-  expect_says 'left out: fixes 01: in this source already'
-  sed -i 's/line 5 mended$/line five/' "$tree/fs/ocfs2/super.c"
+  expect_output 'left out: fixes 01: already in this source'
+  sed -i 's/line 5 fixed$/line five/' "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree"
   expect_patches lab 0001-twenty
-  expect_says 'fixes 01: no fit with this source'
-  expect_says 'fixes 02: wrong without another that is left out'
-  expect_says 'fixes 03: this source has no mended'
+  expect_output 'fixes 01: does not apply to this source'
+  expect_output 'fixes 02: depends on another fix that is left out'
+  expect_output 'fixes 03: this source has no fixed'
 }
 
-test_fixes_give_way_to_an_own_series() {
-  fresh fixes_give_way
+test_user_series_has_priority_over_conflicting_fixes() {
+  new_repo fixes_give_way
   two_fixes
   cp "$repo/kernel-config/fixes/02-b.patch" "$repo/mine.patch"
   echo mine.patch >"$repo/series"
   run KERNEL_SRC="$tree" SERIES="$repo/series"
   expect_patches lab mine
-  expect_says 'left out: fixes 01 02: the series does not apply on top'
+  expect_output 'left out: fixes 01 02: the series does not apply on top'
   echo kernel-config/fixes/01-a.patch >"$repo/series"
   run KERNEL_SRC="$tree" SERIES="$repo/series"
   expect_patches lab 01-a
 }
 
 test_a_newer_package_has_a_fix() {
-  fresh newer_package_has_a_fix
+  new_repo newer_package_has_a_fix
   two_fixes
-  sed -i 's/line 5$/line 5 mended/' "$tree/fs/ocfs2/super.c"
-  debian 6.1.2-1
+  sed -i 's/line 5$/line 5 fixed/' "$tree/fs/ocfs2/super.c"
+  run_with_debian_version 6.1.2-1
   expect_patches lab '02-b 0001-twenty'
-  expect_says 'it applies, taking it'
+  expect_output 'using the new version, because the series applies to it'
 }
 
 test_unpatched_build_records_the_fixes_that_its_source_lacks() {
-  fresh missing_fixes
+  new_repo missing_fixes
   two_fixes
   add_fix 03-c.patch 30 since=6.12
   missing() { jq -c .missing_fixes "$repo/build/kernel/lab/build.json"; }
@@ -116,7 +116,7 @@ test_unpatched_build_records_the_fixes_that_its_source_lacks() {
 }
 
 test_build_records_the_origin_of_each_patch() {
-  fresh origin_of_each_patch
+  new_repo origin_of_each_patch
   two_fixes
   mkdir "$repo/kernel-config/planted"
   diff_of 28 >"$repo/kernel-config/planted/late.patch"

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# A repository of its own for each test, calls of build.sh in it, and what is held against the answer. Sourced by test.sh.
+# Test helpers: a scratch repository for each test, calls of build.sh, and assertions. Sourced by test.sh.
 
-# A repository of its own for each test: the scripts as they are, small fragments, an empty series.
-fresh() {
+# Creates a scratch repository for one test, with the real scripts, small fragments and an empty series.
+new_repo() {
   name=$1
   repo=$scratch/$name
   mkdir -p "$repo/kernel-config/fragments" "$repo/kernel-config/patches" "$repo/home"
@@ -16,14 +16,14 @@ fresh() {
   fake_tree "$tree"
 }
 
-# run [VAR=VALUE...]: build.sh with those variables; output in $out, exit code in $code.
+# run [VAR=VALUE...]: runs build.sh with these variables. Sets out to its output and code to its exit code.
 run() {
   code=0
   out=$(env -u SERIES -u KERNEL -u KERNEL_SRC HOME="$repo/home" XDG_CACHE_HOME="$repo/cache" "$@" \
     "$repo/kernel-config/build.sh" 2>&1) || code=$?
 }
 
-run_mode() { # MODE [VAR=VALUE...]: as run, with an argument for build.sh
+run_mode() { # MODE [VAR=VALUE...]: like run, with an option for build.sh
   local mode=$1
   shift
   code=0
@@ -32,31 +32,31 @@ run_mode() { # MODE [VAR=VALUE...]: as run, with an argument for build.sh
 }
 
 expect_code() {
-  if [[ $code == "$1" ]]; then ok; else wrong "exit code $code, expected $1"; fi
+  if [[ $code == "$1" ]]; then pass_check; else fail_check "exit code $code, expected $1"; fi
 }
 
-expect_says() {
-  if [[ $out == *"$1"* ]]; then ok; else wrong "does not say: $1"; fi
+expect_output() {
+  if [[ $out == *"$1"* ]]; then pass_check; else fail_check "the output lacks: $1"; fi
 }
 
 expect_same() { # WHAT GOT EXPECTED
-  if [[ $2 == "$3" ]]; then ok; else wrong "$1 is '$2', expected '$3'"; fi
+  if [[ $2 == "$3" ]]; then pass_check; else fail_check "$1 is '$2', expected '$3'"; fi
 }
 
-ok() { checks_passed=$((checks_passed + 1)); }
+pass_check() { checks_passed=$((checks_passed + 1)); }
 
-wrong() {
+fail_check() {
   checks_failed=$((checks_failed + 1))
   printf 'FAILED %s: %s\n    %s\n' "$name" "$1" "${out//$'\n'/$'\n    '}"
 }
 
-# A new copy of the tree to edit, and the difference as a patch at the end of the series.
+# Makes a copy of the tree for the test to edit. add_patch then appends the difference to the series.
 edited_copy() {
   rm -rf "$repo/new"
   cp -r "$tree" "$repo/new"
 }
 
-super() { printf '%s' "$repo/new/fs/ocfs2/super.c"; }
+edited_super_c() { printf '%s' "$repo/new/fs/ocfs2/super.c"; }
 
 count_of() { grep -c -- "$1" <<<"$out" || true; }
 
@@ -68,14 +68,16 @@ add_patch() { # NAME
   printf '%s\n' "$1" >>"$repo/kernel-config/patches/series"
 }
 
-# The word that every test patch changes, far enough from the ends for the patch to move.
+# Adds a patch that changes line 20, which is far enough from both ends of the file to apply with an offset.
 patch_line_twenty() {
   edited_copy
-  sed -i 's/line 20$/line twenty/' "$(super)"
+  sed -i 's/line 20$/line twenty/' "$(edited_super_c)"
   add_patch 0001-twenty.patch
 }
 
-debian() { # VERSION ("" for not to be had): the fake tree as what Debian has of Linux 6.1
+# Runs build.sh with the fake tree as Debian's Linux 6.1 in this package VERSION. An empty VERSION means that Debian has no such
+# package.
+run_with_debian_version() {
   local cache=$repo/cache/o2lab/kernel
   rm -rf "$cache/debian"
   mkdir -p "$cache/debian" "$repo/bin"
@@ -83,7 +85,7 @@ debian() { # VERSION ("" for not to be had): the fake tree as what Debian has of
     tar -cJf "$cache/debian/linux-source-$1.tar.xz" -C "$repo" --transform 's,^tree,linux-source-6.1,' tree
     printf '%s bookworm 6.1.1-1\n' "$1" >"$cache/debian/6.1"
   fi
-  # No network here: apt finds nothing, and has nothing older.
+  # The fake apt always fails, so that the test needs no network and finds no older version.
   printf '#!/bin/sh\nexit 100\n' | tee "$repo/bin/apt-get" >"$repo/bin/apt-cache"
   chmod +x "$repo"/bin/apt-*
   run KERNEL=lab KERNEL_SRC=6.1 PATH="$repo/bin:$PATH"

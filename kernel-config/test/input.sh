@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Series, patches, fragments and trees as people have them. Sourced by test.sh.
+# Tests with series files, patches, fragments and trees in various encodings and diff formats. Sourced by test.sh.
 
-saved_as() { # WAY, 0 to 4: a filter
+encode_as() { # FORMAT, 0 to 4: filters standard input
   case $1 in
     0) cat ;;
     1) sed 's/$/\r/' ;;
@@ -12,7 +12,7 @@ saved_as() { # WAY, 0 to 4: a filter
   esac
 }
 
-made_by() { # WAY, 0 to 5, and FILE: the difference between old/ and new/
+diff_with_method() { # METHOD (0 to 5) FILE: prints the difference between old/ and new/
   case $1 in
     0) diff -ruN old new ;;
     1) diff -u --label "$2.orig" --label "$2" {old,new}/"$2" ;;
@@ -23,9 +23,9 @@ made_by() { # WAY, 0 to 5, and FILE: the difference between old/ and new/
   esac || true
 }
 
-# Seeded edits, each made and saved in another way, add up to the edited tree.
+# Random edits, each with a different diff method and file format, must add up to the edited tree.
 test_patches_of_any_form() {
-  fresh patches_of_any_form
+  new_repo patches_of_any_form
   local i file files=(fs/ocfs2/super.c kernel/spare.c) options=('' ' -p0' $'\t-p1 # quilt') list=$repo/list
   RANDOM=1
   edited_copy
@@ -34,7 +34,7 @@ test_patches_of_any_form() {
     file=${files[RANDOM % 2]}
     sed -i "$((RANDOM % $(wc -l <"$repo/new/$file") + 1))a // edit $i" "$repo/new/$file"
     if ((i == 0)); then mv "$repo/new/kernel/core.c" "$repo/core.c"; elif ((i == 6)); then mv "$repo/core.c" "$repo/new/kernel/"; fi
-    (cd "$repo" && made_by $((i % 6)) "$file") | saved_as $((i % 5)) >"$repo/my $i.diff"
+    (cd "$repo" && diff_with_method $((i % 6)) "$file") | encode_as $((i % 5)) >"$repo/my $i.diff"
     printf '  my %d.diff%s\n' "$i" "${options[RANDOM % 3]}" >>"$list"
     rsync -rI --delete "$repo/new/" "$repo/old/"
   done
@@ -44,24 +44,24 @@ test_patches_of_any_form() {
 }
 
 test_series_of_any_form() {
-  fresh series_of_any_form
+  new_repo series_of_any_form
   patch_line_twenty
-  local way
-  for way in {1..4}; do
-    printf '# part 00: one\n0001-twenty.patch\n' | saved_as "$way" >"$repo/kernel-config/patches/series"
+  local format
+  for format in {1..4}; do
+    printf '# part 00: one\n0001-twenty.patch\n' | encode_as "$format" >"$repo/kernel-config/patches/series"
     run_mode --parts KERNEL_SRC="$tree"
-    expect_same "parts, saved in way $way" "$out" $'00\t1\tone'
+    expect_same "parts, saved in file format $format" "$out" $'00\t1\tone'
   done
-  # patch(1) applies an empty file.
+  # patch(1) would accept an empty file.
   : >"$repo/kernel-config/patches/0001-twenty.patch"
   run KERNEL_SRC="$tree"
   expect_code 2
-  expect_says '0001-twenty.patch: no unified diff in it'
+  expect_output '0001-twenty.patch: contains no unified diff'
 }
 
 test_fragment_and_tree_of_windows() {
-  fresh fragment_and_tree_of_windows
-  echo CONFIG_PROVE_LOCKING=y | saved_as 3 >"$repo/kernel-config/fragments/debug.config"
+  new_repo fragment_and_tree_of_windows
+  echo CONFIG_PROVE_LOCKING=y | encode_as 3 >"$repo/kernel-config/fragments/debug.config"
   mv "$tree" "$repo/My Tree (2)"
   run KERNEL=debug KERNEL_SRC="$repo/My Tree (2)/"
   expect_code 0
@@ -69,5 +69,5 @@ test_fragment_and_tree_of_windows() {
   sed -i 's/$/\r/' "$repo/My Tree (2)/Makefile"
   run KERNEL_SRC="$repo/My Tree (2)"
   expect_code 2
-  expect_says 'its lines end in CR LF'
+  expect_output 'its lines end in CR LF'
 }

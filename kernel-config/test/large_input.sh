@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Large patches and long series. Sourced by test.sh, after mail.sh. The limits are on the CPU time and memory of each process, so a
-# busy host does not matter; they are many times what linear code needs, and a fraction of what quadratic code needs.
+# Tests with large patches and long series. Sourced by test.sh, after mail.sh. The limits apply to the CPU time and memory of each
+# process, so a busy host does not matter. They are far above the needs of linear code, and far below those of quadratic code.
 
-limited() { # CPU_SECONDS MIB COMMAND...
+run_with_limits() { # CPU_SECONDS MIB COMMAND...
   code=0
   out=$(ulimit -t "$1" -d $(($2 * 1024)) && env -u SERIES -u KERNEL -u KERNEL_SRC HOME="$repo/home" XDG_CACHE_HOME="$repo/cache" "${@:3}" 2>&1) || code=$?
 }
@@ -14,16 +14,16 @@ large_hunk() { # LINES
 }
 
 test_large_hunk() {
-  fresh large_hunk
+  new_repo large_hunk
   large_hunk 500000 >"$repo/large.diff"
   { mail_head '[PATCH] ocfs2: a table' 1 && cat "$repo/large.diff"; } >"$repo/large.eml"
   # The hunk has 20 MB.
-  limited 20 16 "$repo/kernel-config/mail.sh" --into "$repo/read" "$repo/large.eml"
+  run_with_limits 20 16 "$repo/kernel-config/mail.sh" --into "$repo/read" "$repo/large.eml"
   expect_code 0
-  got=$out
-  expect_same checksum "$(got_diffs | sha256sum)" "$(sha256sum <"$repo/large.diff")"
+  series_dir=$out
+  expect_same checksum "$(series_diffs | sha256sum)" "$(sha256sum <"$repo/large.diff")"
   # patch(1) and diff(1) keep the file in memory.
-  limited 20 256 "$repo/kernel-config/try.sh" apply "$tree" "$repo/try" "$got"
+  run_with_limits 20 256 "$repo/kernel-config/try.sh" apply "$tree" "$repo/try" "$series_dir"
   expect_code 0
   expect_same 'added lines' "$(grep -c 'one entry' "$repo/try/changes.diff")" 500000
 }
@@ -37,25 +37,25 @@ long_series() {
   done
 }
 
-# Four times the limit of mail.sh, at which a comparison of each mail with each other takes minutes.
+# Uses four times as many mails as mail.sh allows. At this size, comparing all pairs of mails would take minutes.
 test_long_series() {
-  fresh long_series
+  new_repo long_series
   local part mail=$repo/kernel-config/mail
   for ((part = 1; part <= 4000; part++)); do
     printf '%s\n' "number: $part" "id: id$part" 'references: cover' 'has_diff: true' "Subject: [PATCH $part/4000] ocfs2: part $part" ''
   done >"$repo/records"
-  limited 60 512 jq -Rs -L "$mail" -f "$mail/choose.jq" "$repo/records"
+  run_with_limits 60 512 jq -Rs -L "$mail" -f "$mail/choose.jq" "$repo/records"
   expect_code 0
   expect_same series "$(jq -c '[.missing, (.patches | length), .patches[-1].title]' <<<"$out")" '["",4000,"ocfs2: part 4000"]'
 }
 
 test_try_compares_only_the_files_of_each_patch() {
-  fresh try_compares_only_the_files_of_each_patch
+  new_repo try_compares_only_the_files_of_each_patch
   read_mails - < <(long_series 20)
   mkdir "$repo/bin"
   printf '#!/bin/sh\necho >>"%s"\nexec %s "$@"\n' "$repo/calls" "$(command -v diff)" >"$repo/bin/diff"
   chmod +x "$repo/bin/diff"
-  PATH=$repo/bin:$PATH try_sh apply "$got"
+  PATH=$repo/bin:$PATH try_sh apply "$series_dir"
   expect_code 0
   expect_same 'calls of diff' "$(wc -l <"$repo/calls")" 40
 }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# Patches as mail programs and lists leave them (mail.sh). Sourced by test.sh.
+# Tests of mail.sh with the encodings and damage that mail programs and mailing lists produce. Sourced by test.sh.
 
 diff_of() { # NUMBER [WORD]: a diff that changes this line of super.c
   printf 'diff --git a/fs/ocfs2/super.c b/fs/ocfs2/super.c\n--- a/fs/ocfs2/super.c\n+++ b/fs/ocfs2/super.c\n@@ -%d,3 +%d,3 @@\n' $(($1 - 1)) $(($1 - 1))
@@ -16,13 +16,13 @@ mail_body() { printf 'Why.\n\nSigned-off-by: A U Thor <a@example.org>\n---\n fs/
 
 in_thread() { mail_head "$1" "$2" 'In-Reply-To: <cover>' && mail_body "${@:3}"; } # SUBJECT ID NUMBER [WORD]
 
-read_mails() { # INPUT...: sets got to the folder
+read_mails() { # INPUT...: runs mail.sh, and sets series_dir to its result
   code=0
-  got=$("$repo/kernel-config/mail.sh" --into "$repo/read" "$@" 2>"$repo/said") || code=$?
-  out=$(<"$repo/said")
+  series_dir=$("$repo/kernel-config/mail.sh" --into "$repo/read" "$@" 2>"$repo/stderr") || code=$?
+  out=$(<"$repo/stderr")
 }
 
-got_diffs() { (cd "$got" && xargs cat <series); }
+series_diffs() { (cd "$series_dir" && xargs cat <series); }
 
 mail_in_form() {
   local subject='[PATCH] ocfs2: one'
@@ -57,16 +57,16 @@ mail_in_form() {
 }
 
 test_one_mail_in_any_form() {
-  fresh one_mail_in_any_form
+  new_repo one_mail_in_any_form
   local form
   for form in plain eml cr cr_eml cr_body unknown_charset utf16 gzip quoted outlook base64 encoded scissors mm no_prefix attached html twice; do
     mail_in_form "$form" >"$repo/my mail"
     read_mails "$repo/my mail"
-    expect_same "$form" "$code $(got_diffs)" "0 $(diff_of 5)"
-    expect_same "title of $form" "$(jq -r .title "$got/about.json") $(<"$got/series")" 'ocfs2: one 0001-ocfs2-one.patch'
+    expect_same "$form" "$code $(series_diffs)" "0 $(diff_of 5)"
+    expect_same "title of $form" "$(jq -r .title "$series_dir/about.json") $(<"$series_dir/series")" 'ocfs2: one 0001-ocfs2-one.patch'
   done
   read_mails - < <(diff_of 5)
-  expect_same 'a bare diff on standard input' "$(got_diffs)" "$(diff_of 5)"
+  expect_same 'a bare diff on standard input' "$(series_diffs)" "$(diff_of 5)"
 }
 
 thread_of_two_versions() {
@@ -83,68 +83,68 @@ thread_of_two_versions() {
 }
 
 test_thread() {
-  fresh thread
+  new_repo thread
   thread_of_two_versions >"$repo/t.mbox"
   read_mails "$repo/t.mbox"
-  expect_same 'the newest, in order' "$(got_diffs)" "$(diff_of 5; diff_of 15; diff_of 25)"
-  expect_says 'v2 counts; left out: v1'
-  expect_says 'left out: diffs in replies (1)'
-  expect_same about "$(jq -c '[.title, .version, .message_id, .missing]' "$got/about.json")" '["ocfs2: three things",2,"cover2",""]'
+  expect_same 'the newest, in order' "$(series_diffs)" "$(diff_of 5; diff_of 15; diff_of 25)"
+  expect_output 'using v2; left out: v1'
+  expect_output 'left out: diffs in replies (1)'
+  expect_same about "$(jq -c '[.title, .version, .message_id, .missing]' "$series_dir/about.json")" '["ocfs2: three things",2,"cover2",""]'
   run KERNEL_SRC="$tree" SERIES="$repo/t.mbox"
   expect_code 0
   expect_same 'lines changed by SERIES=mbox' "$(grep -c '= new' "$repo"/cache/o2lab/kernel/work/lab-tree-*/src/fs/ocfs2/super.c)" 3
 
   read_mails - < <(in_thread '[PATCH 6.12 4/6] d' d 25; in_thread '[PATCH 6.12 1/6] a' a 5)
-  expect_says 'missing in the series: part 2-3, 5-6 of 6'
+  expect_output 'missing in the series: part 2-3, 5-6 of 6'
   read_mails - < <(in_thread '[PATCH RESEND] a' b 5; in_thread '[PATCH] a' a 5 old)
-  expect_same 'sent again' "$(got_diffs)" "$(diff_of 5)"
+  expect_same 'sent again' "$(series_diffs)" "$(diff_of 5)"
   read_mails - < <(in_thread '[PATCH 1/2] a' a 5; in_thread '[PATCH 1/2] other' b 25; in_thread '[PATCH 2/2] c' c 15)
-  expect_same 'two series of one length' "$(got_diffs)" "$(diff_of 5; diff_of 15; diff_of 25)"
-  expect_says 'missing in the series: part 2 of 2'
+  expect_same 'two series of one length' "$(series_diffs)" "$(diff_of 5; diff_of 15; diff_of 25)"
+  expect_output 'missing in the series: part 2 of 2'
 }
 
 test_folder_and_several_files() {
-  fresh folder_and_several_files
+  new_repo folder_and_several_files
   mkdir "$repo/out"
   { mail_head '[PATCH 0/2] both' 0 && echo 'Text.'; } >"$repo/out/0000-cover-letter.patch"
   { mail_head '[PATCH 1/2] a' 1 && mail_body 5; } >"$repo/out/0001-a.patch"
   { mail_head '[PATCH 2/2] b' 2 && mail_body 15; } >"$repo/out/0002-b.patch"
   run_mode --parts KERNEL_SRC="$tree" SERIES="$repo/out"
   expect_same 'SERIES=folder' "$out" $'0001\t1\t0001-a\n0002\t1\t0002-b'
-  # Another work is no older version, and one title twice is no copy.
+  # An unrelated patch with a higher version does not replace the series, and two patches with the same title are both kept.
   { mail_head '[PATCH v3] wip' 3 && mail_body 25; } >"$repo/c.eml"
   { mail_head '[PATCH v3] wip' 4 && mail_body 35; } >"$repo/d.eml"
   read_mails "$repo/c.eml" "$repo/out" "$repo/d.eml"
-  expect_same 'all of them' "$(got_diffs)" "$(diff_of 25; diff_of 5; diff_of 15; diff_of 35)"
+  expect_same 'all of them' "$(series_diffs)" "$(diff_of 25; diff_of 5; diff_of 15; diff_of 35)"
   printf '0002-b.patch -p1\n0001-a.patch\n' >"$repo/out/series"
   read_mails "$repo/out"
-  expect_same 'by its series file' "$(got_diffs)" "$(diff_of 15; diff_of 5)"
+  expect_same 'by its series file' "$(series_diffs)" "$(diff_of 15; diff_of 5)"
   printf '# part without a title\r\n\r\n  %s/0002-b.patch # absolute\r\n0001-a.patch\t-p 1\r\n' "$repo/out" >"$repo/out/series"
   read_mails "$repo/out"
-  expect_same 'series file with comments and CR LF' "$(got_diffs)" "$(diff_of 15; diff_of 5)"
+  expect_same 'series file with comments and CR LF' "$(series_diffs)" "$(diff_of 15; diff_of 5)"
 }
 
-refused_mail() { # SED_SCRIPT TEXT
+expect_mail_refused() { # SED_SCRIPT TEXT
   read_mails - < <(mail_in_form plain | sed -E "$1")
   expect_code 2
-  expect_says "$2"
+  expect_output "$2"
 }
 
 test_damaged_mails() {
-  fresh damaged_mails
-  refused_mail 's/ to be/\nto be/' 'the mail program wrapped or changed a line of the diff for fs/ocfs2/super.c, at "to be wrapped"'
-  refused_mail 's,^ // line 6,&\n+lost,' 'at "+lost"'
+  new_repo damaged_mails
+  expect_mail_refused 's/ to be/\nto be/' 'the mail program wrapped or changed a line of the diff for fs/ocfs2/super.c, at "to be wrapped"'
+  expect_mail_refused 's,^ // line 6,&\n+lost,' 'at "+lost"'
   # shellcheck disable=SC2016
-  refused_mail '/^[+]\/\//,$d' 'the mail is cut off'
-  refused_mail '/^(diff|---|\+\+\+|@@)/d' 'standard input: no patch in it'
-  refused_mail 's/^Date:.*/Content-Type: text\/html/; s/^[-+@]/<br>&/' 'a mail in HTML'
-  refused_mail 's,fs/ocfs2/super.c,fs/../../x,g' "outside the kernel's tree"
-  refused_mail 's/^diff.*/&\nnew file mode 120000/' 'a binary file or a link'
+  expect_mail_refused '/^[+]\/\//,$d' 'the mail is cut off'
+  expect_mail_refused '/^(diff|---|\+\+\+|@@)/d' 'standard input: no patch in it'
+  expect_mail_refused 's/^Date:.*/Content-Type: text\/html/; s/^[-+@]/<br>&/' 'the mail is in HTML'
+  expect_mail_refused 's,fs/ocfs2/super.c,fs/../../x,g' "outside the kernel's tree"
+  expect_mail_refused 's/^diff.*/&\nnew file mode 120000/' 'a binary file or a link'
   read_mails - < <(mail_in_form plain && printf 'Index: fs/ocfs2/super.c\n1c\ned\n.\n')
-  expect_same 'a script for ed' "$(got_diffs)" "$(diff_of 5)"
+  expect_same 'a script for ed' "$(series_diffs)" "$(diff_of 5)"
   read_mails "$repo/nowhere"
-  expect_says 'nowhere: no such file or folder'
+  expect_output 'nowhere: no such file or folder'
   mail_in_form plain | sed 's,^\([- ]//\) ,\1    ,' >"$repo/blanks.eml"
   run KERNEL_SRC="$tree" SERIES="$repo/blanks.eml"
-  expect_says 'its tabs and blanks were changed'
+  expect_output 'its whitespace was changed'
 }

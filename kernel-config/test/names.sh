@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# The kernel name debian, and what a build prints about its patches. Sourced by test.sh, after fixes.sh and try.sh.
+# Tests of the kernel name debian, and of the messages about a build's patches. Sourced by test.sh, after fixes.sh and try.sh.
 
-# fake_stock: Debian has the fake tree as Linux 6.1. It has no binary package, so the flavour stock is compiled like lab.
+# fake_stock: makes the fake tree Debian's Linux 6.1. There is no binary package, so the flavour stock is compiled like lab.
 fake_stock() {
-  debian 6.1.1-1
+  run_with_debian_version 6.1.1-1
   cat >>"$repo/kernel-config/lib/stock.sh" <<'TEXT'
 stock_build() {
   local fragments=("$here/fragments/base.config")
@@ -20,7 +20,7 @@ TEXT
 }
 
 test_debian_is_unpatched_whatever_is_set() {
-  fresh debian_is_unpatched
+  new_repo debian_is_unpatched
   two_fixes
   fake_stock
   run KERNEL=stock KERNEL_SRC=6.1
@@ -30,11 +30,11 @@ test_debian_is_unpatched_whatever_is_set() {
   expect_patches stock '01-a 02-b 0001-twenty'
   run KERNEL=debian-5.10
   expect_code 2
-  expect_says "KERNEL=debian-5.10: no such version of Debian's kernel; known: 6.12 6.1"
+  expect_output "KERNEL=debian-5.10: no such version of Debian's kernel; known: 6.12 6.1"
 }
 
 test_debian_as_the_base_of_a_series() {
-  fresh debian_as_base
+  new_repo debian_as_base
   two_fixes
   fake_stock
   run KERNEL=debian-6.1
@@ -46,22 +46,22 @@ test_debian_as_the_base_of_a_series() {
   run_mode --modules KERNEL=debian-6.1 KERNEL_LINK=x PATCHES="$repo/mine.patch"
   expect_patches x mine
   tree=debian-6.1 try_sh build 0
-  expect_says 'is ready: debian-6.1'
+  expect_output 'is ready: debian-6.1'
   expect_patches debian-6.1 ''
 }
 
-test_own_series_is_told_of_the_fixes() {
-  fresh told_of_the_fixes
+test_build_of_a_user_series_announces_the_fixes() {
+  new_repo told_of_the_fixes
   two_fixes
   local notice='fixes of kernel-config/fixes applied before your series: 2; set FIXES=none to leave them out'
   diff_of 35 >"$repo/mine.patch"
   echo mine.patch >"$repo/series"
   run KERNEL_SRC="$tree" SERIES="$repo/series"
   expect_patches lab '01-a 02-b mine'
-  expect_says "2 fixes + 1 patch of $repo/series"
-  expect_says "$notice"
+  expect_output "2 fixes + 1 patch of $repo/series"
+  expect_output "$notice"
   run KERNEL_SRC="$tree" SERIES="$repo/series"
-  expect_says "$notice"
+  expect_output "$notice"
   run KERNEL_SRC="$tree" SERIES="$repo/series" FIXES=none
   expect_same 'notices with FIXES=none' "$(count_of 'before your series')" 0
   run KERNEL_SRC="$tree"
@@ -69,11 +69,11 @@ test_own_series_is_told_of_the_fixes() {
 }
 
 test_patch_on_top_is_not_counted_as_the_series() {
-  fresh patch_on_top
+  new_repo patch_on_top
   two_fixes
   run KERNEL_SRC="$tree"
   diff_of 35 >"$repo/mine.patch"
   run_mode --modules KERNEL_SRC="$tree" KERNEL_LINK=x SERIES_END=none PATCHES="$repo/mine.patch"
-  expect_says ' s  mine.patch'
+  expect_output ' s  mine.patch'
   expect_same 'mentions of the series' "$(count_of patches/series)" 0
 }

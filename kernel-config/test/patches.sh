@@ -1,31 +1,31 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# How patches reach the source, and what is compiled again when they change. Sourced by test.sh.
+# Tests of applying patches, and of incremental builds after a patch changes. Sourced by test.sh.
 
 test_failing_patch() {
-  fresh failing_patch
+  new_repo failing_patch
   edited_copy
-  sed -i -e 's/line 3$/line three/' -e 's/line 30$/line thirty/' "$(super)"
+  sed -i -e 's/line 3$/line three/' -e 's/line 30$/line thirty/' "$(edited_super_c)"
   add_patch 0001-counts.patch
   sed -i 's/line 29$/line 29, moved on/' "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree"
   expect_code 3
-  expect_says '0001-counts.patch does not apply to tree 6.1.9: fs/ocfs2/super.c hunk 2 (@@ -27,7 +27,7 @@'
-  expect_says 'refresh the patch against'
+  expect_output '0001-counts.patch does not apply to tree 6.1.9: fs/ocfs2/super.c hunk 2 (@@ -27,7 +27,7 @@'
+  expect_output 'refresh the patch against'
   expect_same 'lines of error' "$(count_of error:)" 1
 }
 
 test_patch_already_in() {
-  fresh patch_already_in
+  new_repo patch_already_in
   patch_line_twenty
-  cp "$(super)" "$tree/fs/ocfs2/super.c"
+  cp "$(edited_super_c)" "$tree/fs/ocfs2/super.c"
   run KERNEL_SRC="$tree"
   expect_code 3
-  expect_says '0001-twenty.patch does not apply to tree 6.1.9: it is in this source already'
+  expect_output '0001-twenty.patch does not apply to tree 6.1.9: it is in this source already'
 }
 
-test_text_for_an_older_release() {
-  fresh older_release
+test_patch_variant_for_an_older_release() {
+  new_repo older_release
   patch_line_twenty
   local dir=$repo/kernel-config/patches version
   for version in 6.1.8 6.1.10 6.1; do
@@ -33,42 +33,42 @@ test_text_for_an_older_release() {
     cp "$dir/0001-twenty.patch" "$dir/$version/"
   done
   run_mode --patches KERNEL_SRC="$tree"
-  expect_says /6.1.10/0001
+  expect_output /6.1.10/0001
   run_mode --patches KERNEL_SRC=6.1
-  expect_says /6.1/0001
+  expect_output /6.1/0001
 }
 
 test_file_not_in_source() {
-  fresh file_not_in_source
+  new_repo file_not_in_source
   patch_line_twenty
   mv "$tree/fs/ocfs2/super.c" "$tree/fs/ocfs2/renamed.c"
   run KERNEL_SRC="$tree"
   expect_code 3
-  expect_says '0001-twenty.patch does not apply to tree 6.1.9: fs/ocfs2/super.c is not in this source'
+  expect_output '0001-twenty.patch does not apply to tree 6.1.9: fs/ocfs2/super.c is not in this source'
 }
 
 test_newer_package() {
-  fresh newer_package
+  new_repo newer_package
   patch_line_twenty
-  debian 6.1.1-1
+  run_with_debian_version 6.1.1-1
   expect_code 0
   expect_same 'notices about the version' "$(count_of 'Debian has')" 0
   sed -i '1i // moved one line on' "$tree/fs/ocfs2/super.c"
-  debian 6.1.2-1
+  run_with_debian_version 6.1.2-1
   expect_code 0
-  expect_same 'notices about the version' "$(count_of 'Debian has Linux 6.1.2-1, the series was tried on 6.1.1-1: it applies, taking it')" 1
-  expect_same 'what the trial leaves' "$(compgen -G "$repo/cache/o2lab/kernel/try.*" || true)" ''
+  expect_same 'notices about the version' "$(count_of 'Debian has Linux 6.1.2-1, and the series was tested on 6.1.1-1: using the new version')" 1
+  expect_same 'leftover temporary directories' "$(compgen -G "$repo/cache/o2lab/kernel/try.*" || true)" ''
   sed -i 's/line 20$/line 20 says more/' "$tree/fs/ocfs2/super.c"
-  debian 6.1.3-1
+  run_with_debian_version 6.1.3-1
   expect_code 3
-  expect_says '0001-twenty.patch does not apply to linux-source-6.1 6.1.3-1: fs/ocfs2/super.c hunk 1'
-  debian ''
+  expect_output '0001-twenty.patch does not apply to linux-source-6.1 6.1.3-1: fs/ocfs2/super.c hunk 1'
+  run_with_debian_version ''
   expect_code 3
-  expect_says 'cannot fetch Linux 6.1 from Debian'
+  expect_output 'cannot fetch Linux 6.1 from Debian'
 }
 
 test_touched_patch_rebuilds_only_ocfs2() {
-  fresh touched_patch
+  new_repo touched_patch
   patch_line_twenty
   run KERNEL_SRC="$tree"
   expect_code 0
@@ -78,15 +78,15 @@ test_touched_patch_rebuilds_only_ocfs2() {
   local log
   log=$(compile_log)
   expect_same 'compiled' "$(grep '^  CC' "$log")" '  CC [M]  fs/ocfs2/super.o'
-  # And back: without the series the source's own text is compiled again.
+  # Without the series, the unpatched file is restored and compiled again.
   run SERIES=none KERNEL_SRC="$tree"
   expect_code 0
   expect_same 'compiled' "$(grep '^  CC' "$log")" '  CC [M]  fs/ocfs2/super.o'
-  if cmp -s "$tree/fs/ocfs2/super.c" "${log%/log/*}/src/fs/ocfs2/super.c"; then ok; else wrong 'the source did not come back'; fi
+  if cmp -s "$tree/fs/ocfs2/super.c" "${log%/log/*}/src/fs/ocfs2/super.c"; then pass_check; else fail_check 'the unpatched file was not restored'; fi
 }
 
-test_files_come_and_go() {
-  fresh files_come_and_go
+test_patches_add_and_remove_files() {
+  new_repo files_come_and_go
   edited_copy
   echo text >"$repo/new/Documentation/ocfs2.rst"
   rm "$repo/new/kernel/spare.c"
@@ -96,13 +96,13 @@ test_files_come_and_go() {
   local copy
   copy=$(compile_log)
   copy=${copy%/log/*}/src
-  if [[ -f $copy/Documentation/ocfs2.rst && ! -e $copy/kernel/spare.c ]]; then ok; else wrong 'files not added or removed'; fi
+  if [[ -f $copy/Documentation/ocfs2.rst && ! -e $copy/kernel/spare.c ]]; then pass_check; else fail_check 'files not added or removed'; fi
   run SERIES=none KERNEL_SRC="$tree"
-  if [[ ! -e $copy/Documentation/ocfs2.rst && -f $copy/kernel/spare.c ]]; then ok; else wrong 'files not put back'; fi
+  if [[ ! -e $copy/Documentation/ocfs2.rst && -f $copy/kernel/spare.c ]]; then pass_check; else fail_check 'files not put back'; fi
 }
 
 test_own_tree_is_not_touched() {
-  fresh own_tree
+  new_repo own_tree
   patch_line_twenty
   touch "$tree/.config" "$tree/kernel/core.o"
   local before

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# The mails of `make posting`. Sourced by test.sh.
+# Tests of the mails that `make posting` writes. Sourced by test.sh.
 
-# Two fixes in one group, and a series of one patch.
-fresh_posting() { # NAME
+# Creates a repository with two fixes in one group, and a series of one patch.
+new_posting_repo() { # NAME
   local config patch
-  fresh "$1"
+  new_repo "$1"
   config=$repo/kernel-config
   two_fixes
   for patch in "$config"/{fixes,patches}/*.patch; do
@@ -31,22 +31,22 @@ stored_repro() { # RUN CHECKSUM
 }
 
 test_posting() {
-  fresh_posting posting
+  new_posting_repo posting
   local from
   for from in '' ann@example.invalid; do
     post "$from"
     expect_code 2
-    expect_says 'name the person who sends'
+    expect_output 'name the person who sends'
   done
   post 'Ann Other <ann@example.invalid>'
   expect_code 0
   out=$(cat "$repo"/build/posting/*/*)
-  expect_says '[PATCH 0/2] this & that'
-  expect_says '[PATCH 2/2] ocfs2: 01-a.patch'
-  expect_says '[RFC] ocfs2: 0001-twenty.patch'
-  expect_says 'Alone.'
-  expect_says 'No reproducer (too rare).'
-  expect_says 'No Fixes: tag'
+  expect_output '[PATCH 0/2] this & that'
+  expect_output '[PATCH 2/2] ocfs2: 01-a.patch'
+  expect_output '[RFC] ocfs2: 0001-twenty.patch'
+  expect_output 'Alone.'
+  expect_output 'No reproducer (too rare).'
+  expect_output 'No Fixes: tag'
   expect_same 'whole changelogs' "$(count_of '^# why')" 3
   expect_same 'sign-offs of the sender' "$(count_of '^Signed-off-by: Ann Other')" 3
   expect_same 'our address' "$(count_of us@example)" 0
@@ -55,7 +55,7 @@ test_posting() {
 }
 
 test_posting_expects_no_fixes_tag_of_an_optimization() {
-  fresh_posting posting_optimization
+  new_posting_repo posting_optimization
   sed -i 's/^Signed-off-by: /Cc: <stable+noautosel@kernel.org> # optimization\n&/' "$repo/kernel-config/fixes/01-a.patch"
   post 'Ann Other <ann@example.invalid>'
   expect_code 0
@@ -64,21 +64,21 @@ test_posting_expects_no_fixes_tag_of_an_optimization() {
 }
 
 test_posting_quotes_runs_of_the_same_patch_only() {
-  fresh_posting posting_evidence
+  new_posting_repo posting_evidence
   local sum
   sum=$(sha256sum <"$repo/kernel-config/fixes/01-a.patch")
   stored_repro 1 'of an older text'
   post 'Ann Other <ann@example.invalid>'
   out=$(cat "$repo"/build/posting/1-two/0000-*)
-  expect_says 'No stored run with this version of the patch.'
+  expect_output 'No stored run with this version of the patch.'
   stored_repro 2 "${sum%% *}"
   stored_repro 3 "${sum%% *}"
   ln -s 3 "$repo/results/latest"
   echo '{"bug":' >"$repo/results/1/reproduction.json"
   post 'Ann Other <ann@example.invalid>'
   out=$(cat "$repo"/build/posting/1-two/0000-*)
-  expect_says 'before: 4 of 6 runs show it'
-  expect_says 'after:  0 of 6 runs show it, 2 failed otherwise'
+  expect_output 'before: 4 of 6 runs show it'
+  expect_output 'after:  0 of 6 runs show it, 2 failed otherwise'
 }
 
 stored_run() { # RUN KERNEL CHECKSUMS VERDICT KNOWN
@@ -89,7 +89,7 @@ stored_run() { # RUN KERNEL CHECKSUMS VERDICT KNOWN
 }
 
 test_posting_quotes_plain_runs() {
-  fresh_posting posting_runs
+  new_posting_repo posting_runs
   local sum
   sum=$(sha256sum <"$repo/kernel-config/fixes/01-a.patch")
   mkdir -p "$repo/cases/bugs/a-bug"
@@ -102,8 +102,8 @@ test_posting_quotes_plain_runs() {
   ln -s 5 "$repo/results/latest"
   post 'Ann Other <ann@example.invalid>'
   out=$(cat "$repo"/build/posting/1-two/0000-*)
-  expect_says 'before: 1 of 3 runs show it, 1 failed otherwise'
-  expect_says 'after:  0 of 1 runs fail'
+  expect_output 'before: 1 of 3 runs show it, 1 failed otherwise'
+  expect_output 'after:  0 of 1 runs fail'
 }
 
 test_every_fix_is_in_one_group() {
@@ -112,6 +112,6 @@ test_every_fix_is_in_one_group() {
   expect_same 'the fixes of posting/groups' "$(awk '/^Patch: [0-9]/ { print $2 }' "$here"/posting/groups/*.txt | sort | xargs)" \
     "$(grep -o '^[0-9]\+' "$here/fixes/series" | sort | xargs)"
   while read -r bug; do
-    if [[ -f ${here%/*}/cases/bugs/$bug/bug.toml ]]; then ok; else wrong "posting/groups names no bug of cases/bugs: $bug"; fi
+    if [[ -f ${here%/*}/cases/bugs/$bug/bug.toml ]]; then pass_check; else fail_check "posting/groups names no bug of cases/bugs: $bug"; fi
   done < <(awk '/^Patch: [0-9]/ && $3 !~ /^\(/ { print $3 }' "$here"/posting/groups/*.txt)
 }

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# A posted series is fitted to a base as one (try.sh). Sourced by test.sh, after mail.sh.
+# Tests of how try.sh applies a posted series to a base. Sourced by test.sh, after mail.sh.
 
-try_sh() { # COMMAND ARGUMENT, on the tree
+try_sh() { # COMMAND ARGUMENT: runs try.sh with the fake tree as its base
   code=0
   out=$(env -u SERIES -u KERNEL -u KERNEL_SRC HOME="$repo/home" XDG_CACHE_HOME="$repo/cache" \
     "$repo/kernel-config/try.sh" "$1" "$tree" "$repo/my try" "$2" 2>&1) || code=$?
@@ -15,14 +15,14 @@ expect_fit() { # JQ_FIELDS EXPECTED DIFF...
     printf '%s\n' "$diff" >"${files[-1]}"
   done
   read_mails "${files[@]}"
-  try_sh apply "$got"
+  try_sh apply "$series_dir"
   expect_same "$1" "$(jq -r "[$1] | map(tostring) | join(\" \")" "$repo/my try/applied.json")" "$2"
 }
 
 revert_of() { diff_of "$1" | sed -E '/^-\//{s/^-/+/;h;d}; /^\+\//{s/^\+/-/;G}'; }
 
-test_try_fits() {
-  fresh try_fits
+test_try_reports_how_a_series_applies() {
+  new_repo try_fits
   local how='.outcome, .offset, .fuzz, .loose_blanks'
   expect_fit "$how, .made_for" 'applies 2 0 false super.c (abc1234)' "$(diff_of 5 | sed -e 's/-4,3 +4,3/-6,3 +6,3/' -e '1a index abc1234..def5678 100644')"
   expect_fit "$how" 'applies 0 1 false' "$(diff_of 5 | sed 's/line 4/other/')"
@@ -39,7 +39,7 @@ test_try_fits() {
 }
 
 test_try_follows_files_through_a_series() {
-  fresh try_follows_files_through_a_series
+  new_repo try_follows_files_through_a_series
   local create=$'--- /dev/null\n+++ b/fs/ocfs2/sub/new.c\n@@ -0,0 +1 @@\n+int one;' remove=$'--- a/fs/ocfs2/moved.c\n+++ /dev/null\n@@ -1 +0,0 @@\n-int one;'
   local rename=$'diff --git a/fs/ocfs2/sub/new.c b/fs/ocfs2/moved.c\nsimilarity index 100%\nrename from fs/ocfs2/sub/new.c\nrename to fs/ocfs2/moved.c'
   expect_fit .outcome applies "$create" "$(diff_of 5)" "$rename"
@@ -47,18 +47,18 @@ test_try_follows_files_through_a_series() {
   expect_fit .outcome no_change "$create" "$rename" "$remove"
 }
 
-test_try_announces_a_whole_kernel() {
-  fresh try_announces_a_whole_kernel
+test_try_announces_a_full_build() {
+  new_repo try_announces_a_whole_kernel
   expect_fit .outcome applies "$(diff_of 5)"
   JOBS=2 try_sh build 0
-  expect_says 'the base is compiled whole, once: 12 to 20 minutes on this host'
+  expect_output 'the base kernel needs a full build, once: 12 to 20 minutes on this host'
   try_sh build 0
-  expect_same 'announcements once it is built' "$(count_of 'compiled whole')" 0
+  expect_same 'announcements once it is built' "$(count_of 'needs a full build')" 0
 }
 
-test_try_series_as_one() {
-  fresh try_series_as_one
-  # Left out because it is in already, the revert would leave the patch that it takes back.
+test_try_never_skips_a_single_applied_patch() {
+  new_repo try_series_as_one
+  # A revert that is already applied must not be skipped: the next patch would then apply, and give a different result.
   expect_fit '.outcome, .patch, .reason' 'fails 1 it is in this source already' "$(revert_of 5)" "$(diff_of 5)"
   diff_of 5 | patch -s -p1 -d "$tree"
   expect_fit .outcome no_change "$(revert_of 5)" "$(diff_of 5)"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-only
 # shellcheck shell=bash
-# A tree that answers to the make targets build.sh uses, in milliseconds. Sourced by test.sh.
+# Creates a fake kernel tree that implements the make targets that build.sh uses, and builds in milliseconds. Sourced by test.sh.
 
 fake_tree() { # DIR
   mkdir -p "$1"/{Documentation/{ABI,filesystems},fs/{configfs,dlm,gfs2,ocfs2},include/trace,kernel,scripts/kconfig,usr}
@@ -15,7 +15,7 @@ fake_tree() { # DIR
   # merge_config.sh -m -O DIR FRAGMENT...
   # shellcheck disable=SC2016
   printf 'shift; out=$2; shift 2; cat "$@" >"$out/.config"\n' >"$1/scripts/kconfig/merge_config.sh"
-  # The configuration tool of this tree drops CONFIG_GONE, something in it selects CONFIG_SELECTED, and CONFIG_COUNT is a number.
+  # The fake kconfig drops CONFIG_GONE, always selects CONFIG_SELECTED, and treats CONFIG_COUNT as a number.
   cat >"$1/Makefile" <<'TEXT'
 VERSION = 6
 PATCHLEVEL = 1

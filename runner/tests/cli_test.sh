@@ -149,7 +149,7 @@ refused 'merge: no run' 2 'no such file; give a run directory' merge "$tmp"
 refused 'try: no patch named' 2 'name the patches' try
 refused 'try: no such file' 2 'nope.eml: no such file or folder' try nope.eml
 refused 'try: nothing on standard input' 2 'standard input: no patch in it' try - </dev/null
-refused 'try: no such base' 2 '--base nope: no kernel of the lab' try --base nope "$repository/kernel-config/planted/fence-late.patch"
+refused 'try: no such base' 2 '--base nope: no such kernel' try --base nope "$repository/kernel-config/planted/fence-late.patch"
 refused 'bisect: no case' 2 'name one case' bisect
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
 refused 'bisect: ends the wrong way round' 2 'a defect comes after --good and up to --bad' bisect --good 01 --bad none "$any"

@@ -35,7 +35,7 @@ constexpr int kWeightOfServer = 6;
 
 /// Memory for QEMU itself, its tables and its disk path, in addition to the guest's memory.
 constexpr uint64_t kOfQemu = 60 << 20;
-/// Minimum memory of a node on a KASAN kernel, which needs shadow memory (least_memory in
+/// Minimum memory of a node on a KASAN kernel, which needs shadow memory (min_memory_mib in
 /// kernel-config/lib/result.sh).
 constexpr uint64_t kOfKasan = 512 << 20;
 
