@@ -4,7 +4,7 @@
 # runner/src/script/script_run.cc sets the O2LAB_* variables, and script_notes.cc reads the notes that are written here.
 # Local variables start with an underscore, because `local` fails for a name that the script has made readonly.
 
-unset BASH_ENV # scripts that the script starts have their own rules
+unset BASH_ENV # Bash scripts that the case starts must not load this file.
 
 # Each command calls a second function, because bash runs no ERR trap for a function that is itself a background job.
 for ((o2lab_n = 1; o2lab_n <= O2LAB_NODES; o2lab_n++)); do
@@ -21,7 +21,8 @@ expect() { o2lab_expect "$@"; }
 refuse() { o2lab_refuse "$@"; }
 wait_until() { o2lab_wait_until "$@"; }
 
-# o2lab_describe CHECK ARGUMENT NODES OUTPUT_FILE EXIT_CODE COMMAND…: keeps the details of a failure for its note.
+# o2lab_describe CHECK ARGUMENT NODES OUTPUT_FILE EXIT_CODE COMMAND…: saves the details of a failure. The ERR trap writes them to
+# the notes file for the runner.
 o2lab_describe() {
   local IFS=$'\x1f' _head='' _tail=''
   if [[ -n $4 ]]; then
@@ -35,14 +36,15 @@ o2lab_describe() {
   fi
 }
 
-# Prints the nodes for which the file of `o2lab exec --exit-codes` has a success (0) or a failure (1).
+# o2lab_nodes_with 0|1 FILE: prints the nodes whose command succeeded (0) or failed (1). FILE is from `o2lab exec --exit-codes`.
 o2lab_nodes_with() {
   [[ ! -e $2 ]] || awk -v failed="$1" '($2 != 0) == failed { printf "%s ", $1 }' "$2"
 }
 
-# Gives the result of each node to the enclosing expect, refuse or wait_until, if there is one.
+# Passes the exit code of each node to the enclosing expect, refuse or wait_until, if there is one.
 o2lab_pass_codes() { [[ -z ${o2lab_codes-} ]] || command cat "$1" >|"$o2lab_codes"; }
 
+# o2lab_on TARGET [-n] COMMAND…: runs a command on one node, or on all if TARGET is `nodes`. -n does not pass stdin on.
 o2lab_on() {
   local - _target=$1 _code=0 _codes=$O2LAB_TMP/codes.$BASHPID _failed='' _options=()
   set +xT
@@ -66,6 +68,7 @@ o2lab_on() {
   return "$_code"
 }
 
+# o2lab_run NAME ARGUMENT…: calls o2lab_do_NAME, and saves the details if that fails.
 o2lab_run() {
   local - _code
   set +xT
@@ -147,8 +150,8 @@ o2lab_joined() {
   printf '%s' "${_text//$'\n'/ / }"
 }
 
-# True if expect must find this text on each node. A text that starts with the name of a node is about the combined output.
-# So is output from which a filter has removed all lines of a node: nodes dmesg | grep TEXT
+# True if expect must find this text in the output of each node. The combined output is searched instead if the text starts with
+# the name of a node, or if a filter has removed all lines of a node, as in: nodes dmesg | grep TEXT
 o2lab_is_per_node() {
   local _n
   [[ -e $o2lab_output.codes.used && $O2LAB_NODES -gt 1 && "$1 " != node[0-9]:\ * && "$1 " != node[0-9][0-9]:\ * ]] || return 1
@@ -158,30 +161,30 @@ o2lab_is_per_node() {
   [[ $2 == nodes ]] || LC_ALL=C grep -aq '^node[0-9][0-9]*: ' "$o2lab_output"
 }
 
-# Searches the output of each node, with the lines that belong to no node, for a text. Sets _lacking to the nodes without it
-# and _shown to the output of the first of them.
+# Searches the output of each node for a text; lines without a node prefix count for every node. Sets _lacking to the nodes
+# without the text, and _shown to the output file of the first such node.
 o2lab_search_nodes() {
-  local _n _failed _holding='' _results=$o2lab_output.results _separator=''
+  local _n _failed _matching='' _results=$o2lab_output.results _separator=''
   [[ $1 != ': '* ]] || _separator=': '
   _failed=" $(o2lab_nodes_with 1 "$o2lab_output.codes")"
   for ((_n = O2LAB_NODES; _n >= 1; _n--)); do
     LC_ALL=C sed -e "s/^node$_n: /$_separator/;t" -e '/^node[0-9][0-9]*: /d' "$o2lab_output" >|"$o2lab_output.node"
     if o2lab_contains "$1" "$o2lab_output.node"; then
-      [[ $_failed == *" node$_n "* && ${FUNCNAME[*]} != *o2lab_refuse* ]] || _holding="node$_n $_holding"
+      [[ $_failed == *" node$_n "* && ${FUNCNAME[*]} != *o2lab_refuse* ]] || _matching="node$_n $_matching"
     else
       _lacking="node$_n $_lacking" _shown=$o2lab_output.lacking
       mv -f "$o2lab_output.node" "$_shown"
     fi
   done
   for ((_n = 1; _n <= O2LAB_NODES; _n++)); do
-    if [[ $_holding == *"node$_n "* ]]; then echo "node$_n 0"; else echo "node$_n 1"; fi
+    if [[ $_matching == *"node$_n "* ]]; then echo "node$_n 0"; else echo "node$_n 1"; fi
   done >|"$_results"
   o2lab_pass_codes "$_results"
-  # `if expect …` takes a success on some nodes for a failure. refuse looks at each node itself.
-  [[ -n $_holding && ${FUNCNAME[*]} != *o2lab_refuse* ]] || return 0
-  [[ -n $_lacking || $_failed == *node* ]] || _holding=''
+  # `if expect …` treats a match on only some nodes as a failure, so the runner is notified. refuse checks each node itself.
+  [[ -n $_matching && ${FUNCNAME[*]} != *o2lab_refuse* ]] || return 0
+  [[ -n $_lacking || $_failed == *node* ]] || _matching=''
   for ((_n = 1; _n < ${#BASH_SOURCE[@]} - 1; _n++)); do [[ ${BASH_SOURCE[_n]} != "$0" ]] || break; done
-  o2lab_note partial "${BASH_LINENO[_n - 1]}" "$_holding"
+  o2lab_note partial "${BASH_LINENO[_n - 1]}" "$_matching"
 }
 
 # The patterns of bug.toml and expected.toml match the messages that the next three functions print. Do not reword them.
@@ -206,7 +209,7 @@ o2lab_expect() {
   if ((o2lab_code != 0)); then
     command cat "$o2lab_output" >&2
     o2lab_describe expect "$1" "$(o2lab_nodes_with 1 "$o2lab_output.codes")" "$o2lab_output" "$o2lab_code" "${@:2}"
-    # refuse must not take a command that could not run for the absence of the text.
+    # refuse must not mistake a command that could not run for the absence of the text.
     ((o2lab_code < 126)) || [[ ${FUNCNAME[*]} != *o2lab_refuse* ]] || return "$o2lab_code"
     return 1
   fi
@@ -219,17 +222,17 @@ o2lab_refuse() {
   local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code=0
   set +xT
   o2lab_capture "$@" || o2lab_code=$?
-  local _what='it succeeded' _succeeded=''
-  # From 126 on the command was not found, a signal ended it, or the node was lost.
+  local _outcome='it succeeded' _succeeded=''
+  # An exit code of 126 or more means that the command was not found, was killed by a signal, or lost its node.
   if ((o2lab_code >= 126)); then
-    _what="it could not run (exit $o2lab_code)"
+    _outcome="it could not run (exit $o2lab_code)"
   elif ((o2lab_code > 0)); then
-    LC_ALL=C grep -aF -m 1 '(error token is' "$o2lab_output" >&2 || : # the runner looks for errors of bash in the log
+    LC_ALL=C grep -aF -m 1 '(error token is' "$o2lab_output" >&2 || : # the runner searches the log for bash's own errors
     _succeeded=$(o2lab_nodes_with 0 "$o2lab_output.codes")
     [[ -n $_succeeded && -n $(o2lab_nodes_with 1 "$o2lab_output.codes") ]] || return 0
-    _what="it succeeded on ${_succeeded% }" o2lab_code=0
+    _outcome="it succeeded on ${_succeeded% }" o2lab_code=0
   fi
-  printf 'expected a failure of "%s", but %s: %s\n' "$*" "$_what" "$(o2lab_joined "$o2lab_output")" >&2
+  printf 'expected a failure of "%s", but %s: %s\n' "$*" "$_outcome" "$(o2lab_joined "$o2lab_output")" >&2
   o2lab_describe refuse '' "$_succeeded" "$o2lab_output" "$o2lab_code" "$@"
   return 1
 }
@@ -237,7 +240,8 @@ o2lab_refuse() {
 o2lab_wait_until() {
   local - o2lab_output=$O2LAB_TMP/output.$BASHPID o2lab_code o2lab_seconds
   set +xT
-  # Without the seconds, "node1" would count as 0 s and its command would run on the host. They may be an expression: 2*30.
+  # If the seconds were omitted, "node1" would evaluate to 0 s and its command would run on the host. The seconds may be an
+  # expression such as 2*30.
   if (($# < 2)) || declare -F -- "$1" >/dev/null ||
     ! { o2lab_parse_seconds "$1" || o2lab_seconds=$({ echo "$(($1))"; } 2>/dev/null); }; then
     o2lab_usage 'wait_until SECONDS COMMAND... (SECONDS such as 90, 90s or 2m)' || o2lab_describe run '' '' '' 2 wait_until "$@"
@@ -258,8 +262,9 @@ o2lab_wait_until() {
   return 1
 }
 
-# A node command passes its stdin on, as ssh does, and would use up the lines of `while read`. So `read` records its stdin, and
-# o2lab_on leaves that one alone. O2LAB_NON_LOOP_READ_LINES has the lines whose `read` does not feed a loop.
+# A node command forwards its stdin, as ssh does, and would consume the input of a `while read` loop. So this wrapper of `read`
+# records its stdin, and o2lab_on does not forward that input. O2LAB_NON_LOOP_READ_LINES lists the lines whose `read` does not
+# feed a loop.
 declare -A o2lab_loop_inputs=()
 read() {
   local -
@@ -271,7 +276,8 @@ read() {
   fi
 }
 
-# Sets o2lab_input to a name for the open file on stdin. The same file that is opened again differs by its offset of 0.
+# Sets o2lab_input to an identifier of the open file on stdin. A second open of the same file gets a different identifier, because
+# its offset is 0.
 o2lab_identify_input() {
   local _info
   [[ -e /proc/self/fdinfo/0 ]] && builtin mapfile -t -u 9 _info 9</proc/self/fdinfo/0 || return
@@ -279,7 +285,7 @@ o2lab_identify_input() {
   o2lab_input="${_info[2]} ${_info[3]} $((${_info[0]#pos:} > 0))"
 }
 
-# A script that checks the status of a job is responsible for its failure: wait PID || true
+# Records the jobs that the script has waited for. The script then handles their failure itself, as in: wait PID || true
 wait() {
   builtin wait "$@" && return
   local o2lab_code=$? o2lab_job
@@ -287,7 +293,7 @@ wait() {
   return "$o2lab_code"
 }
 
-# Appends one line with tabs between the fields. The fields are cut so that the line is written at once.
+# Appends one line of tab-separated fields to the notes file. The fields are truncated, so that the line is written atomically.
 o2lab_note() {
   local LC_ALL=C _field _line=''
   for _field; do
@@ -328,7 +334,8 @@ o2lab_before() {
   o2lab_recent_offsets[++o2lab_count % 16]=$o2lab_offset
 }
 
-# o2lab_note_status STATUS DEPTH NEXT_LINE
+# o2lab_note_status STATUS DEPTH NEXT_LINE: records the exit status of the last command at this call depth, unless the same record
+# exists.
 o2lab_note_status() {
   local _line=${o2lab_lines[$2]-0} _command=${o2lab_commands[$2]-}
   [[ -z ${o2lab_noted["$_line $1 $3 $_command"]-} ]] || return 0
@@ -351,7 +358,8 @@ o2lab_failed() {
   fi
   ((_running[0] == _line)) || _running[1]=''
   if ((BASHPID != $$)) && [[ -p /dev/stdout ]]; then
-    # In $(…), where bash has switched "set -e" off. The status 1 of grep is an answer there, that of gzip is an error.
+    # This is a command substitution, where bash turns "set -e" off. The runner needs the status of each pipeline stage: 1 from
+    # grep only means "no match", but 1 from gzip is an error.
     ((_depth > 1 || _code > 1)) || _stages=${*:3}
   elif [[ $- != *e* ]]; then
     _code=0
@@ -361,7 +369,7 @@ o2lab_failed() {
     "$_stages" "${_details[@]}"
 }
 
-# Puts o2lab_ending in front of the script's EXIT trap, so that the runner can tell the script from its cleanup.
+# Prepends o2lab_ending to the script's EXIT trap, so that the runner can distinguish the script from its cleanup.
 o2lab_hook_exit() {
   # shellcheck disable=SC2016 # expanded when the trap runs
   local _hook='{ o2lab_ending "$?" && :; } 251>/dev/null; ' _words=()
@@ -380,12 +388,13 @@ o2lab_ending() {
 }
 
 o2lab_hook_exit
-exec 250>&2 251>>"$O2LAB_TRACE" # numbers that a script is unlikely to use
+exec 250>&2 251>>"$O2LAB_TRACE" # file descriptors that a script is unlikely to use
 BASH_XTRACEFD=251
 PS4='+ ${BASH_SOURCE[0]##*/}:$LINENO: '
 set -eET -o pipefail
-# The redirections keep the traps out of the trace. "$_" as the last argument keeps its value. With -T, the RETURN trap of a
-# function would also run after each function that it calls. A trap must be one line, or LINENO counts its lines, too.
+# The redirections keep the traps out of the trace. Passing "$_" as the last argument preserves its value. -T is turned off when
+# the script sets a RETURN trap, which would otherwise also run after each nested function. A trap must be one line, or LINENO
+# counts its lines, too.
 trap '{ o2lab_failed "$?" "$LINENO" "${PIPESTATUS[@]}"; } 251>/dev/null' ERR
 trap '{ case $BASH_COMMAND:${BASH_SOURCE-} in trap*RETURN*) set +T ;; *:"$0") o2lab_before "$?" "$LINENO" "$_" || : ;;& trap\ *) o2lab_trap_changed=1 ;; esac; } 251>/dev/null' DEBUG
 set -x

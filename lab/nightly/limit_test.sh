@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What Slurm itself does to a night near its time limit: slurmctld and a slurmd on loopback, and a program in place of o2lab that never
-# ends by itself. It must be told in time to write its reports, and go back into the queue. Needs root, slurm-wlm and munge, no nodes; some
-# two minutes, not part of make test.
+# Tests a nightly run that reaches Slurm's time limit, with slurmctld and one slurmd on loopback and a fake o2lab that never exits
+# by itself. The program must get a signal early enough to write its reports, and the job must be requeued. Needs root, slurm-wlm
+# and munge, but no VMs. Takes about two minutes, and is not part of make test.
 # Usage: lab/nightly/limit_test.sh
 set -euo pipefail
 
@@ -14,7 +14,7 @@ source "$here/../../runner/tests/lib.sh"
 # shellcheck source=lab/nightly/slurm.sh
 source "$here/slurm.sh"
 for program in slurmctld slurmd munged; do
-  command -v "$program" >/dev/null || { echo "limit_test.sh: $program: not there: apt-get install slurm-wlm munge" >&2; exit 3; }
+  command -v "$program" >/dev/null || { echo "limit_test.sh: $program: not found: apt-get install slurm-wlm munge" >&2; exit 3; }
 done
 ((EUID == 0)) || { echo 'limit_test.sh: slurmd must be started by root' >&2; exit 3; }
 clean_up() {
@@ -36,13 +36,13 @@ PROGRAM
 chmod +x "$O2LAB"
 
 slurm_start "$tmp/slurm" 1 || { sinfo; exit 3; }
-# Slurm looks at limits once a minute.
+# Slurm checks time limits once a minute.
 job=$(sbatch --parsable --export=ALL --array=0 --time=3 --output="$tmp/log" "$here/nightly.sbatch")
 ok "submitted: job $job"
-check 'told before its time limit, it writes its reports' until_true 170 test -s "$NIGHT/reports"
+check 'the program is signalled before the time limit and writes its reports' until_true 170 test -s "$NIGHT/reports"
 begun_again() { (($(wc -l <"$NIGHT/begun") == 2)); }
-check 'and goes on from the queue' until_true 60 begun_again
-# slurmd waits for what it runs before it ends.
+check 'the job is requeued and starts again' until_true 60 begun_again
+# slurmd does not exit while a job is running.
 queue_empty() { [[ -z $(squeue -h) ]]; }
 scancel "$job"
 until_true 60 queue_empty || true

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The nights of a single host, one after another below results/nights/.
-# Usage: night-latest.sh begin      a new night is wanted; one that is not over stays the one that goes on
-#        night-latest.sh continue   runs the night that is wanted or was cut short; nothing to do: exit 0
-#        night-latest.sh run        begin, then continue: make lab-nightly
-# JOBS: labs side by side (2). Further variables: night.sh. PATTERNS: cases, default all. ARGS: of `o2lab run`.
+# Manages the nightly runs of a single host, one after another, below results/nights/.
+# Usage: night-latest.sh begin      request a new nightly run, unless an unfinished one exists
+#        night-latest.sh continue   start the requested run or resume the interrupted one; exits with 0 if there is none
+#        night-latest.sh run        begin, then continue; this is `make lab-nightly`
+# JOBS: the number of parallel labs (default 2). PATTERNS: the cases (default all). ARGS: arguments for `o2lab run`.
+# See night.sh for more variables.
 set -euo pipefail
 
 unset CDPATH
@@ -16,7 +17,8 @@ mkdir -p "$nights"
 nights=$(realpath "$nights")
 export O2LAB=${O2LAB:-$here/../../build/o2lab}
 
-# A night whose kernels, image or cases are others by now cannot go on: what it ran is merged, and it is over.
+# A run cannot be resumed after its kernels, image or cases have changed. Its results so far are merged, and it counts as
+# finished.
 outdated_code=0
 end_outdated() {
   local name code=0
@@ -25,42 +27,42 @@ end_outdated() {
   [[ -s $nights/$name/plan.json ]] || return 0
   "$O2LAB" plan --check "$nights/$name/plan.json" || code=$?
   ((code == 1)) || return 0
-  echo "night $name ends here"
+  echo "nightly run $name cannot be resumed: merging its results so far"
   "$here/night.sh" merge "$nights/$name" || outdated_code=$?
-  ((outdated_code == 0)) || echo "what it ran: exit $outdated_code"
+  ((outdated_code == 0)) || echo "merging the incomplete run gave exit code $outdated_code"
   rm -f "$nights/wanted"
 }
 
 begin() {
   local name
   end_outdated
-  # `wanted` names the night that is to run; it goes when that night is over.
-  [[ ! -s $nights/wanted ]] || { echo "night $(<"$nights/wanted") is not over: it goes on"; return 0; }
+  # The file `wanted` has the name of the current run. It is removed when that run has finished.
+  [[ ! -s $nights/wanted ]] || { echo "nightly run $(<"$nights/wanted") is unfinished and will be resumed"; return 0; }
   name=night-$(date -u +%Y%m%dT%H%M%SZ)
   echo "$name" >"$nights/wanted.new"
   mv "$nights/wanted.new" "$nights/wanted"
-  echo "night $name begins"
+  echo "nightly run $name is requested"
 }
 
-go_on() {
+resume() {
   local name code=0
   end_outdated
-  [[ -s $nights/wanted ]] || { echo 'no night is wanted'; return "$outdated_code"; }
+  [[ -s $nights/wanted ]] || { echo 'no nightly run is pending'; return "$outdated_code"; }
   name=$(<"$nights/wanted")
   read -ra patterns <<<"${PATTERNS:-}"
   read -ra arguments <<<"${ARGS:-}"
   "$here/night.sh" plan "$nights/$name" 1 "${patterns[@]}"
-  carry "$here/night.sh" all "$nights/$name" --jobs "${JOBS:-2}" "${arguments[@]}" || code=$?
+  run_forwarding_signals "$here/night.sh" all "$nights/$name" --jobs "${JOBS:-2}" "${arguments[@]}" || code=$?
   case $code in
     0 | 1 | 4) rm -f "$nights/wanted" ;;
-    *) echo "night $name is not over (exit $code): the same command goes on with it" >&2 ;;
+    *) echo "nightly run $name is unfinished (exit code $code): repeat the command to resume it" >&2 ;;
   esac
   return "$code"
 }
 
 case ${1:-} in
   begin) begin ;;
-  continue) go_on ;;
-  run) begin && go_on ;;
+  continue) resume ;;
+  run) begin && resume ;;
   *) echo 'usage: night-latest.sh begin|continue|run' >&2; exit 2 ;;
 esac

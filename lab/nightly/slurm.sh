@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A Slurm cluster of several nodes on loopback of this one machine, by hand and for a test: munged, slurmctld and a slurmd a node.
-# Sourced, after runner/tests/lib.sh. Needs root, and the packages slurm-wlm and munge. slurm_start DIR NODES; slurm_kill_node NAME; slurm_stop.
+# Runs a Slurm cluster on the loopback interface, for the tests: munged, slurmctld and one slurmd per node. Source this file after
+# runner/tests/lib.sh. Needs root, and the packages slurm-wlm and munge.
 
 slurm_pids=()
 
+# slurm_start DIR NODE_COUNT: starts the daemons, and waits until all nodes are idle.
 slurm_start() {
   local dir=$1 nodes=$2 i host
   host=$(hostname -s)
@@ -15,7 +16,7 @@ slurm_start() {
   munged --force --key-file="$dir/munge/key" --socket="$dir/munge/socket" --pid-file="$dir/munge/pid" \
     --log-file="$dir/munge/log" --seed-file="$dir/munge/seed"
   slurm_pids+=("$(<"$dir/munge/pid")")
-  # cred_expire: a requeued job waits that long, as the credential of its last start must have expired.
+  # cred_expire is short, because a requeued job waits until the credential of its previous start has expired.
   {
     cat <<CONF
 ClusterName=o2labtest
@@ -59,7 +60,7 @@ CONF
   until_true 60 slurm_idle "$nodes"
 }
 
-# slurm_node DIR NAME: its slurmd.
+# slurm_node DIR NAME: starts the slurmd of one node.
 slurm_node() {
   mkdir -p "$1/spool-$2"
   slurmd -D -N "$2" >"$1/slurmd-$2.out" 2>&1 &
@@ -69,23 +70,23 @@ slurm_node() {
 
 slurm_idle() { [[ $(sinfo -h -N -t idle -o %N 2>/dev/null | sort -u | wc -l) == "$1" ]]; }
 
-# All that descends from PID, itself first.
+# Prints PID and all its descendants.
 slurm_tree() {
   local child
   echo "$1"
   for child in $(pgrep -P "$1"); do slurm_tree "$child"; done
 }
 
-# slurm_kill_node DIR NAME: as if its host had lost power: slurmd, the steps on it and all that they started, at one moment.
+# slurm_kill_node DIR NAME: simulates a power loss of the node. Kills slurmd, its job steps and all their processes at once.
 slurm_kill_node() {
   local pid pids=() parent
   mapfile -t pids < <(slurm_tree "$(<"$1/$2.pid")")
   for pid in /proc/[0-9]*; do
     pid=${pid#/proc/}
-    # A case runs far from its shell; what Slurm has set is in its environment all the same.
+    # The processes of a case may have detached, but they still have Slurm's variables in their environment.
     grep -qsz "^SLURMD_NODENAME=$2$" "/proc/$pid/environ" || continue
     pids+=("$pid")
-    # slurmstepd has it not, and would tell the controller of the end of its child.
+    # slurmstepd lacks the variable, and would report the death of its child to the controller.
     parent=$(ps -o ppid= -p "$pid" | tr -d ' ')
     if [[ $(ps -o args= -p "${parent:-0}") == slurmstepd:* ]]; then pids+=("$parent"); fi
   done

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Builds Debian packages, has lintian check them, and puts them into build/packages:
-#   apt install ./build/packages/NAME_*.deb
-# usage: build.sh RECIPE...    RECIPE: a folder that holds debian/, and a script source.sh if more goes into the package than the folder
+# Builds Debian packages, checks them with lintian, and puts them into build/packages:
+# `apt install ./build/packages/NAME_*.deb` installs one.
+# usage: build.sh RECIPE...
+# RECIPE is a directory with debian/. If it has a script source.sh, that script adds more files to the package source.
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 umask 022
@@ -17,9 +18,9 @@ die() {
 }
 
 build() { # RECIPE
-  local recipe=$root/$1 name source log begun=$SECONDS
+  local recipe=$root/$1 name source log start=$SECONDS
   name=$(dpkg-parsechangelog -l "$recipe/debian/changelog" -S Source)
-  # Nothing but the packages of one recipe lies where dpkg-buildpackage leaves them.
+  # dpkg-buildpackage writes to the parent directory, so each recipe gets its own.
   source=$work/$name/source
   log=$out/$name.log
   mkdir -p "$source"
@@ -33,7 +34,7 @@ build() { # RECIPE
   lintian --fail-on error "$work/$name"/*.changes >>"$log" 2>&1 || die "lintian: $(grep -m1 '^E: ' "$log" || tail -n1 "$log") (log $log)"
   rm -f "$out/$name"[_-]*.deb
   mv "$work/$name"/*.deb "$out/"
-  printf 'packages: %s %s after %d s\n' "$name" "$(dpkg-parsechangelog -l "$recipe/debian/changelog" -S Version)" $((SECONDS - begun))
+  printf 'packages: %s %s after %d s\n' "$name" "$(dpkg-parsechangelog -l "$recipe/debian/changelog" -S Version)" $((SECONDS - start))
 }
 
 if (($# == 0)) || [[ $1 == -* ]]; then
@@ -43,7 +44,7 @@ fi
 mkdir -p "$out"
 exec 9>"$out/.lock"
 flock 9
-# Always the same, so that objects come from the compiler cache.
+# The path is the same for every build, so that the compiler cache hits.
 work=$out/.work
 rm -rf "$work"
 mkdir "$work"

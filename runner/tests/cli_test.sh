@@ -382,7 +382,7 @@ mkdir -p "$tmp/night/shard-0"
 echo '{"shards": 1, "legs": []}' >"$tmp/night/plan.json"
 code=0
 flock "$tmp/night/shard-0/lock" "$repository/lab/nightly/night.sh" shard "$tmp/night" 0 2>"$tmp/err" || code=$?
-check 'night.sh: one process at a time at a shard' test "$code" = 3 -a -n "$(grep 'another process is at shard 0' "$tmp/err")"
+check 'night.sh: one process at a time at a shard' test "$code" = 3 -a -n "$(grep 'another process is running shard 0' "$tmp/err")"
 code=0
 "$repository/lab/nightly/night.sh" shard "$tmp/night" 0 || code=$?
 check 'night.sh: a shard of no leg runs nothing' test "$code" = 4
@@ -490,7 +490,7 @@ case "$*" in inspect*) exit 1 ;; *' make none') exit 7 ;; esac
 SCRIPT
 chmod +x "$tmp/engine"
 container=$repository/lab/container/o2lab
-check 'container: no engine is one line' test "$(O2LAB_ENGINE=none "$container" make 2>&1 | grep -c '^o2lab: no none here')" = 1
+check 'container: no engine is one line' test "$(O2LAB_ENGINE=none "$container" make 2>&1 | grep -c '^o2lab: cannot find none: ')" = 1
 code=0
 XDG_CACHE_HOME=$tmp/cache XDG_STATE_HOME=$tmp/state O2LAB_ENGINE=$tmp/engine O2LAB_MOUNT=/srv "$container" make none >/dev/null 2>&1 </dev/null || code=$?
 check 'container: the exit code of the command' test "$code" = 7

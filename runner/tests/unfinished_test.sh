@@ -72,5 +72,5 @@ answers 1 '1 run did not finish' morning --night merged/latest --out morning.htm
 # It cannot go on with another image.
 echo '{"hash": "other"}' >build/image/default/image.json
 echo night >wanted
-NIGHTS=$PWD script_answers 1 'night night ends here' lab/nightly/night-latest.sh continue
+NIGHTS=$PWD script_answers 1 'nightly run night cannot be resumed' lab/nightly/night-latest.sh continue
 summary
