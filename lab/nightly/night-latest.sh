@@ -10,8 +10,8 @@ set -euo pipefail
 
 unset CDPATH
 here=$(cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")" && pwd)
-# shellcheck source=lab/nightly/carry.sh
-source "$here/carry.sh"
+# shellcheck source=lab/nightly/forward_signals.sh
+source "$here/forward_signals.sh"
 nights=${NIGHTS:-$here/../../results/nights}
 mkdir -p "$nights"
 nights=$(realpath "$nights")

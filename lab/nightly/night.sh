@@ -19,8 +19,8 @@ usage() { fail 2 "usage: night.sh plan|shard|merge|all NIGHT_DIR …: see the co
 
 unset CDPATH
 repository=$(cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.." && pwd)
-# shellcheck source=lab/nightly/carry.sh
-source "$repository/lab/nightly/carry.sh"
+# shellcheck source=lab/nightly/forward_signals.sh
+source "$repository/lab/nightly/forward_signals.sh"
 O2LAB=${O2LAB:-$repository/build/o2lab}
 [[ -x $O2LAB ]] || fail 3 "$O2LAB: not found: run make runner"
 command -v jq >/dev/null || fail 3 'jq: not found: run make deps'

@@ -15,8 +15,8 @@ set -euo pipefail
 : "${NIGHT:?is not set: the directory of the nightly run}" "${O2LAB_TREE:?is not set: the source tree with build/}"
 : "${SLURM_ARRAY_TASK_ID:?is not set: submit with --array}"
 [[ -d $NIGHT ]] || { echo "nightly.sbatch: $NIGHT: not found on this host: it must be on a file system that all hosts share" >&2; exit 3; }
-# shellcheck source=lab/nightly/carry.sh
-source "$O2LAB_TREE/lab/nightly/carry.sh"
+# shellcheck source=lab/nightly/forward_signals.sh
+source "$O2LAB_TREE/lab/nightly/forward_signals.sh"
 # The number of shards comes from the plan, because SLURM_ARRAY_TASK_COUNT is 1 for a task that is resubmitted alone.
 code=0
 # Sockets and the state of running labs must be local to this host.

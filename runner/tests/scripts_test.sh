@@ -9,7 +9,7 @@ trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
 
 nightly=$tmp/tree/lab/nightly
 mkdir -p "$nightly" "$tmp/bin"
-cp "$repository"/lab/nightly/{submit.sh,nightly.sbatch,carry.sh} "$nightly"
+cp "$repository"/lab/nightly/{submit.sh,nightly.sbatch,forward_signals.sh} "$nightly"
 cat >"$nightly/night.sh" <<'SCRIPT'
 #!/bin/sh
 echo '{"shards": 2}' >"$2/plan.json"
