@@ -157,7 +157,9 @@ static int check_names(const struct turns_state* state) {
       listed[name]++;
     }
   }
-  closedir(dir);
+  if (dir != NULL) {
+    closedir(dir);
+  }
   for (int i = 0; i < TURNS_NAME_COUNT; i++) {
     if (listed[i] != (state->name[i] >= 0)) {
       print_line("differs: %s is listed %d times", turns_file_name(i), listed[i]);
