@@ -3,7 +3,7 @@
 # Installs Debian packages with apt, through sudo for an ordinary user. The Makefile has the package lists.
 # Usage: install-packages.sh missing PACKAGE…                    install the missing packages, and create the user for libvirt
 #        install-packages.sh all PACKAGE…                        install or upgrade all of the packages
-#        install-packages.sh unless-found 'PROGRAM…' PACKAGE…    the same, unless one of the programs is in PATH
+#        install-packages.sh unless-found 'PROGRAM…' PACKAGE…    the same, unless all of the programs are in PATH
 # The container image is built from this file and the Makefile alone, so this script must not use any other file of the checkout.
 set -euo pipefail
 
@@ -44,7 +44,7 @@ case ${1:-} in
   all) install_packages "${@:2}" ;;
   unless-found)
     read -ra programs <<<"$2"
-    command -v "${programs[@]}" >/dev/null || install_packages "${@:3}"
+    hash "${programs[@]}" 2>/dev/null || install_packages "${@:3}"
     ;;
   *)
     echo "usage: install-packages.sh missing|all|unless-found ['PROGRAM…'] PACKAGE…" >&2
