@@ -16,6 +16,14 @@ check_class_names() {
   fi
 }
 
+# A misspelt event kind matches nothing, so the project's own code uses the constants of base/event_types.h.
+check_event_types() {
+  if git grep -nE '[.>]is\("' -- runner/src cases ':!*_test.cc' >&2; then
+    echo 'lint: these lines name an event with strings; use a constant of runner/src/base/event_types.h' >&2
+    exit 1
+  fi
+}
+
 # Prints the files that start with a shebang line for a shell. Symbolic links are skipped, because those of an image overlay point
 # to files of the guest.
 list_shell_scripts() {
@@ -26,6 +34,7 @@ list_shell_scripts() {
 
 runner/tests/format.sh --dry-run -Werror
 check_class_names
+check_event_types
 runner/tests/include_order.sh
 runner/tests/public_headers.sh
 list_shell_scripts | xargs -r shellcheck -x
