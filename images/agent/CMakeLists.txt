@@ -48,7 +48,7 @@ endif()
 
 if(O2MEMBER_TESTS)
   find_package(GTest REQUIRED)
-  add_executable(o2member_test ${TESTS} test/fake_crm.cc test/fake_host.cc test/watch_bus.cc)
+  add_executable(o2member_test ${TESTS} test/fake_crm.cc test/fake_host.cc test/simulated_cluster.cc)
   target_link_libraries(o2member_test PRIVATE o2member_core GTest::gmock GTest::gtest_main)
   # Every test reads these, and they take most of the time.
   include(../../runner/pch.cmake)

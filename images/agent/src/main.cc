@@ -7,7 +7,7 @@
 
 #include "agent.h"
 #include "check.h"
-#include "hand.h"
+#include "mount_helper.h"
 #include "sbd.h"
 #include "watch.h"
 

@@ -3,7 +3,7 @@
 
 #include <corosync/cpg.h>
 
-#include "watch_core.h"
+#include "membership.h"
 
 namespace o2member {
 

@@ -16,8 +16,8 @@
 
 #include "health.h"
 #include "sbd.h"
+#include "superblock_reader.h"
 #include "sync.h"
-#include "unread_volumes.h"
 
 namespace o2member {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "fake_host.h"
-#include "hand.h"
+#include "mount_helper.h"
 
 namespace o2member {
 

@@ -10,7 +10,7 @@
 
 #include <filesystem>
 
-#include "watch_core.h"
+#include "membership.h"
 
 namespace o2member {
 

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "hand.h"
+#include "mount_helper.h"
 
 namespace o2member {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include "helper.h"
+#include "job_runner.h"
 #include "volume.h"
 
 namespace o2member {

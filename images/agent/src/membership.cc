@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "watch_core.h"
+#include "membership.h"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "watch_core.h"
+#include "membership.h"
 
-#include "test/watch_bus.h"
+#include "test/simulated_cluster.h"
 
 namespace o2member {
 namespace {

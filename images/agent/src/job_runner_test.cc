@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "helper.h"
+#include "job_runner.h"
 
 #include <fcntl.h>
 #include <signal.h>
@@ -8,8 +8,8 @@
 
 #include <fstream>
 
+#include "superblock_reader.h"
 #include "test/testing.h"
-#include "unread_volumes.h"
 #include "watch.h"
 
 namespace o2member {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <algorithm>
 
-#include "hand.h"
+#include "mount_helper.h"
 
 namespace o2member {
 

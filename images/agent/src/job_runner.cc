@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "helper.h"
+#include "job_runner.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "watch_bus.h"
+#include "simulated_cluster.h"
 
 namespace o2member {
 

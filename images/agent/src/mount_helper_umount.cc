@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <algorithm>
 
-#include "hand.h"
 #include "health.h"
+#include "mount_helper.h"
 
 namespace o2member {
 

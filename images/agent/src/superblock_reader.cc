@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "unread_volumes.h"
+#include "superblock_reader.h"
 
 #include <sys/mman.h>
 
