@@ -7,169 +7,169 @@ namespace {
 
 using Notify = AgentTest;
 
-TEST_F(Notify, WhoIsAboutToStartBecomesAMember) {
+TEST_F(Notify, PreStartLinksStartingNodes) {
   started_with({"node2"});
-  lists("node1 node2", "node3 node10", " ");
+  set_notify_lists("node1 node2", "node3 node10", " ");
   EXPECT_EQ(calls_of(notify("pre", "start")), "link node10, link node3");
 }
 
-TEST_F(Notify, NodesAreTheirWholeNames) {
+TEST_F(Notify, ComparesWholeNodeNames) {
   started_with({"node2", "node10"});
   manager.states = {{"node10", {NodeState::online}}};
-  lists("node1 node2 node10", " ", "node10");
+  set_notify_lists("node1 node2 node10", " ", "node10");
   EXPECT_EQ(notify("post", "stop"), Ocf::success);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
-  lists("node1 node2", "node10", " ");
+  set_notify_lists("node1 node2", "node10", " ");
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
   EXPECT_EQ(host.members(), (Names{"node1", "node10", "node2"}));
   host.calls.clear();
-  lists("node1 node2 node10", " ", "node1");  // another agent's point of view: node10 is not node1
+  set_notify_lists("node1 node2 node10", " ", "node1");  // another agent's point of view: node10 is not node1
   EXPECT_EQ(calls_of(notify("post", "stop")), "") << "and nobody takes itself away";
 }
 
-TEST_F(Notify, NobodyGoesBeforeItHasStopped) {
+TEST_F(Notify, UnlinksAtPostStopAndNotAtPreStop) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::online}}};
-  lists("node1 node2 node3", " ", "node2");
+  set_notify_lists("node1 node2 node3", " ", "node2");
   EXPECT_EQ(calls_of(notify("pre", "stop")), "");
   EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2");
 }
 
-TEST_F(Notify, WhoWasLostAndComesBackMountedStays) {
+TEST_F(Notify, KeepsLostNodeThatReturnsWithVolumeMounted) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::unclean, NodeState::online}}, {"node3", {NodeState::online}}};
   manager.running = {"node2"};
-  lists("node1 node2 node3", " ", "node2 node3");
+  set_notify_lists("node1 node2 node3", " ", "node2 node3");
   EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "unlink node3");
-  EXPECT_THAT(host.said_text(), HasSubstr("node2: Pacemaker does not say that the volume has stopped there"));
+  EXPECT_THAT(host.log_text(), HasSubstr("node2: Pacemaker does not say that the volume has stopped there"));
 }
 
-TEST_F(Notify, WhoStoppedAndStartsAgainLeavesAndComesBack) {
+TEST_F(Notify, RestartingNodeIsUnlinkedAndLinkedAgain) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::online}}};
-  lists("node1 node2", "node2", "node2");
+  set_notify_lists("node1 node2", "node2", "node2");
   EXPECT_EQ(notify("pre", "stop"), Ocf::success);
   EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2");
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
   EXPECT_EQ(calls_of(notify("post", "start")), "unlink node2, link node2");
 }
 
-TEST_F(Notify, NobodyIsLinkedBeforeItsTurn) {
+TEST_F(Notify, StopNotificationDoesNotLinkStartingNodes) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::online}}};
-  lists("node1 node2", "node3", "node2");
+  set_notify_lists("node1 node2", "node3", "node2");
   EXPECT_EQ(notify("pre", "stop"), Ocf::success);
   EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2") << "starts come after stops";
 }
 
-TEST_F(Notify, AFencedNodeGoesAtOnceThoughNoActiveListComes) {
+TEST_F(Notify, UnlinksFencedNodeWithoutActiveList) {
   started_with({"node2", "node3"});
   environment.erase("OCF_RESKEY_CRM_meta_notify_active_uname");
   environment.erase("OCF_RESKEY_CRM_meta_notify_start_uname");
-  meta("notify_stop_uname", "node3");
+  set_meta("notify_stop_uname", "node3");
   manager.states = {{"node3", {NodeState::down}}};
   EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node3")
       << "that node2 is on no list says nothing of it";
 }
 
-TEST_F(Notify, WhoIsMissingFromTheListsStays) {
+TEST_F(Notify, KeepsNodeThatIsMissingFromTheLists) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::down}}, {"node3", {NodeState::down}}};
-  lists("node1", " ", " ");
+  set_notify_lists("node1", " ", " ");
   for (const std::string type : {"pre", "post"})
     for (const std::string operation : {"start", "stop"}) EXPECT_EQ(notify(type, operation), Ocf::success);
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(Notify, WhoStopsInAnotherNotificationStays) {
+TEST_F(Notify, StartNotificationDoesNotUnlinkStoppingNodes) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::down}}};
-  lists("node1 node2", "node3", "node2");
+  set_notify_lists("node1 node2", "node3", "node2");
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
   EXPECT_EQ(notify("post", "start"), Ocf::success);
   EXPECT_EQ(host.members(), (Names{"node1", "node2", "node3"}));
 }
 
-TEST_F(Notify, WhoIsNotFencedStaysThoughItIsOnTheList) {
+TEST_F(Notify, KeepsUnfencedNodeOnTheStopList) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::unclean}}, {"node3", {NodeState::online}}};
-  lists("node1 node2 node3", " ", "node2 node3");
+  set_notify_lists("node1 node2 node3", " ", "node2 node3");
   EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "unlink node3");
-  EXPECT_THAT(host.said_text(), HasSubstr("node2: it is not fenced"));
+  EXPECT_THAT(host.log_text(), HasSubstr("node2: it is not fenced"));
 }
 
-TEST_F(Notify, WhoseManagerWasStoppedWithTheVolumeMountedStays) {
+TEST_F(Notify, KeepsNodeWhosePacemakerStoppedWithVolumeMounted) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::detached}}};
-  lists("node1 node2", " ", "node2");
+  set_notify_lists("node1 node2", " ", "node2");
   EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "");
-  EXPECT_THAT(host.said_text(), HasSubstr("Pacemaker was stopped and the volume there was not"));
+  EXPECT_THAT(host.log_text(), HasSubstr("Pacemaker was stopped and the volume there was not"));
 }
 
-TEST_F(Notify, WhoNobodyKnowsStays) {
+TEST_F(Notify, KeepsNodeInUnknownState) {
   started_with({"node2"});
-  lists("node1 node2", " ", "node2");
+  set_notify_lists("node1 node2", " ", "node2");
   EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "");
 }
 
-TEST_F(Notify, TheProofMayComeAMomentLater) {
+TEST_F(Notify, WaitsForFencingConfirmation) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::unclean, NodeState::unknown, NodeState::down}}};
-  lists("node1 node2", " ", "node2");
+  set_notify_lists("node1 node2", " ", "node2");
   EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node2");
 }
 
-TEST_F(Notify, WhoIsNotProvenKeepsNobodyBack) {
+TEST_F(Notify, UnconfirmedNodesDoNotDelayOtherUnlinks) {
   started_with({"node10", "node2", "node3"});
   manager.states = {
       {"node10", {NodeState::unclean}}, {"node2", {NodeState::unclean}}, {"node3", {NodeState::down}}};
-  lists("node1 node10 node2 node3", " ", "node10 node2 node3");
+  set_notify_lists("node1 node10 node2 node3", " ", "node10 node2 node3");
   std::string first;
   host.on_pause = [&] { first += first.empty() ? host.calls_text() : ""; };
   const auto begin = host.now();
   EXPECT_EQ(notify("post", "stop"), Ocf::generic);
   EXPECT_EQ(first, "unlink node3") << "at the first look";
   EXPECT_LE(host.now() - begin, Milliseconds(31'000)) << "half of the action's limit, however many there are";
-  EXPECT_THAT(host.said_text(), HasSubstr("node10: it is not fenced"));
-  EXPECT_THAT(host.said_text(), HasSubstr("node2: it is not fenced"));
+  EXPECT_THAT(host.log_text(), HasSubstr("node10: it is not fenced"));
+  EXPECT_THAT(host.log_text(), HasSubstr("node2: it is not fenced"));
 }
 
-TEST_F(Notify, WhoIsBackBeforeAnybodyHasSaidThatItWasFencedComesInAnew) {
+TEST_F(Notify, RelinksNodeThatRebootedWithoutFencingNotification) {
   started_with({"node2", "node3", "node10"});
-  manager.back = {"node2", "node3", "node10"};
-  lists("node1 node3", "node2 node3", " ");
+  manager.rebooted = {"node2", "node3", "node10"};
+  set_notify_lists("node1 node3", "node2 node3", " ");
   EXPECT_EQ(calls_of(notify("post", "start")), "") << "it may be mounted by now";
   EXPECT_EQ(calls_of(notify("pre", "start")), "unlink node2, link node2")
       << "node3 is active, node10 does not start";
 }
 
-TEST_F(Notify, AllWaitingTogetherEndsAtHalfOfTheTimeout) {
+TEST_F(Notify, StopsWaitingAtHalfOfTheTimeout) {
   started_with({"node3"});
   host.add_process(77, "ocfs2rec-" + std::string(kUuid));
-  lists("node1 node3", "node2", " ");
-  meta("notify_type", "pre");
-  meta("notify_operation", "start");
+  set_notify_lists("node1 node3", "node2", " ");
+  set_meta("notify_type", "pre");
+  set_meta("notify_operation", "start");
   const auto begin = host.now();
   Agent agent(host, manager, environment, [&] { host.pause(Milliseconds(25'000)); });
   EXPECT_EQ(agent.run("notify"), Ocf::generic);
   EXPECT_LE(host.now() - begin, Milliseconds(31'000));
 }
 
-TEST_F(Notify, ANodeInRecoveryIsNoMemberYet) {
+TEST_F(Notify, DoesNotLinkNodeDuringItsRecovery) {
   started_with({"node3"});
   const std::string state = "/sys/kernel/debug/ocfs2/" + std::string(kUuid) + "/fs_state";
   host.files[state] = "    Device => Id: 8,0\n  Recovery => Pid: 77  Nodes: 1 3\n";  // node2 is number 3
-  lists("node1 node3", "node2", " ");
+  set_notify_lists("node1 node3", "node2", " ");
   EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "");
-  EXPECT_THAT(host.said_text(), HasSubstr("still being recovered"));
+  EXPECT_THAT(host.log_text(), HasSubstr("still being recovered"));
   host.on_pause = [&] { host.files[state] = "  Recovery => Pid: -1  Nodes: None\n"; };
   EXPECT_EQ(calls_of(notify("pre", "start")), "link node2");
 }
 
-TEST_F(Notify, WithoutDebugfsAnyRecoveryOfTheVolumeCounts) {
+TEST_F(Notify, WithoutDebugfsWaitsForAnyRecoveryOfTheVolume) {
   started_with({"node3"});
   const std::string state = "/sys/kernel/debug/ocfs2/" + std::string(kUuid) + "/fs_state";
-  lists("node1 node3", "node2", " ");
+  set_notify_lists("node1 node3", "node2", " ");
   for (const bool closed : {false, true}) {
     if (closed) host.unreadable = {{state, EPERM}};
     host.add_process(77, "ocfs2rec-" + std::string(kUuid));
@@ -181,50 +181,50 @@ TEST_F(Notify, WithoutDebugfsAnyRecoveryOfTheVolumeCounts) {
     EXPECT_EQ(calls_of(notify("pre", "start")), "link node2");
     host.calls.clear();
     manager.states = {{"node2", {NodeState::down}}};
-    lists("node1 node3", " ", "node2");
+    set_notify_lists("node1 node3", " ", "node2");
     EXPECT_EQ(notify("post", "stop"), Ocf::success);
     host.calls.clear();
-    lists("node1 node3", "node2", " ");
+    set_notify_lists("node1 node3", "node2", " ");
   }
 }
 
-TEST_F(Notify, WhoCannotSeeARecoveryLetsNobodyIn) {
+TEST_F(Notify, LinksNoNodeIfRecoveryStateIsUnavailable) {
   started_with({"node3"});
   host.files.erase("/proc/2/comm");  // as in a container
-  lists("node1 node3", "node2", " ");
+  set_notify_lists("node1 node3", "node2", " ");
   EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "");
-  EXPECT_THAT(host.said_text(), HasSubstr("mount debugfs"));
+  EXPECT_THAT(host.log_text(), HasSubstr("mount debugfs"));
 }
 
-TEST_F(Notify, OneFailureKeepsNothingElseBack) {
+TEST_F(Notify, OneFailedLinkDoesNotBlockOthers) {
   started_with({});
-  host.refuse = {{"link node10", EINVAL}};
-  lists("node1", "node10 node2 node4", " ");
+  host.injected_errors = {{"link node10", EINVAL}};
+  set_notify_lists("node1", "node10 node2 node4", " ");
   EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "link node2");
-  EXPECT_THAT(host.said_text(), HasSubstr("refuses to link node10"));
-  EXPECT_THAT(host.said_text(), HasSubstr("node4 is not configured"));
+  EXPECT_THAT(host.log_text(), HasSubstr("refuses to link node10"));
+  EXPECT_THAT(host.log_text(), HasSubstr("node4 is not configured"));
 }
 
-TEST_F(Notify, IsNothingToANodeThatIsNotAMember) {
-  lists("node2", "node3", " ");
+TEST_F(Notify, DoesNothingIfThisNodeIsNotAMember) {
+  set_notify_lists("node2", "node3", " ");
   EXPECT_EQ(calls_of(notify("pre", "start")), "");
   host.devices.clear();
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
 }
 
-TEST_F(Notify, AVolumeThatIsMountedAndUnknownIsAFailure) {
+TEST_F(Notify, FailsIfUuidOfMountedVolumeIsUnknown) {
   started_with({"node2"});
   host.files.erase("/run/o2member/%-mnt.state");
   host.superblocks.clear();
   manager.states = {{"node2", {NodeState::down}}};
-  lists("node1 node2", " ", "node2");
+  set_notify_lists("node1 node2", " ", "node2");
   EXPECT_EQ(notify("post", "stop"), Ocf::generic) << "not done, and nothing would do it again";
 }
 
-TEST_F(Notify, LinksThatCannotBeReadAreAFailure) {
+TEST_F(Notify, FailsIfLinksCannotBeRead) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::down}}};
-  lists("node1 node2", " ", "node2");
+  set_notify_lists("node1 node2", " ", "node2");
   host.unreadable = {{std::string(kRoot) + "/lab/heartbeat/" + kUuid, ENOMEM}};
   EXPECT_EQ(notify("post", "stop"), Ocf::generic) << "done would be final";
   host.unreadable.clear();
@@ -232,16 +232,16 @@ TEST_F(Notify, LinksThatCannotBeReadAreAFailure) {
   EXPECT_EQ(host.members(), Names{"node1"});
 }
 
-TEST_F(Notify, LinksOfAnyNameCount) {
+TEST_F(Notify, IdentifiesMembersByLinkTarget) {
   started_with({});
   ASSERT_EQ(host.make_link(std::string(kRoot) + "/lab/node/node2",
                            std::string(kRoot) + "/lab/heartbeat/" + kUuid + "/x"),
             0);
   host.calls.clear();
-  lists("node1 node2", " ", " ");
+  set_notify_lists("node1 node2", " ", " ");
   EXPECT_EQ(calls_of(notify("post", "start")), "");
   manager.states = {{"node2", {NodeState::down}}};
-  lists("node1 node2", " ", "node2");
+  set_notify_lists("node1 node2", " ", "node2");
   EXPECT_EQ(notify("post", "stop"), Ocf::success);
   EXPECT_EQ(host.members(), Names{"node1"});
 }

@@ -9,10 +9,10 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kLateNews{10'000};  // by which this node's copy of the cluster's state may lag
+constexpr Milliseconds kMaxCibLag{10'000};  // by which this node's copy of the cluster's state may lag
 
 // mount.ocfs2 tells only the errno: as a text, or as a number after "Internal logic failure".
-std::string remedy_of(const std::string& output) {
+std::string mount_remedy(const std::string& output) {
   const auto has = [&](const char* text) { return output.find(text) != std::string::npos; };
   if (has("not connected") || has("error 107."))
     return "; dmesg names the nodes that do not connect: check their firewall with `o2member check`";
@@ -23,17 +23,17 @@ std::string remedy_of(const std::string& output) {
 
 }  // namespace
 
-void Agent::check_requirement() const {
-  const std::string what = lowered(manager_.requirement_of(resource()));
-  if (what == "nothing" || what == "quorum")
+void Agent::check_requires_attribute() const {
+  const std::string requirement = to_lower(manager_.requires_attribute(resource()));
+  if (requirement == "nothing" || requirement == "quorum")
     throw Failure(Ocf::configured,
-                  "the meta attribute requires=" + what +
+                  "the meta attribute requires=" + requirement +
                       " would have the volume mounted before a lost node is fenced; leave it at fencing");
 }
 
 Ocf Agent::validate_all() {
   parameters_.check(environment_);
-  check_requirement();
+  check_requires_attribute();
   if (const std::string mode = heartbeat_mode(host_); mode != "user")
     throw Failure(
         Ocf::installed,
@@ -41,42 +41,43 @@ Ocf Agent::validate_all() {
             ", not user: the kernel keeps membership itself; `o2member sync` sets it before it makes the cluster");
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
   require_volume().check(parameters_.device, tree.name());
-  const std::string called = meta_of(environment_, "on_node", tree.own());
-  if (called != tree.own())
+  const std::string pacemaker_name = meta_attribute(environment_, "on_node", tree.local_node());
+  if (pacemaker_name != tree.local_node())
     throw Failure(Ocf::installed,
-                  "Pacemaker calls this node " + called + ", and " + tree.path() + "/node calls it " +
-                      tree.own() + ": the names must be the same; set nodelist.node.name in corosync.conf");
+                  "Pacemaker calls this node " + pacemaker_name + ", and " + tree.path() + "/node calls it " +
+                      tree.local_node() +
+                      ": the names must be the same; set nodelist.node.name in corosync.conf");
   return Ocf::success;
 }
 
 Ocf Agent::start() {
   parameters_.check(environment_);
-  if (notification_.by_hand)
+  if (notification_.is_manual_call)
     fail(
         "called by hand, so nobody says who else has the volume: use `mount -t o2member`, or `o2member check` to see what is missing");
   sync();
   validate_all();
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
-  Region region(host_, tree, require_volume().uuid, begun_);
+  Region region(host_, tree, require_volume().uuid, start_time_);
   const auto guard = lock(region.uuid());
   // Who was fenced in the transition that starts this node is on the lists that come with it. Linked, it
   // would be waited for by the mount.
-  Names peers = minus(notification_.members(), {tree.own()});
+  Names peers = minus(notification_.members(), {tree.local_node()});
   for (const auto& [node, state] : manager_.states_of(peers))
     if (state == NodeState::down) peers.erase(node);
-  const bool mounted = mount_here(mount_of()).has_value();
+  const bool mounted = find_mount(volume_device()).has_value();
   const bool in_use = mounted || region.in_use();
   if (!in_use) {
-    check_own_slot(host_, tree.own());
+    check_own_slot(host_, tree.local_node());
     // udev gives these names to the disk that came last.
     if (is_within(parameters_.device, "/dev/disk/by-uuid") ||
         is_within(parameters_.device, "/dev/disk/by-label"))
-      refuse_copies(host_, region.uuid());
-    account_for_others(tree, peers);
-    health(region.uuid()).forget();
+      check_uuid_is_unique(host_, region.uuid());
+    check_no_other_users(tree, peers);
+    health(region.uuid()).remove_record();
   }
   if (!mounted) make_mount_point();
-  note(region.uuid());
+  write_state_file(region.uuid());
   // Mounted by hand, or elsewhere here: nobody may be taken away under it.
   if (in_use) {
     change_members(region, {}, minus(peers, region.members()));
@@ -85,10 +86,11 @@ Ocf Agent::start() {
   }
   try {
     region.join(peers);
-    mount_volume(looking(kLateNews, [&] { remove_failed_starts(region); }));
+    mount_volume(make_poller(kMaxCibLag, [&] { remove_failed_starts(region); }));
   } catch (const Failure&) {
     // The first failure is the one to report; stop comes next and tries again.
-    if (host_.tries([&] { region.leave(); }, "and then: ")) StateFile::remove(host_, parameters_.directory);
+    if (host_.try_or_log([&] { region.leave(); }, "and then: "))
+      StateFile::remove(host_, parameters_.directory);
     throw;
   }
   return Ocf::success;
@@ -96,23 +98,25 @@ Ocf Agent::start() {
 
 // The kernel replays the journal of every node that is not linked, so to leave one out needs the same proof
 // as to unlink it. A node without a slot has no journal, unless it is lost and may be taking one just now.
-void Agent::account_for_others(const ClusterTree& tree, const Names& peers) const {
+void Agent::check_no_other_users(const ClusterTree& tree, const Names& peers) const {
   Names others;
   for (const auto& [node, number] : tree.nodes())
-    if (node != tree.own() && !peers.contains(node)) others.insert(node);
-  for (const auto end = std::min(half_time(), host_.now() + kLateNews);; host_.pause(kBetweenTries)) {
-    const auto unproven = unproven_of(others, {});
+    if (node != tree.local_node() && !peers.contains(node)) others.insert(node);
+  for (const auto deadline = std::min(wait_deadline(), host_.now() + kMaxCibLag);;
+       host_.pause(kRetryInterval)) {
+    const auto unconfirmed = unconfirmed_nodes(others, {});
     const auto slots = slot_holders(host_, parameters_.device);
     for (const long number : slots.value_or(std::set<long>{}))
       if (std::ranges::none_of(tree.nodes(), [&](const auto& node) { return node.second == number; }))
         fail("node number " + std::to_string(number) +
              " may have the volume and is not in corosync.conf: unmount there, or add and fence it");
-    std::string doubts;
-    for (const auto& [node, state] : unproven)
+    std::string errors;
+    for (const auto& [node, state] : unconfirmed)
       if (state == NodeState::unclean || !slots || slots->contains(tree.nodes().at(node)))
-        doubts += (doubts.empty() ? "" : "; ") + node + " may have the volume: " + why_unproven(node, state);
-    if (doubts.empty()) return;
-    if (host_.now() >= end) fail(doubts);
+        errors +=
+            (errors.empty() ? "" : "; ") + node + " may have the volume: " + unconfirmed_reason(node, state);
+    if (errors.empty()) return;
+    if (host_.now() >= deadline) fail(errors);
   }
 }
 
@@ -129,22 +133,22 @@ void Agent::make_mount_point() const {
 // The mount waits for a connection to each member. Pacemaker tries all failed starts again together, so that
 // one node that cannot start would keep the volume off all. It is linked anew before its next start.
 void Agent::remove_failed_starts(Region& region) const {
-  for (const std::string& node : manager_.start_failed_on(unconnected(region), resource())) {
+  for (const std::string& node : manager_.start_failed_on(unconnected_peers(region), resource())) {
     const auto slots = slot_holders(host_, parameters_.device);
     if (!slots || slots->contains(region.tree().nodes().at(node))) continue;
-    host_.say("the start on " + node + " has failed: the mount goes on without it");
+    host_.log("the start on " + node + " has failed: the mount goes on without it");
     region.remove(node);
   }
 }
 
-void Agent::mount_volume(const std::function<void()>& meanwhile) const {
+void Agent::mount_volume(const std::function<void()>& while_waiting) const {
   std::vector<std::string> argv = {"mount", "-t", parameters_.fstype};
   if (!parameters_.options.empty()) argv.insert(argv.end(), {"-o", parameters_.options});
   argv.insert(argv.end(), {parameters_.device, parameters_.directory});
-  const CommandResult result = host_.run(argv, meanwhile);
-  if (result.status != 0 || !mount_here(mount_of()))
-    fail(result.told("mount of " + parameters_.device + " on " + parameters_.directory) +
-         remedy_of(result.output));
+  const CommandResult result = host_.run(argv, while_waiting);
+  if (result.status != 0 || !find_mount(volume_device()))
+    fail(result.error_text("mount of " + parameters_.device + " on " + parameters_.directory) +
+         mount_remedy(result.output));
 }
 
 }  // namespace o2member

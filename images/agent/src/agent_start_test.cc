@@ -8,65 +8,65 @@ namespace {
 using Start = AgentTest;
 
 TEST_F(Start, LinksPeersThenItselfThenMounts) {
-  lists("node3 node2", "node1", " ");
+  set_notify_lists("node3 node2", "node1", " ");
   EXPECT_EQ(calls_of(run("start")),
             std::string("mkdir ") + kUuid + ", link node2, link node3, link node1, mount");
 }
 
-TEST_F(Start, LinksThoseThatStartWithItAndNotThoseThatStop) {
-  lists("node2 node3", "node1 node10", "node3");
+TEST_F(Start, LinksStartingPeersButNotStoppingPeers) {
+  set_notify_lists("node2 node3", "node1 node10", "node3");
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_EQ(host.members(), (Names{"node1", "node10", "node2"}));
 }
 
-TEST_F(Start, WithoutPeersIsItsOwnOnlyMember) {
+TEST_F(Start, WithoutPeersLinksOnlyTheLocalNode) {
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_EQ(host.members(), Names{"node1"});
   EXPECT_TRUE(host.mounted("/mnt"));
 }
 
-TEST_F(Start, FindsAVolumeThatAnotherNodeHasMadeSinceUdevLooked) {
+TEST_F(Start, TriggersUdevIfTheDeviceLinkIsMissing) {
   const std::string device = "/dev/disk/by-uuid/01234567-89ab-cdef-0123-456789abcdef";
   environment["OCF_RESKEY_device"] = device;
-  lists("node2", "node1", " ");
+  set_notify_lists("node2", "node1", " ");
   EXPECT_EQ(run("start"), Ocf::installed) << "udev knows no such disk";
   host.on_run = [&](const Argv& argv) -> std::optional<CommandResult> {
     if (argv[0] != "udevadm") return std::nullopt;
     host.add_disk(device, host.devices["/dev/shared0"]);
     return CommandResult{0, ""};
   };
-  EXPECT_EQ(run("start"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("start"), Ocf::success) << host.log_text();
   EXPECT_TRUE(host.mounted("/mnt"));
 }
 
-TEST_F(Start, IsDoneWhenItIsMounted) {
+TEST_F(Start, DoesNothingIfAlreadyMounted) {
   started_with({"node2"});
   EXPECT_EQ(calls_of(run("start")), "");
 }
 
 TEST_F(Start, DoesNotMountAfterALinkThatFailed) {
   for (const std::string node : {"node2", "node1"}) {
-    host.refuse = {{"link " + node, EINVAL}};
+    host.injected_errors = {{"link " + node, EINVAL}};
     host.calls.clear();
-    lists("node2 node3", "node1", " ");
+    set_notify_lists("node2 node3", "node1", " ");
     EXPECT_EQ(run("start"), Ocf::generic);
     EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount"))) << node;
-    EXPECT_THAT(host.said_text(), HasSubstr("link " + node));
+    EXPECT_THAT(host.log_text(), HasSubstr("link " + node));
     EXPECT_FALSE(host.region_exists()) << "what was made is taken back";
   }
 }
 
 TEST_F(Start, DoesNotMountWithANodeThatIsNotConfigured) {
-  lists("node2 node4", "node1", " ");
-  EXPECT_TRUE(ends("start", Ocf::installed, "node node4 is not configured"));
+  set_notify_lists("node2 node4", "node1", " ");
+  EXPECT_TRUE(exits_with("start", Ocf::installed, "node node4 is not configured"));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount")));
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Start, TakesMembershipBackWhenTheMountFails) {
-  host.answers["mount"] = {1, "mount.ocfs2: Transport endpoint is not connected"};
-  lists("node2", "node1", " ");
-  EXPECT_TRUE(ends("start", Ocf::generic, "Transport endpoint is not connected"));
+TEST_F(Start, RemovesLinksIfTheMountFails) {
+  host.command_results["mount"] = {1, "mount.ocfs2: Transport endpoint is not connected"};
+  set_notify_lists("node2", "node1", " ");
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "Transport endpoint is not connected"));
   EXPECT_EQ(
       host.calls_text(),
       std::string("mkdir ") + kUuid +
@@ -74,40 +74,40 @@ TEST_F(Start, TakesMembershipBackWhenTheMountFails) {
           kUuid);
 }
 
-TEST_F(Start, BelievesTheMountTableAndNotTheExitStatus) {
-  host.mount_lies = true;
-  lists("node2", "node1", " ");
+TEST_F(Start, TrustsTheMountTableOverTheExitStatus) {
+  host.mount_does_nothing = true;
+  set_notify_lists("node2", "node1", " ");
   EXPECT_EQ(run("start"), Ocf::generic);
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Start, GoesOnFromWhatAKilledAgentHasLeft) {
-  host.link_now({"node1", "node3"});
-  lists("node2", "node1", " ");
+TEST_F(Start, ReplacesLinksLeftByAKilledAgent) {
+  host.add_links({"node1", "node3"});
+  set_notify_lists("node2", "node1", " ");
   EXPECT_EQ(calls_of(run("start")), "unlink node1, unlink node3, link node2, link node1, mount")
       << "this node is last again, and who has left meanwhile is no member";
 }
 
-TEST_F(Start, TakesNobodyAwayFromAVolumeThatIsMountedElsewhereHere) {
-  host.link_now({"node1", "node3"});
-  host.mount_now("/other");
-  lists("node2", "node1", " ");
+TEST_F(Start, UnlinksNoNodeIfTheVolumeIsMountedOnAnotherDirectory) {
+  host.add_links({"node1", "node3"});
+  host.add_mount("/other");
+  set_notify_lists("node2", "node1", " ");
   EXPECT_EQ(calls_of(run("start")), "link node2, mount");
   EXPECT_EQ(host.members(), (Names{"node1", "node2", "node3"}));
 }
 
-TEST_F(Start, MakesTheMountPointAndPassesOptions) {
+TEST_F(Start, CreatesTheMountPointAndPassesOptions) {
   environment["OCF_RESKEY_directory"] = "/mnt/new/er/";
   environment["OCF_RESKEY_options"] = "noatime,ro";
-  host.answers["mount"] = {32, "not now"};
+  host.command_results["mount"] = {32, "not now"};
   EXPECT_EQ(run("start"), Ocf::generic);
   EXPECT_THAT(host.calls_text(), HasSubstr("mkdir /mnt/new, mkdir /mnt/new/er, "));
   EXPECT_THAT(host.calls_text(), HasSubstr("mount -t ocfs2 -o noatime,ro /dev/shared0 /mnt/new/er,"));
 }
 
-TEST_F(Start, SeveralClustersAreSeen) {
+TEST_F(Start, RequiresClusterParameterIfThereAreSeveralClusters) {
   host.add_cluster("other", {"node1"}, "node1");
-  EXPECT_TRUE(ends("start", Ocf::args, "(lab, other)")) << "on the other nodes there may be one";
+  EXPECT_TRUE(exits_with("start", Ocf::args, "(lab, other)")) << "on the other nodes there may be one";
   EXPECT_EQ(host.calls_text(), "");
   environment["OCF_RESKEY_cluster"] = "lab";
   EXPECT_EQ(run("start"), Ocf::success);
@@ -115,23 +115,23 @@ TEST_F(Start, SeveralClustersAreSeen) {
   EXPECT_EQ(run("start"), Ocf::installed);
 }
 
-TEST_F(Start, TheClusterIsADirectoryBelowTheRoot) {
+TEST_F(Start, IgnoresFilesInTheConfigfsRoot) {
   host.files[std::string(kRoot) + "/version"] = "1\n";  // a file there is no cluster
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_TRUE(host.region_exists());
 }
 
-TEST_F(Start, NeedsToKnowWhichNodeItIs) {
+TEST_F(Start, FailsIfNoNodeIsMarkedLocal) {
   host.files[std::string(kRoot) + "/lab/node/node1/local"] = "0\n";
-  EXPECT_TRUE(ends("start", Ocf::installed, "1 in local"));
+  EXPECT_TRUE(exits_with("start", Ocf::installed, "1 in local"));
 }
 
-TEST_F(Start, PacemakersNameOfThisNodeMustBeItsNameInConfigfs) {
-  meta("on_node", "node1.example.org");
-  EXPECT_TRUE(ends("start", Ocf::installed, "Pacemaker calls this node node1.example.org"));
+TEST_F(Start, FailsIfPacemakerAndConfigfsNodeNamesDiffer) {
+  set_meta("on_node", "node1.example.org");
+  EXPECT_TRUE(exits_with("start", Ocf::installed, "Pacemaker calls this node node1.example.org"));
 }
 
-TEST_F(Start, NeedsAKernelThatTakesMembership) {
+TEST_F(Start, RequiresUserHeartbeatMode) {
   host.files["/sys/fs/o2cb/heartbeat_mode"] = "disk\n";
   EXPECT_EQ(run("start"), Ocf::installed);
   host.files.erase("/sys/fs/o2cb/heartbeat_mode");
@@ -139,9 +139,9 @@ TEST_F(Start, NeedsAKernelThatTakesMembership) {
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(Start, RefusesWhatSeveralNodesCannotShare) {
+TEST_F(Start, RefusesVolumesThatCannotBeShared) {
   environment["OCF_RESKEY_fstype"] = "ext4";
-  EXPECT_TRUE(ends("start", Ocf::configured, "ext4 is not"));
+  EXPECT_TRUE(exits_with("start", Ocf::configured, "ext4 is not"));
   environment.erase("OCF_RESKEY_fstype");
   for (const Superblock& block : {Superblock{.incompat = 0x4008}, Superblock{.stack = "pcmk"},
                                   Superblock{.incompat = 0x80, .stack = "cman"}, Superblock{.stack_flags = 1},
@@ -153,26 +153,26 @@ TEST_F(Start, RefusesWhatSeveralNodesCannotShare) {
   EXPECT_EQ(run("start"), Ocf::success) << "bound to no cluster at all";
 }
 
-TEST_F(Start, RefusesACloneThatDoesNotHearOfItsMembers) {
-  meta("notify", "false");
-  EXPECT_TRUE(ends("start", Ocf::configured, "notify=true"));
-  meta("clone_max", "1");
+TEST_F(Start, RefusesCloneWithoutNotify) {
+  set_meta("notify", "false");
+  EXPECT_TRUE(exits_with("start", Ocf::configured, "notify=true"));
+  set_meta("clone_max", "1");
   EXPECT_EQ(run("start"), Ocf::success) << "alone it needs to hear of nobody";
 }
 
 TEST_F(Start, RefusesCloneOptionsThatCannotWork) {
-  meta("globally_unique", "true");
+  set_meta("globally_unique", "true");
   EXPECT_EQ(run("start"), Ocf::configured);
-  meta("globally_unique", "false");
-  meta("clone_node_max", "2");
+  set_meta("globally_unique", "false");
+  set_meta("clone_node_max", "2");
   EXPECT_EQ(run("start"), Ocf::configured);
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(Start, RefusesToComeBeforeALostNodeIsFenced) {
+TEST_F(Start, RefusesRequiresAttributeThatSkipsFencing) {
   for (const char* requirement : {"nothing", "quorum", "Nothing"}) {
     manager.requirement = requirement;
-    EXPECT_TRUE(ends("start", Ocf::configured, "leave it at fencing")) << requirement;
+    EXPECT_TRUE(exits_with("start", Ocf::configured, "leave it at fencing")) << requirement;
   }
   EXPECT_EQ(host.calls_text(), "");
   for (const char* requirement : {"", "fencing", "unfencing"}) {
@@ -182,23 +182,23 @@ TEST_F(Start, RefusesToComeBeforeALostNodeIsFenced) {
   }
 }
 
-TEST_F(Start, AMissingDeviceIsAMatterOfThisNode) {
+TEST_F(Start, MissingDeviceIsALocalError) {
   host.devices.clear();
   EXPECT_EQ(run("start"), Ocf::installed);
   host.devices["/dev/shared0"] = 1;
   host.superblocks.clear();
-  EXPECT_TRUE(ends("start", Ocf::installed, "no OCFS2 volume"));
+  EXPECT_TRUE(exits_with("start", Ocf::installed, "no OCFS2 volume"));
 }
 
-TEST_F(Start, ADeviceThatCannotBeReadNowMayBeLater) {
-  host.hangs = true;
-  EXPECT_TRUE(ends("start", Ocf::generic, "/dev/shared0 cannot be read"));
+TEST_F(Start, UnreadableDeviceIsARetryableError) {
+  host.disk_hangs = true;
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "/dev/shared0 cannot be read"));
 }
 
-TEST_F(Start, WhoWasFencedMeanwhileIsNotLinked) {
+TEST_F(Start, DoesNotLinkPeerFencedInTheSameTransition) {
   manager.states = {{"node2", {NodeState::online}}, {"node3", {NodeState::down}}};
-  lists("node2 node3", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::success) << host.said_text();
+  set_notify_lists("node2 node3", "node1", " ");
+  EXPECT_EQ(run("start"), Ocf::success) << host.log_text();
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 
@@ -214,7 +214,7 @@ TEST_F(Start, PathsMustBeAbsolute) {
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(Start, LinkAndPortAreTheResources) {
+TEST_F(Start, ParsesAndValidatesLinkAndPort) {
   environment["OCF_RESKEY_link"] = "1";
   environment["OCF_RESKEY_port"] = "7778";
   const Parameters parameters = Parameters::from(environment);
@@ -228,13 +228,13 @@ TEST_F(Start, LinkAndPortAreTheResources) {
   }
 }
 
-TEST_F(Start, SomebodyElseAtWorkIsWaitedForAndThenNamed) {
-  host.locked = true;
-  EXPECT_TRUE(ends("start", Ocf::generic, "another o2member"));
+TEST_F(Start, FailsIfAnotherAgentKeepsTheLock) {
+  host.all_locks_taken = true;
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "another o2member"));
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(Start, TwoVolumesHaveMembersOfTheirOwn) {
+TEST_F(Start, TwoVolumesHaveIndependentMembers) {
   const std::string other = "FEDCBA9876543210FEDCBA9876543210";
   host.add_disk("/dev/shared1", 17, {.uuid = other});
   host.files["/sys/dev/block/0:17/uevent"] = "DEVNAME=shared1\n";
@@ -242,11 +242,11 @@ TEST_F(Start, TwoVolumesHaveMembersOfTheirOwn) {
   started_with({"node2"});
   environment["OCF_RESKEY_device"] = "/dev/shared1";
   environment["OCF_RESKEY_directory"] = "/mnt1";
-  lists("node3", "node1", " ");
-  EXPECT_EQ(run("start"), Ocf::success) << host.said_text();
+  set_notify_lists("node3", "node1", " ");
+  EXPECT_EQ(run("start"), Ocf::success) << host.log_text();
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
   EXPECT_EQ(host.members(other), (Names{"node1", "node3"}));
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
   EXPECT_FALSE(host.region_exists(other));
   EXPECT_TRUE(host.mounted("/mnt"));
@@ -257,25 +257,25 @@ TEST_F(Start, OtherActionsAreNotImplemented) {
     EXPECT_EQ(run(action), Ocf::unimplemented) << action;
 }
 
-TEST_F(Start, ByHandIsRefused) {
+TEST_F(Start, RefusesManualCall) {
   environment.erase("OCF_RESKEY_CRM_meta_notify_active_uname");
   EXPECT_EQ(run("start"), Ocf::generic);
-  meta("notify", "false");
-  meta("clone_max", "1");
-  meta("on_node", "");
-  EXPECT_TRUE(ends("start", Ocf::generic, "called by hand"));
+  set_meta("notify", "false");
+  set_meta("clone_max", "1");
+  set_meta("on_node", "");
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "called by hand"));
   EXPECT_EQ(host.calls_text(), "");
-  meta("on_node", "node1");
+  set_meta("on_node", "node1");
   EXPECT_EQ(run("start"), Ocf::success) << "Pacemaker sends no lists to what is no clone";
 }
 
-TEST_F(Start, ANodeWithASlotThatIsOnNoListNeedsProof) {
+TEST_F(Start, UnlistedSlotHolderMustBeConfirmedStopped) {
   host.slots = "0 3\n";  // node2
   manager.running = {"node2"};
   for (const auto state : {NodeState::unknown, NodeState::online, NodeState::detached, NodeState::unclean}) {
     manager.states["node2"] = {state};
     EXPECT_EQ(run("start"), Ocf::generic);
-    EXPECT_THAT(host.said.back(), testing::MatchesRegex("start: node2 may have the volume: .* node2`.*"));
+    EXPECT_THAT(host.logged.back(), testing::MatchesRegex("start: node2 may have the volume: .* node2`.*"));
   }
   EXPECT_EQ(host.calls_text(), "");
   manager.running = {};
@@ -286,53 +286,53 @@ TEST_F(Start, ANodeWithASlotThatIsOnNoListNeedsProof) {
   }
 }
 
-TEST_F(Start, ANodeWithoutASlotKeepsItBackOnlyWhileItIsLost) {
+TEST_F(Start, NodeWithoutSlotBlocksStartOnlyWhileUnclean) {
   manager.states["node2"] = {NodeState::unclean};
-  EXPECT_TRUE(ends("start", Ocf::generic, "stonith-enabled=true"));
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "stonith-enabled=true"));
   manager.states["node2"] = {NodeState::detached};
   EXPECT_EQ(run("start"), Ocf::success);
 }
 
-TEST_F(Start, ASlotMapThatCannotBeReadClearsNobody) {
+TEST_F(Start, FailsIfTheSlotMapIsUnreadable) {
   for (const char* output : {"", "debugfs.ocfs2: I/O error on channel", "Slot# Node#\nslotmap: failed"}) {
-    host.answers["debugfs.ocfs2"] = {0, output};
+    host.command_results["debugfs.ocfs2"] = {0, output};
     EXPECT_EQ(run("start"), Ocf::generic) << output;
   }
 }
 
-TEST_F(Start, ANameByUuidIsRefusedWhileASnapshotHasIt) {
+TEST_F(Start, RefusesUuidPathWhileASnapshotHasTheSameUuid) {
   const std::string device = environment["OCF_RESKEY_device"] = "/dev/disk/by-uuid/0123";
   for (const std::string& name : Argv{device, "/dev/sdb"})
     host.add_disk(name, host.devices["/dev/shared0"] + 16);
-  host.answers["blkid"] = {0, "/dev/shared0\n/dev/sdb\n"};
-  EXPECT_TRUE(ends("start", Ocf::generic, "/dev/sdb and /dev/shared0 are different disks"));
+  host.command_results["blkid"] = {0, "/dev/shared0\n/dev/sdb\n"};
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "/dev/sdb and /dev/shared0 are different disks"));
   host.add_directory("/sys/dev/block/8:0/holders");
   host.files["/sys/dev/block/8:0/holders/dm-0"] = "";
-  EXPECT_NO_THROW(refuse_copies(host, kUuid)) << "a path of multipath";
+  EXPECT_NO_THROW(check_uuid_is_unique(host, kUuid)) << "a path of multipath";
   host.forget_directory("/sys/dev/block/8:0/holders");
   host.files["/sys/dev/block/8:0/device/wwid"] = host.files["/sys/dev/block/8:16/device/wwid"] = "naa.6\n";
   EXPECT_EQ(run("start"), Ocf::success) << "two paths to one disk";
 }
 
-TEST_F(Start, GoesOnWithoutANodeWhoseStartHasFailed) {
-  lists(" ", "node1 node2 node3", " ");
-  host.holders = {"node3"};
-  EXPECT_TRUE(ends("start", Ocf::generic, "not connected")) << "it may still come";
+TEST_F(Start, ContinuesWithoutAPeerWhoseStartFailed) {
+  set_notify_lists(" ", "node1 node2 node3", " ");
+  host.blocking_nodes = {"node3"};
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "not connected")) << "it may still come";
   manager.failed = {"node3"};
   host.slots = "0 4\n";  // node3
   EXPECT_EQ(run("start"), Ocf::generic) << "its mount may go on, though Pacemaker has given up";
   host.slots.clear();
-  EXPECT_TRUE(ends("start", Ocf::success, "the start on node3 has failed"));
+  EXPECT_TRUE(exits_with("start", Ocf::success, "the start on node3 has failed"));
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 
-TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {
+TEST_F(Start, RequiresSbdToReadTheSlotOfThisNode) {
   host.files["/etc/default/sbd"] = "SBD_DEVICE=/dev/sbd\n";
   host.files["/proc/sys/kernel/hostname"] = "renamed\n";
-  host.answers["sbd"] = {0, "0\tnode1\tclear\n1\trenamed\tclear\n"};
-  EXPECT_TRUE(ends("start", Ocf::args, "SBD_OPTS=\"-n node1\""));
+  host.command_results["sbd"] = {0, "0\tnode1\tclear\n1\trenamed\tclear\n"};
+  EXPECT_TRUE(exits_with("start", Ocf::args, "SBD_OPTS=\"-n node1\""));
   host.files["/etc/default/sbd"] += "SBD_OPTS=\"-n node1\"\n";
-  EXPECT_TRUE(ends("start", Ocf::installed, "no sbd runs here"));
+  EXPECT_TRUE(exits_with("start", Ocf::installed, "no sbd runs here"));
   host.add_process(77, "sbd");
   host.files["/proc/77/cmdline"] = "sbd: watcher: /dev/sbd - slot: 1 - uuid: 5";
   EXPECT_EQ(run("start"), Ocf::args) << "it was not restarted";
@@ -340,33 +340,33 @@ TEST_F(Start, SbdHasToReadTheSlotOfThisNodesName) {
   EXPECT_EQ(run("start"), Ocf::success);
 }
 
-TEST_F(Start, AVolumeThatOthersHaveByDiskHeartbeatIsExplained) {
+TEST_F(Start, BusyErrorPointsToTheO2cbMigrationSection) {
   for (const char* text :
        {"Device or resource busy", "Internal logic failure while mounting. This error 16."}) {
-    host.answers["mount"] = {1, text};
-    host.said.clear();
-    EXPECT_TRUE(ends("start", Ocf::generic, "FROM O2CB"));
+    host.command_results["mount"] = {1, text};
+    host.logged.clear();
+    EXPECT_TRUE(exits_with("start", Ocf::generic, "FROM O2CB"));
   }
 }
 
-TEST_F(Start, TwoResourcesOfOneVolumeExcludeEachOther) {
-  host.locks = {kUuid};
+TEST_F(Start, TwoResourcesOfOneVolumeShareALock) {
+  host.locks_taken = {kUuid};
   for (const char* action : {"start", "stop", "notify"}) EXPECT_EQ(run(action), Ocf::generic) << action;
 }
 
-TEST_F(Start, OfARebootedNodeEndsAllItsOldLinksFirst) {
+TEST_F(Start, RemovesOldLinksOfARebootedNodeFromAllVolumes) {
   const std::string other(32, 'F');
   started_with({"node2"});
-  host.link_now({"node1", "node2"}, other);
+  host.add_links({"node1", "node2"}, other);
   host.files["/run/o2member/" + other + ".node2.linked"] = "0\n";
-  manager.back = {"node2"};
-  lists("node1", "node2", " ");
+  manager.rebooted = {"node2"};
+  set_notify_lists("node1", "node2", " ");
   EXPECT_EQ(calls_of(notify("pre", "start")), "unlink node2, unlink node2, link node2");
 }
 
-TEST_F(Start, ASlotOfANodeThatIsNotConfiguredKeepsItBack) {
+TEST_F(Start, FailsIfAnUnconfiguredNodeHoldsASlot) {
   host.slots = "0 77\n";
-  EXPECT_TRUE(ends("start", Ocf::generic, "node number 77 may have the volume"));
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "node number 77 may have the volume"));
 }
 
 }  // namespace

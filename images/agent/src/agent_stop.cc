@@ -9,33 +9,33 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kGrace{10'000};     // from SIGTERM to SIGKILL
-constexpr Milliseconds kLastRead{15'000};  // time for one more read of a hung disk, and to report it
+constexpr Milliseconds kKillGracePeriod{10'000};  // from SIGTERM to SIGKILL
+constexpr Milliseconds kFinalReadMargin{15'000};  // time for one more read of a hung disk, and to report it
 
 }  // namespace
 
 Ocf Agent::stop() {
-  const auto end = begun_ + limit() * 2 / 3;
+  const auto deadline = start_time_ + timeout() * 2 / 3;
   try {
     parameters_.check_paths();
   } catch (const Failure& failure) {
-    host_.say(std::string(failure.what()) + ": nothing can have been started with that");
+    host_.log(std::string(failure.what()) + ": nothing can have been started with that");
     return Ocf::success;
   }
   // Before anything is unmounted: a device may go meanwhile.
   const std::string uuid = known_uuid();
   const auto guard = lock(uuid);
-  if (health(uuid).has_given_up()) check_health(uuid);
-  wait_for_disk(uuid, std::max(end, begun_ + limit() - kLastRead));
-  const bool was_mounted = !to_unmount(read_mounts(host_), mount_of()).empty();
+  if (health(uuid).has_fatal_error()) check_health(uuid);
+  wait_for_disk(uuid, std::max(deadline, start_time_ + timeout() - kFinalReadMargin));
+  const bool was_mounted = !unmount_order(read_mounts(host_), volume_device()).empty();
   // Pacemaker tells an instance that is stopping of no fencing, and its umount may wait for a lock that the
   // dead node had.
-  const auto meanwhile = looking(kBetweenLooks, [&] {
-    if (auto region = region_of(uuid)) remove_dead(*region);
+  const auto while_waiting = make_poller(kPacemakerPollInterval, [&] {
+    if (auto region = region_of(uuid)) remove_dead_members(*region);
   });
-  unmount_volume(end, meanwhile);
+  unmount_volume(deadline, while_waiting);
 
-  if (uuid.empty() && number_mounted_here())
+  if (uuid.empty() && mounted_device_number())
     fail("an OCFS2 volume is mounted on " + parameters_.directory +
          ", and nothing tells whether it is that of " + parameters_.device);
   if (uuid.empty() && was_mounted)
@@ -48,146 +48,148 @@ Ocf Agent::stop() {
     // A umount that somebody else has under way takes the mount off the list long before it lets go of the
     // region, and the mount of an agent that was killed comes onto it late; a stop that fails in between has
     // this node fenced.
-    for (const auto kill_at = host_.now() + kGrace; region->in_use() && host_.now() < end;) {
+    for (const auto kill_at = host_.now() + kKillGracePeriod; region->in_use() && host_.now() < deadline;) {
       // Processes in other mount namespaces make no umount fail here.
-      if (parameters_.force_unmount) end_holders(mount_of(), host_.now() < kill_at ? SIGTERM : SIGKILL);
-      host_.pause(kBetweenTries);
-      meanwhile();
-      unmount_volume(end, meanwhile);
+      if (parameters_.force_unmount) kill_holders(volume_device(), host_.now() < kill_at ? SIGTERM : SIGKILL);
+      host_.pause(kRetryInterval);
+      while_waiting();
+      unmount_volume(deadline, while_waiting);
     }
     try {
       region->leave();
     } catch (const Failure& failure) {
-      throw Failure(failure.code(), failure.what() + held_by(mount_of()));
+      throw Failure(failure.code(), failure.what() + holders_suffix(volume_device()));
     }
   }
-  health(uuid).forget();
+  health(uuid).remove_record();
   StateFile::remove(host_, parameters_.directory);
   return Ocf::success;
 }
 
 // Without the disk umount hangs, or leaves a slot that the other nodes do not recover, as they do after a
 // fence.
-void Agent::wait_for_disk(const std::string& uuid, Clock::time_point end) const {
+void Agent::wait_for_disk(const std::string& uuid, Clock::time_point deadline) const {
   const auto region = region_of(uuid);
   if (parameters_.stall_timeout == 0 || !region || region->peers().empty()) return;
-  const MountOf which = mount_of();
+  const VolumeDevice volume_dev = volume_device();
   for (const Mount& mount : shared_mounts(host_))
-    for (; which.matches(mount); host_.pause(kBetweenTries)) {
-      const std::string trouble = disk_trouble(host_, mount);
-      if (trouble.empty()) return;
-      if (disk_is_gone(host_, mount) || host_.now() >= end) fail(trouble + ": this node has to be fenced");
+    for (; volume_dev.matches(mount); host_.pause(kRetryInterval)) {
+      const std::string error = disk_error(host_, mount);
+      if (error.empty()) return;
+      if (disk_is_gone(host_, mount) || host_.now() >= deadline) fail(error + ": this node has to be fenced");
     }
 }
 
-void Agent::unmount_volume(Clock::time_point end, const std::function<void()>& meanwhile) const {
-  const MountOf which = mount_of();
+void Agent::unmount_volume(Clock::time_point deadline, const std::function<void()>& while_waiting) const {
+  const VolumeDevice volume_dev = volume_device();
   std::optional<Clock::time_point> kill_at;
   for (;;) {
-    const std::vector<Mount> left = to_unmount(read_mounts(host_), which);
-    if (left.empty()) return;
-    const std::string& point = left.front().point;
+    const std::vector<Mount> remaining = unmount_order(read_mounts(host_), volume_dev);
+    if (remaining.empty()) return;
+    const std::string& point = remaining.front().point;
     unexport(point);
     // Not by the helper for umount by hand, which would ask Pacemaker for just this stop.
-    const bool own_kind = left.front().fstype == "ocfs2";
-    const CommandResult result = host_.run(own_kind ? std::vector<std::string>{"umount", "-i", point}
+    const bool is_ocfs2 = remaining.front().fstype == "ocfs2";
+    const CommandResult result = host_.run(is_ocfs2 ? std::vector<std::string>{"umount", "-i", point}
                                                     : std::vector<std::string>{"umount", point},
-                                           meanwhile);
+                                           while_waiting);
     // A status of 0 is believed only when the mount is gone, and the other way round.
-    if (to_unmount(read_mounts(host_), which).size() < left.size()) continue;
-    if (host_.now() >= end)
-      fail(result.told("umount " + point) + "; membership left as it is" + held_by(which));
+    if (unmount_order(read_mounts(host_), volume_dev).size() < remaining.size()) continue;
+    if (host_.now() >= deadline)
+      fail(result.error_text("umount " + point) + "; membership left as it is" + holders_suffix(volume_dev));
     if (parameters_.force_unmount && !kill_at) {
-      end_holders(which, SIGTERM);
-      kill_at = host_.now() + std::min<Clock::duration>(kGrace, (end - host_.now()) / 2);
+      kill_holders(volume_dev, SIGTERM);
+      kill_at = host_.now() + std::min<Clock::duration>(kKillGracePeriod, (deadline - host_.now()) / 2);
     } else if (kill_at && host_.now() >= *kill_at) {
-      end_holders(which, SIGKILL);
+      kill_holders(volume_dev, SIGKILL);
     }
-    host_.pause(kBetweenTries);
+    host_.pause(kRetryInterval);
   }
 }
 
-void Agent::end_holders(const MountOf& which, int signal) const {
-  const Holders holders = Holders::of(host_, which);
+void Agent::kill_holders(const VolumeDevice& volume_dev, int signal) const {
+  const Holders holders = Holders::of(host_, volume_dev);
   if (holders.text().empty()) return;
-  host_.say((signal == SIGKILL ? "killing what uses " : "ending what uses ") + parameters_.directory + ": " +
+  host_.log((signal == SIGKILL ? "killing what uses " : "ending what uses ") + parameters_.directory + ": " +
             holders.text());
   for (const Process& process : holders.users) host_.signal(process.pid, signal);
   for (const std::string& loop : holders.loops) host_.run({"losetup", "--detach", loop});
 }
 
-std::string Agent::held_by(const MountOf& which) const {
-  const std::string holders = Holders::of(host_, which).text();
+std::string Agent::holders_suffix(const VolumeDevice& volume_dev) const {
+  const std::string holders = Holders::of(host_, volume_dev).text();
   if (holders.empty()) return {};
   return "; used by " + holders + (parameters_.force_unmount ? "" : " (see the parameter force_unmount)");
 }
 
 void Agent::unexport(const std::string& point) const {
   for (const Export& exported : exports_within(host_, point)) {
-    const std::string what = exported.client + ":" + exported.path;
-    const CommandResult result = host_.run({"exportfs", "-u", what});
-    if (result.status != 0) host_.say(result.told("exportfs -u " + what));
+    const std::string export_spec = exported.client + ":" + exported.path;
+    const CommandResult result = host_.run({"exportfs", "-u", export_spec});
+    if (result.status != 0) host_.log(result.error_text("exportfs -u " + export_spec));
   }
 }
 
 Ocf Agent::monitor() {
   parameters_.check_paths();
-  const auto here = mount_here(mount_of());
-  if (!here) {
+  const auto mount = find_mount(volume_device());
+  if (!mount) {
     // A umount by hand unmounts first and then asks for the stop. What is done about a failed monitor in
     // between may be a fence.
     if (StateFile::read(host_, parameters_.directory) &&
-        !host_.lock(StateFile::leave_key(parameters_.directory), Milliseconds(0)))
+        !host_.lock(StateFile::umount_lock_name(parameters_.directory), Milliseconds(0)))
       return Ocf::success;
-    check_not_elsewhere();
+    check_not_used_elsewhere();
     return Ocf::not_running;
   }
   const std::string uuid = known_uuid();
   // A probe looks at the mount and does nothing else.
-  const bool recurring = number_of(meta_of(environment_, "interval", "0"), 1L << 40) > 0;
+  const bool recurring = parse_number(meta_attribute(environment_, "interval", "0"), 1L << 40) > 0;
   if (recurring) check_health(uuid);
   const bool wants_read_only = ("," + parameters_.options + ",").find(",ro,") != std::string::npos;
-  if (here->read_only() && !wants_read_only)
+  if (mount->read_only() && !wants_read_only)
     fail(parameters_.directory + " has become read-only: the file system has found an error");
   auto region = region_of(uuid);
-  if (!region || !region->has_own())
+  if (!region || !region->has_local_node())
     fail(parameters_.directory + " is mounted, but this node is no member of its region");
   // The volume is well, whether these two can be done or not. Whoever has the lock knows better.
-  if (!StateFile::read(host_, parameters_.directory)) host_.tries([&] { note(uuid); });
+  if (!StateFile::read(host_, parameters_.directory)) host_.try_or_log([&] { write_state_file(uuid); });
   Lock guard;
-  if (recurring) host_.tries([&] { guard = host_.lock(uuid, Milliseconds(0)); });
-  if (guard) remove_dead(*region);
+  if (recurring) host_.try_or_log([&] { guard = host_.lock(uuid, Milliseconds(0)); });
+  if (guard) remove_dead_members(*region);
   return Ocf::success;
 }
 
 // The other nodes take "not running" for the proof that this one has left.
-void Agent::check_not_elsewhere() const {
-  const MountOf which = mount_of();
+void Agent::check_not_used_elsewhere() const {
+  const VolumeDevice volume_dev = volume_device();
   // Another resource answers for its own mount, which the stop after a failed probe would take away.
   for (const std::string& directory : StateFile::directories(host_)) {
-    const std::string owner = host_.text_of(StateFile::path(directory, ".resource"));
+    const std::string owner = host_.read_trimmed(StateFile::path(directory, ".resource"));
     if (directory != parameters_.directory && !owner.empty() && owner != resource() &&
-        StateFile::read(host_, directory).value_or(StateFile{}).number == which.number)
+        StateFile::read(host_, directory).value_or(StateFile{}).number == volume_dev.number)
       return;
   }
   for (const Mount& mount : read_mounts(host_))
-    if (which.matches(mount))
+    if (volume_dev.matches(mount))
       fail(parameters_.device + " is mounted on " + mount.point + ", not on " + parameters_.directory +
            ": unmount it there");
   auto region = region_of(StateFile::read(host_, parameters_.directory).value_or(StateFile{}).uuid);
   if (region && region->is_mounted())
-    fail(parameters_.directory + " is unmounted, but the volume is still in use" + held_by(which));
+    fail(parameters_.directory + " is unmounted, but the volume is still in use" +
+         holders_suffix(volume_dev));
 }
 
 void Agent::check_health(const std::string& uuid) const {
-  std::string fatal;
+  std::string fatal_error;
   // Not to know is no reason for a fence.
-  host_.tries([&] {
+  host_.try_or_log([&] {
     const auto region = region_of(uuid);
-    const auto here = mount_here(mount_of());
-    if (region && here) fatal = health(uuid).look({*here}, region->tree(), region->peers(), members_);
+    const auto mount = find_mount(volume_device());
+    if (region && mount)
+      fatal_error = health(uuid).check({*mount}, region->tree(), region->peers(), get_members_);
   });
-  if (!fatal.empty()) fail(fatal + ": this node has to be fenced");
+  if (!fatal_error.empty()) fail(fatal_error + ": this node has to be fenced");
 }
 
 }  // namespace o2member

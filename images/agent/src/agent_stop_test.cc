@@ -8,13 +8,13 @@ namespace {
 using Stop = AgentTest;
 using Monitor = AgentTest;
 
-TEST_F(Stop, UnmountsThenLeavesItselfFirstThenTheRegion) {
+TEST_F(Stop, UnmountsThenUnlinksSelfThenPeersThenRemovesTheRegion) {
   started_with({"node2", "node10"});
   EXPECT_EQ(calls_of(run("stop")),
             std::string("umount /mnt, unlink node1, unlink node10, unlink node2, rmdir ") + kUuid);
 }
 
-TEST_F(Stop, IsDoneWhenThereIsNothingLeft) {
+TEST_F(Stop, SucceedsIfAlreadyStopped) {
   EXPECT_EQ(run("stop"), Ocf::success);
   started_with({"node2"});
   EXPECT_EQ(run("stop"), Ocf::success);
@@ -22,12 +22,12 @@ TEST_F(Stop, IsDoneWhenThereIsNothingLeft) {
   EXPECT_EQ(calls_of(run("stop")), "");
 }
 
-TEST_F(Stop, TouchesNoMembershipAfterAFailedUmount) {
+TEST_F(Stop, KeepsMembershipAfterAFailedUmount) {
   started_with({"node2"});
   host.busy = {"/mnt"};
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
-  EXPECT_THAT(host.said_text(), HasSubstr("target is busy"));
+  EXPECT_THAT(host.log_text(), HasSubstr("target is busy"));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("link")));
 }
 
@@ -39,19 +39,19 @@ TEST_F(Stop, TriesAgainWhileTheVolumeIsBusy) {
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Stop, DoesNotBelieveAnExitStatusOfZero) {
+TEST_F(Stop, FailsIfUmountExitsWithZeroButTheMountRemains) {
   started_with({"node2"});
-  host.umount_lies = true;
+  host.umount_does_nothing = true;
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 
-TEST_F(Stop, UnmountsWhatLiesOnTopFirst) {
+TEST_F(Stop, UnmountsSubmountsFirst) {
   started_with({});
   host.mounts.push_back({"0:50", "/mnt/a/b", "tmpfs", "tmpfs", "rw"});
   host.mounts.push_back({"0:51", "/mnt/a", "tmpfs", "tmpfs", "rw"});
   host.mounts.push_back({"0:52", "/mnt2", "tmpfs", "tmpfs", "rw"});  // only begins alike
-  host.mount_now("/srv/bound");                                      // a bind mount of the volume
+  host.add_mount("/srv/bound");                                      // a bind mount of the volume
   EXPECT_EQ(
       calls_of(run("stop")),
       std::string("umount /mnt/a/b, umount /srv/bound, umount /mnt/a, umount /mnt, unlink node1, rmdir ") +
@@ -59,7 +59,7 @@ TEST_F(Stop, UnmountsWhatLiesOnTopFirst) {
   EXPECT_TRUE(host.mounted("/mnt2"));
 }
 
-TEST_F(Stop, UnmountsWhatIsMadeOfAFileInItFirst) {
+TEST_F(Stop, UnmountsLoopMountsOfItsFilesFirst) {
   started_with({});
   host.mounts.push_back({"7:0", "/srv", "ext4", "/dev/loop0", "rw"});
   host.mounts.push_back({"259:1", "/opt", "ext4", "/dev/loop1p1", "rw"});
@@ -71,7 +71,7 @@ TEST_F(Stop, UnmountsWhatIsMadeOfAFileInItFirst) {
   EXPECT_TRUE(host.mounted("/tmp/deep/down"));
 }
 
-TEST_F(Stop, UnmountsWhatCoversIt) {
+TEST_F(Stop, UnmountsAMountThatCoversTheVolume) {
   started_with({});
   host.mounts.push_back({"0:50", "/mnt", "tmpfs", "tmpfs", "rw"});
   EXPECT_EQ(run("monitor"), Ocf::generic);
@@ -79,25 +79,25 @@ TEST_F(Stop, UnmountsWhatCoversIt) {
   EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
-TEST_F(Stop, WhatIsExportedIsTakenBackFirst) {
+TEST_F(Stop, RemovesNfsExportsFirst) {
   started_with({});
   host.files["/var/lib/nfs/etab"] =
       "/mnt/a\\040b\t10.0.0.0/8(rw,sync)\n/mntx\t*(ro)\n/mnt\tclient.example(rw)\n";
-  host.answers["exportfs"] = {0, ""};
+  host.command_results["exportfs"] = {0, ""};
   EXPECT_THAT(calls_of(run("stop")),
               StartsWith("exportfs -u 10.0.0.0/8:/mnt/a b, exportfs -u client.example:/mnt, umount /mnt, "));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("mntx")));
 }
 
-TEST_F(Stop, LeavesTheRegionAloneWhileTheKernelUsesIt) {
+TEST_F(Stop, KeepsTheRegionWhileTheKernelUsesIt) {
   started_with({"node2"});
   host.domains = {kUuid};  // a mount in another namespace looks the same from here
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
-  EXPECT_THAT(host.said_text(), HasSubstr("still in use"));
+  EXPECT_THAT(host.log_text(), HasSubstr("still in use"));
 }
 
-TEST_F(Stop, UnmountsWhatAKilledStartMountsLate) {
+TEST_F(Stop, UnmountsALateMountOfAKilledStart) {
   started_with({"node2"});
   host.mounts.clear();
   host.domains = {kUuid};
@@ -105,7 +105,7 @@ TEST_F(Stop, UnmountsWhatAKilledStartMountsLate) {
   host.on_pause = [&] {
     if (std::exchange(late, true)) return;
     host.domains.clear();
-    host.mount_now("/mnt");
+    host.add_mount("/mnt");
   };
   EXPECT_EQ(run("stop"), Ocf::success);
   EXPECT_TRUE(late);
@@ -113,24 +113,24 @@ TEST_F(Stop, UnmountsWhatAKilledStartMountsLate) {
   EXPECT_FALSE(host.fenced);
 }
 
-TEST_F(Stop, WaitsForAUmountOfSomebodyElses) {
+TEST_F(Stop, WaitsForAConcurrentUmount) {
   started_with({"node2"});
   host.mounts.clear();
   host.domains = {kUuid};
   host.on_pause = [&] { host.domains.clear(); };
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Stop, WhoDiesMeanwhileHoldsBackNoUmount) {
+TEST_F(Stop, UnlinksAPeerThatDiesDuringUmount) {
   started_with({"node2", "node3"});
-  host.holders = {"node2"};
+  host.blocking_nodes = {"node2"};
   manager.states = {{"node2", {NodeState::unclean, NodeState::down}}, {"node3", {NodeState::unclean}}};
   EXPECT_EQ(calls_of(run("stop")),
             std::string("umount /mnt, unlink node2, unlink node1, unlink node3, rmdir ") + kUuid);
 }
 
-TEST_F(Stop, WhoDiesMeanwhileHoldsBackNoUmountOfSomebodyElses) {
+TEST_F(Stop, UnlinksAPeerThatDiesDuringAConcurrentUmount) {
   started_with({"node2"});
   host.mounts.clear();
   host.domains = {kUuid};
@@ -138,15 +138,15 @@ TEST_F(Stop, WhoDiesMeanwhileHoldsBackNoUmountOfSomebodyElses) {
     if (!host.members().contains("node2")) host.domains.clear();
   };
   manager.states = {{"node2", {NodeState::down}}};
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Stop, AskingForTheDeadIsNoPartOfAUmountThatIsQuick) {
+TEST_F(Stop, FastUmountDoesNotQueryPacemaker) {
   started_with({"node2"});
-  manager.asked.clear();
+  manager.queried.clear();
   EXPECT_EQ(run("stop"), Ocf::success);
-  EXPECT_EQ(manager.asked, std::vector<std::string>{});
+  EXPECT_EQ(manager.queried, std::vector<std::string>{});
 }
 
 TEST_F(Stop, WorksWithoutTheDevice) {
@@ -154,69 +154,69 @@ TEST_F(Stop, WorksWithoutTheDevice) {
   host.superblocks.clear();
   host.devices.clear();
   EXPECT_EQ(run("monitor"), Ocf::success) << "it is mounted all the same";
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
 // A by-id name, as administrators use it: the kernel calls the mount by another.
-TEST_F(Stop, AMountThatWasAdoptedIsStoppedWithoutTheDevice) {
+TEST_F(Stop, StopsAnAdoptedMountWithoutTheDevice) {
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/x";
   host.add_disk("/dev/disk/by-id/x", host.devices["/dev/shared0"]);
   for (const std::string adopts : {"start", "monitor"}) {
-    host.link_now({"node1", "node2"});
-    host.mount_now("/mnt");
-    lists("node2", "node1", " ");
-    ASSERT_EQ(run(adopts), Ocf::success) << host.said_text();
+    host.add_links({"node1", "node2"});
+    host.add_mount("/mnt");
+    set_notify_lists("node2", "node1", " ");
+    ASSERT_EQ(run(adopts), Ocf::success) << host.log_text();
     const auto device = host.devices.extract("/dev/disk/by-id/x");
-    EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+    EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
     EXPECT_FALSE(host.mounted("/mnt") || host.region_exists()) << adopts;
     host.devices["/dev/disk/by-id/x"] = device.mapped();
   }
 }
 
-TEST_F(Stop, WhatIsMountedIsUnmountedThoughNothingTellsWhatItIs) {
+TEST_F(Stop, UnmountsAVolumeWhoseUuidIsUnknown) {
   started_with({"node2"});
   host.files.erase("/run/o2member/%-mnt.state");
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/gone";
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_THAT(host.said_text(), HasSubstr("by hand"));
+  EXPECT_THAT(host.log_text(), HasSubstr("by hand"));
 }
 
-TEST_F(Stop, ADeviceThatIsBackUnderAnotherNumberIsStoppedUnderItsOld) {
+TEST_F(Stop, UsesTheRecordedDeviceNumberIfTheNumberHasChanged) {
   started_with({"node2"});
   host.devices["/dev/shared0"] = host.devices["/dev/shared0"] + 1;
   host.add_disk("/dev/old", host.devices["/dev/shared0"] - 1);
   EXPECT_EQ(run("monitor"), Ocf::success);
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
-TEST_F(Stop, FailsWhileSomethingIsMountedThatMayBeTheVolume) {
+TEST_F(Stop, FailsIfAnUnidentifiedOcfs2VolumeIsMounted) {
   host.mounts.push_back({"8:99", "/mnt", "ocfs2", "/dev/other", "rw"});
   host.superblocks.clear();  // the device is there, and cannot be read
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_TRUE(host.mounted("/mnt"));
 }
 
-TEST_F(Stop, AVolumeThatWasMountedByHandNeedsNoDiskToBeKnown) {
+TEST_F(Stop, IdentifiesAManualMountWhileTheDiskHangs) {
   started_with({});
   host.files.erase("/run/o2member/%-mnt.state");
-  host.hangs = true;
-  EXPECT_EQ(run("monitor"), Ocf::success) << host.said_text();
+  host.disk_hangs = true;
+  EXPECT_EQ(run("monitor"), Ocf::success) << host.log_text();
   host.files.erase("/run/o2member/%-mnt.state");
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Stop, SaysSoWhenTheUuidIsLost) {
+TEST_F(Stop, ReportsAnUnknownUuid) {
   started_with({"node2"});
   host.superblocks.clear();
   host.files.erase("/run/o2member/%-mnt.state");
-  EXPECT_TRUE(ends("stop", Ocf::generic, "by hand"));
+  EXPECT_TRUE(exits_with("stop", Ocf::generic, "by hand"));
 }
 
-TEST_F(Stop, WhatCannotHaveBeenStartedIsStopped) {
+TEST_F(Stop, SucceedsWithInvalidParameters) {
   environment.erase("OCF_RESKEY_device");
   EXPECT_EQ(run("stop"), Ocf::success);
   environment["OCF_RESKEY_device"] = "/dev/none";
@@ -226,65 +226,65 @@ TEST_F(Stop, WhatCannotHaveBeenStartedIsStopped) {
 }
 
 // A stop that fails has the node fenced.
-TEST_F(Stop, WhatCouldNotBeStartedHereIsStopped) {
+TEST_F(Stop, SucceedsAfterAStartThatFailedValidation) {
   environment["OCF_RESKEY_cluster"] = "third";
   EXPECT_EQ(run("start"), Ocf::installed);
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   environment.erase("OCF_RESKEY_cluster");
   host.files[std::string(kRoot) + "/lab/node/node1/local"] = "0\n";
   EXPECT_EQ(run("start"), Ocf::installed);
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   host.add_cluster("other", {"node1"}, "node1");
   EXPECT_EQ(run("start"), Ocf::args);
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
 }
 
-TEST_F(Stop, AMembershipWithoutAMountIsLeft) {
-  host.link_now({"node1", "node2"});
+TEST_F(Stop, RemovesMembershipThatHasNoMount) {
+  host.add_links({"node1", "node2"});
   EXPECT_EQ(calls_of(run("stop")), std::string("unlink node1, unlink node2, rmdir ") + kUuid);
 }
 
-TEST_F(Stop, ALinkThatDoesNotGoFailsIt) {
+TEST_F(Stop, FailsIfALinkCannotBeRemoved) {
   started_with({"node2"});
-  host.refuse = {{"unlink node2", EIO}};
-  EXPECT_TRUE(ends("stop", Ocf::generic, "EIO"));
+  host.injected_errors = {{"unlink node2", EIO}};
+  EXPECT_TRUE(exits_with("stop", Ocf::generic, "EIO"));
 }
 
-TEST_F(Monitor, AUmountByHandThatIsUnderWayIsNoFailure) {
+TEST_F(Monitor, SucceedsDuringAManualUmount) {
   started_with({"node2"});
   host.mounts.clear();
   EXPECT_EQ(run("monitor"), Ocf::not_running);
-  host.locks = {"hand" + StateFile::key("/mnt")};
+  host.locks_taken = {"hand" + StateFile::key("/mnt")};
   EXPECT_EQ(run("monitor"), Ocf::not_running) << "a mount by hand waits for just that";
-  host.locks = {StateFile::leave_key("/mnt")};
+  host.locks_taken = {StateFile::umount_lock_name("/mnt")};
   EXPECT_EQ(run("monitor"), Ocf::success);
   StateFile::remove(host, "/mnt");
   EXPECT_EQ(run("monitor"), Ocf::not_running);
 }
 
-TEST_F(Monitor, ALockThatCannotBeLookedAtIsHeldByNobodyKnown) {
+TEST_F(Monitor, LockErrorIsNotMistakenForAManualUmount) {
   started_with({"node2"});
-  host.unreadable = {{"/run/o2member/" + StateFile::leave_key("/mnt") + ".lock", EMFILE},
+  host.unreadable = {{"/run/o2member/" + StateFile::umount_lock_name("/mnt") + ".lock", EMFILE},
                      {"/run/o2member/" + std::string(kUuid) + ".lock", EMFILE}};
-  meta("interval", "20000");
+  set_meta("interval", "20000");
   EXPECT_EQ(run("monitor"), Ocf::success) << "the volume is well";
   host.mounts.clear();
   EXPECT_EQ(run("monitor"), Ocf::generic) << "it is not mounted, and no umount by hand is known of";
 }
 
-TEST_F(Monitor, TellsMountedFromNot) {
+TEST_F(Monitor, ReportsWhetherTheVolumeIsMounted) {
   EXPECT_EQ(run("monitor"), Ocf::not_running);
   started_with({"node2"});
   EXPECT_EQ(run("monitor"), Ocf::success);
   EXPECT_EQ(run("status"), Ocf::success);
 }
 
-TEST_F(Monitor, AnotherMountThereIsNotIt) {
+TEST_F(Monitor, IgnoresAnotherVolumeOnTheDirectory) {
   host.mounts.push_back({"8:1", "/mnt", "ocfs2", "/dev/other", "rw"});
   EXPECT_EQ(run("monitor"), Ocf::not_running);
 }
 
-TEST_F(Monitor, TheDeviceCountsAndNotItsName) {
+TEST_F(Monitor, MatchesMountsByDeviceNumber) {
   started_with({});
   host.devices["/dev/disk/by-id/x"] = host.devices["/dev/shared0"];
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/x";
@@ -293,59 +293,59 @@ TEST_F(Monitor, TheDeviceCountsAndNotItsName) {
   EXPECT_EQ(run("monitor"), Ocf::not_running) << "another file system on it is another resource";
 }
 
-TEST_F(Monitor, AMountElsewhereIsNoProofOfAStop) {
-  host.link_now({"node1"});
-  host.mount_now("/other");
-  EXPECT_TRUE(ends("monitor", Ocf::generic, "is mounted on /other"));
+TEST_F(Monitor, FailsIfTheVolumeIsMountedOnAnotherDirectory) {
+  host.add_links({"node1"});
+  host.add_mount("/other");
+  EXPECT_TRUE(exits_with("monitor", Ocf::generic, "is mounted on /other"));
 }
 
-TEST_F(Monitor, ChangesNoMembership) {
+TEST_F(Monitor, KeepsUncleanAndUnknownMembers) {
   started_with({"node2", "node3"});
   // no lists come with a monitor, and Pacemaker may not know a node at the moment
   for (const char* list : {"active", "start", "stop"})
     environment.erase("OCF_RESKEY_CRM_meta_notify_" + std::string(list) + "_uname");
   manager.states = {{"node2", {NodeState::unclean}}, {"node3", {NodeState::unknown}}};
-  meta("interval", "20000");
+  set_meta("interval", "20000");
   EXPECT_EQ(calls_of(run("monitor")), "");
   EXPECT_EQ(host.members(), (Names{"node1", "node2", "node3"}));
 }
 
-TEST_F(Monitor, WhoIsProvenDeadIsNotWaitedForForEver) {
+TEST_F(Monitor, RecurringMonitorUnlinksDeadMembers) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::down}}, {"node3", {NodeState::online}}};
   EXPECT_EQ(calls_of(run("monitor")), "") << "a probe only looks";
-  meta("interval", "20000");
+  set_meta("interval", "20000");
   EXPECT_EQ(calls_of(run("monitor")), "unlink node2");
 }
 
-TEST_F(Monitor, WhoWasFencedAndIsBackWithoutTheVolumeIsNotWaitedForEither) {
+TEST_F(Monitor, UnlinksAFencedNodeThatRebootedWithoutTheVolume) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::online}}, {"node3", {NodeState::online}}};
-  manager.back = {"node2", "node3"};
-  host.connect({{4, 0}});  // node3
-  meta("interval", "20000");
+  manager.rebooted = {"node2", "node3"};
+  host.set_connections({{4, 0}});  // node3
+  set_meta("interval", "20000");
   EXPECT_EQ(calls_of(run("monitor")), "unlink node2") << "the link of who is connected is of this life";
 }
 
-TEST_F(Monitor, StandsAsideForWhoeverHasTheLock) {
+TEST_F(Monitor, UnlinksNothingWhileAnotherActionHoldsTheLock) {
   started_with({"node2"});
   manager.states = {{"node2", {NodeState::down}}};
-  host.locked = true;
-  meta("interval", "20000");
+  host.all_locks_taken = true;
+  set_meta("interval", "20000");
   EXPECT_EQ(calls_of(run("monitor")), "");
 }
 
-TEST_F(Monitor, ARunningVolumeIsInTheClusterThatHasItsRegion) {
+TEST_F(Monitor, FindsTheRegionInAnyCluster) {
   started_with({"node2"});
   host.add_cluster("other", {"node1"}, "node1");
-  EXPECT_EQ(run("monitor"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("monitor"), Ocf::success) << host.log_text();
   environment["OCF_RESKEY_cluster"] = "other";
-  EXPECT_EQ(run("monitor"), Ocf::success) << host.said_text();
-  EXPECT_EQ(run("stop"), Ocf::success) << host.said_text();
+  EXPECT_EQ(run("monitor"), Ocf::success) << host.log_text();
+  EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.region_exists());
 }
 
-TEST_F(Monitor, AReadOnlyVolumeIsAFailureUnlessAskedFor) {
+TEST_F(Monitor, FailsOnAReadOnlyVolumeUnlessConfiguredReadOnly) {
   started_with({});
   host.mounts.back().super_options = "ro,heartbeat=local";
   EXPECT_EQ(run("monitor"), Ocf::generic);
@@ -353,13 +353,13 @@ TEST_F(Monitor, AReadOnlyVolumeIsAFailureUnlessAskedFor) {
   EXPECT_EQ(run("monitor"), Ocf::success);
 }
 
-TEST_F(Monitor, AMountWithoutMembershipIsAFailure) {
-  host.mount_now("/mnt");
+TEST_F(Monitor, FailsIfMountedWithoutMembership) {
+  host.add_mount("/mnt");
   EXPECT_EQ(run("monitor"), Ocf::generic);
   host.mounts.clear();
 }
 
-TEST_F(Monitor, NeedsPaths) {
+TEST_F(Monitor, RequiresTheDirectoryParameter) {
   environment.erase("OCF_RESKEY_directory");
   EXPECT_EQ(run("monitor"), Ocf::configured);
 }

@@ -12,15 +12,15 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kSilentWatch{60'000};
+constexpr Milliseconds kMaxHealthRecordAge{60'000};
 constexpr const char* kNodeManager = "ocfs2_nodemanager";
 
 /// `remedy`: the command that mends it.
-[[noreturn]] void lacks(const std::string& text, const std::string& remedy) {
+[[noreturn]] void fail_with_remedy(const std::string& text, const std::string& remedy) {
   fail(text + "\n    " + remedy);
 }
 
-std::string day(std::time_t when) {
+std::string format_utc(std::time_t when) {
   std::tm utc{};
   char text[32] = {};
   return std::strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", ::gmtime_r(&when, &utc)) > 0 ? text : "?";
@@ -32,36 +32,37 @@ std::string shell_quoted(const std::string& text) {
 
 }  // namespace
 
-Check::Check(Host& host, Source source, CheckOptions options, Reach reach, Sync::Resolve resolve)
+Check::Check(Host& host, GetNodes get_nodes, CheckOptions options, ProbePort probe_port,
+             ConfigfsSync::Resolve resolve)
     : host_(host),
-      source_(std::move(source)),
+      get_nodes_(std::move(get_nodes)),
       options_(std::move(options)),
-      reach_(std::move(reach)),
+      probe_port_(std::move(probe_port)),
       resolve_(std::move(resolve)),
-      named_(!options_.device.empty()),
+      device_given_(!options_.device.empty()),
       crm_(host) {}
 
-bool Check::here(const Print& print) {
-  look("modules", &Check::modules);
-  look("heartbeat", &Check::heartbeat);
-  look("corosync", &Check::corosync);
+bool Check::check_this_node(const Print& print) {
+  run_check("modules", &Check::check_modules);
+  run_check("heartbeat", &Check::check_heartbeat);
+  run_check("corosync", &Check::check_corosync);
   // The rest follows from it.
   if (nodes_) {
-    look("manager", &Check::manager);
-    look("sbd", &Check::sbd);
-    if (pacemaker_) look("fencing", &Check::fencing);
-    const bool has_volume = look("volume", &Check::volume);
-    look("network", &Check::network);
-    if (has_volume) look("mount", &Check::mount);
+    run_check("manager", &Check::check_manager);
+    run_check("sbd", &Check::check_sbd);
+    if (pacemaker_name_) run_check("fencing", &Check::check_fencing);
+    const bool has_volume = run_check("volume", &Check::check_volume);
+    run_check("network", &Check::check_network);
+    if (has_volume) run_check("mount", &Check::check_mount);
   }
   if (!ready_.empty()) print(own_name() + ": ready: " + joined(ready_, ", ") + "\n");
   for (const std::string& text : missing_) print(own_name() + ": MISSING " + text + "\n");
   return missing_.empty();
 }
 
-bool Check::look(const std::string& topic, std::string (Check::*ask)()) {
+bool Check::run_check(const std::string& topic, std::string (Check::*check)()) {
   try {
-    const std::string note = (this->*ask)();
+    const std::string note = (this->*check)();
     ready_.push_back(note.empty() ? topic : topic + " (" + note + ")");
     return true;
   } catch (const Failure& failure) {
@@ -70,37 +71,37 @@ bool Check::look(const std::string& topic, std::string (Check::*ask)()) {
   }
 }
 
-std::string Check::modules() {
+std::string Check::check_modules() {
   if (host_.read(kHeartbeatMode)) return {};
-  const std::string release = host_.text_of("/proc/sys/kernel/osrelease");
-  const CommandResult built = host_.run({"modinfo", "-F", "version", kNodeManager});
-  if (built.status != 0 || trimmed(built.output).empty())
-    lacks("Linux " + release + " has no modules that take membership from a cluster manager",
-          "apt install ./ocfs2-membership-dkms_*.deb linux-headers-" + release);
+  const std::string release = host_.read_trimmed("/proc/sys/kernel/osrelease");
+  const CommandResult modinfo = host_.run({"modinfo", "-F", "version", kNodeManager});
+  if (modinfo.status != 0 || trimmed(modinfo.output).empty())
+    fail_with_remedy("Linux " + release + " has no modules that take membership from a cluster manager",
+                     "apt install ./ocfs2-membership-dkms_*.deb linux-headers-" + release);
   if (host_.is_directory(std::string("/sys/module/") + kNodeManager))
-    lacks("the kernel's own modules are loaded, not those of ocfs2-membership-dkms", "reboot");
+    fail_with_remedy("the kernel's own modules are loaded, not those of ocfs2-membership-dkms", "reboot");
   const CommandResult loaded = host_.run({"modprobe", "-a", kNodeManager, "ocfs2_stack_o2cb", "ocfs2"});
   if (loaded.output.find("Key was rejected") != std::string::npos)
-    lacks("Secure Boot refuses the modules: their key is not enrolled",
-          "mokutil --import /var/lib/dkms/mok.pub && reboot");
+    fail_with_remedy("Secure Boot refuses the modules: their key is not enrolled",
+                     "mokutil --import /var/lib/dkms/mok.pub && reboot");
   if (!host_.read(kHeartbeatMode)) fail("the modules cannot be loaded: " + trimmed(loaded.output));
   return {};
 }
 
 // Nothing but a cluster in configfs keeps the mode from being set when the first volume starts.
-std::string Check::heartbeat() {
+std::string Check::check_heartbeat() {
   const std::string mode = trimmed(host_.read(kHeartbeatMode).value_or("user"));
   const Names clusters = clusters_below(host_, kConfigfs);
   if (mode == "user" || clusters.empty()) return {};
-  lacks("the heartbeat mode is " + mode + ", and cluster " + joined(clusters, ", ") + " uses it",
-        "systemctl disable --now ocfs2 o2cb");
+  fail_with_remedy("the heartbeat mode is " + mode + ", and cluster " + joined(clusters, ", ") + " uses it",
+                   "systemctl disable --now ocfs2 o2cb");
 }
 
-std::string Check::corosync() {
+std::string Check::check_corosync() {
   try {
-    nodes_ = source_(options_.link);
+    nodes_ = get_nodes_(options_.link);
   } catch (const Failure& failure) {
-    lacks(failure.what(), "systemctl enable --now corosync");
+    fail_with_remedy(failure.what(), "systemctl enable --now corosync");
   }
   check_nodes(*nodes_);
   for (const ClusterNode& node : nodes_->nodes)
@@ -109,46 +110,48 @@ std::string Check::corosync() {
            ", which no other node reaches: set nodelist in /etc/corosync/corosync.conf");
   const Names clusters = clusters_below(host_, kConfigfs);
   if (clusters.empty() || clusters.contains(cluster())) return {};
-  lacks("the kernel has cluster " + joined(clusters, ", ") + ", and corosync has " + cluster(),
-        "systemctl disable --now ocfs2 o2cb");
+  fail_with_remedy("the kernel has cluster " + joined(clusters, ", ") + ", and corosync has " + cluster(),
+                   "systemctl disable --now ocfs2 o2cb");
 }
 
-std::string Check::manager() {
-  pacemaker_ = crm_.own_node();
-  if (pacemaker_) {
-    if (const std::string hindrance = crm_.view("", *pacemaker_).hindrance; !hindrance.empty())
-      fail(hindrance);
+std::string Check::check_manager() {
+  pacemaker_name_ = crm_.own_node();
+  if (pacemaker_name_) {
+    if (const std::string blocker = crm_.query_status("", *pacemaker_name_).blocker; !blocker.empty())
+      fail(blocker);
     return {};
   }
-  if (Health(host_, kWatchHealth, {}).is_older_than(kSilentWatch))
-    lacks("`o2member watch` hangs or has ended",
-          "systemctl kill -s KILL o2member-watch; systemctl start o2member-watch");
+  if (Health(host_, kWatchHealthRecord, {}).is_older_than(kMaxHealthRecordAge))
+    fail_with_remedy("`o2member watch` hangs or has ended",
+                     "systemctl kill -s KILL o2member-watch; systemctl start o2member-watch");
   // Without Pacemaker the volume can be mounted once the watch has made this node a member.
   if (members().contains(own_name())) return {};
-  lacks("neither Pacemaker runs here, nor has `o2member watch` made this node a member of a volume",
-        "systemctl enable --now pacemaker");
+  fail_with_remedy(
+      "neither Pacemaker runs here, nor has `o2member watch` made this node a member of a volume",
+      "systemctl enable --now pacemaker");
 }
 
-std::string Check::sbd() {
+std::string Check::check_sbd() {
   const std::vector<std::string> disks = sbd_disks(host_, {});
   if (disks.empty()) return {};
   for (const std::string& disk : disks)
     if (host_.run({"sbd", "-d", disk, "dump"}).status != 0)
-      lacks(disk + " of /etc/default/sbd is no disk that sbd can use here", "sbd -d " + disk + " create");
-  const std::string pid = host_.text_of("/run/sbd.pid");
+      fail_with_remedy(disk + " of /etc/default/sbd is no disk that sbd can use here",
+                       "sbd -d " + disk + " create");
+  const std::string pid = host_.read_trimmed("/run/sbd.pid");
   if (pid.empty() || !host_.is_directory("/proc/" + pid))
-    lacks("sbd does not run, so that no message resets this node",
-          "systemctl enable sbd && systemctl restart corosync pacemaker");
+    fail_with_remedy("sbd does not run, so that no message resets this node",
+                     "systemctl enable sbd && systemctl restart corosync pacemaker");
   check_own_slot(host_, own_name());
   return {};
 }
 
-std::string Check::fencing() {
+std::string Check::check_fencing() {
   const Xml status(host_.run(kShowNodes).output);
   if (status.get("summary/cluster_options/@stonith-enabled") == "false")
-    lacks("Pacemaker does not fence: nothing would ever be recovered",
-          "crm_attribute --name stonith-enabled --update true");
-  const auto fenced = fenced_in(status);
+    fail_with_remedy("Pacemaker does not fence: nothing would ever be recovered",
+                     "crm_attribute --name stonith-enabled --update true");
+  const auto fenced = parse_fence_times(status);
   std::vector<std::string> notes;
   std::vector<std::string> unfenced;
   for (const ClusterNode& node : peers()) {
@@ -157,108 +160,111 @@ std::string Check::fencing() {
             .empty())
       unfenced.push_back(node.name);
     notes.push_back(node.name +
-                    (fenced.contains(node.name) ? " " + day(fenced.at(node.name)) : " not tried"));
+                    (fenced.contains(node.name) ? " " + format_utc(fenced.at(node.name)) : " not tried"));
   }
   if (unfenced.empty()) {
     if (status.get("summary/cluster_options/@no-quorum-policy") != "stop") return joined(notes, ", ");
-    lacks(
+    fail_with_remedy(
         "without quorum Pacemaker stops the volume, which cannot work: a network outage would reset all nodes",
         "crm_attribute --name no-quorum-policy --update freeze");
   }
-  const std::string none = "no device that fences " + joined(unfenced, ", ");
+  const std::string no_device = "no device that fences " + joined(unfenced, ", ");
   if (!crm_.cib().all("configuration/resources//primitive[@class='stonith']").empty())
-    lacks("Pacemaker's fencer on this node knows " + none +
-              ", though there is one; Pacemaker starts it again when it ends",
-          "kill -9 $(pidof pacemaker-fenced)");
-  if (sbd_disks(host_, {}).empty()) fail("Pacemaker has " + none + ": see FENCING BY SBD in o2member(8)");
-  lacks("Pacemaker has " + none, "cibadmin --modify --xml-file /usr/share/o2member/sbd.xml");
+    fail_with_remedy("Pacemaker's fencer on this node knows " + no_device +
+                         ", though there is one; Pacemaker starts it again when it ends",
+                     "kill -9 $(pidof pacemaker-fenced)");
+  if (sbd_disks(host_, {}).empty())
+    fail("Pacemaker has " + no_device + ": see FENCING BY SBD in o2member(8)");
+  fail_with_remedy("Pacemaker has " + no_device, "cibadmin --modify --xml-file /usr/share/o2member/sbd.xml");
 }
 
-std::string Check::volume() {
+std::string Check::check_volume() {
   // First, as what follows would hang with a disk.
   for (const Mount& mount : shared_mounts(host_))
-    if (const std::string trouble = disk_trouble(host_, mount); !trouble.empty())
-      fail(trouble + ": mend its paths, or reset this node");
+    if (const std::string error = disk_error(host_, mount); !error.empty())
+      fail(error + ": mend its paths, or reset this node");
   if (options_.device.empty()) find_volume();
   const std::string& device = options_.device;
   if (!host_.block_device(device)) fail(device + " is no block device here");
   const auto volume = Volume::read(host_, device);
-  if (!volume) lacks(device + " holds no OCFS2 volume", mkfs(device));
+  if (!volume) fail_with_remedy(device + " holds no OCFS2 volume", mkfs_command(device));
   volume->check(device, cluster());
   if (!options_.uuid.empty() && options_.uuid != volume->uuid)
     fail(device + " is another volume here: give it a name of /dev/disk/by-uuid or by-id");
   options_.uuid = volume->uuid;
-  refuse_copies(host_, volume->uuid);
+  check_uuid_is_unique(host_, volume->uuid);
   return {};
 }
 
-std::string Check::mount() {
+std::string Check::check_mount() {
   for (const Mount& mount : shared_mounts(host_)) {
-    if (uuid_on(host_, mount.source) != options_.uuid) continue;
+    if (read_uuid(host_, mount.source) != options_.uuid) continue;
     const std::string holders = Holders::of(host_, {.device = mount.source, .number = mount.device}).text();
     return "on " + mount.point + (holders.empty() ? "" : ", used by " + holders);
   }
   const std::string text = options_.device + " is not mounted";
-  if (!pacemaker_) lacks(text, "mount -t ocfs2 " + options_.device + " DIRECTORY");
+  if (!pacemaker_name_) fail_with_remedy(text, "mount -t ocfs2 " + options_.device + " DIRECTORY");
   for (const ManagedVolume& managed : crm_.volumes()) {
-    if (uuid_on(host_, managed.device) != options_.uuid) continue;
-    const CrmView view = crm_.view(managed.primitive, *pacemaker_);
-    if (view.failures.empty()) lacks(text, "mount -t o2member " + managed.device + " " + managed.directory);
-    lacks(text + ", as its " + view.failures.back().task + " has failed: " + view.failures.back().reason,
-          "crm_resource --cleanup --resource " + managed.primitive + " --node " + *pacemaker_);
+    if (read_uuid(host_, managed.device) != options_.uuid) continue;
+    const CrmStatus view = crm_.query_status(managed.primitive, *pacemaker_name_);
+    if (view.failures.empty())
+      fail_with_remedy(text, "mount -t o2member " + managed.device + " " + managed.directory);
+    fail_with_remedy(
+        text + ", as its " + view.failures.back().task + " has failed: " + view.failures.back().reason,
+        "crm_resource --cleanup --resource " + managed.primitive + " --node " + *pacemaker_name_);
   }
-  lacks(text, "mount -t o2member -o everywhere " + options_.device + " DIRECTORY");
+  fail_with_remedy(text, "mount -t o2member -o everywhere " + options_.device + " DIRECTORY");
 }
 
 // Several paths to one disk are one volume.
 void Check::find_volume() {
   std::map<std::string, std::string> found;
   for (const std::string& device : ocfs2_devices(host_))
-    if (const std::string uuid = uuid_on(host_, device);
+    if (const std::string uuid = read_uuid(host_, device);
         !uuid.empty() && (options_.uuid.empty() || uuid == options_.uuid))
       found.emplace(uuid, device);
   if (found.size() > 1) fail("there are several volumes here: name the device of one");
   if (found.empty() && !options_.uuid.empty()) fail("no disk here holds the volume " + options_.uuid);
-  if (found.empty()) lacks("no disk here holds an OCFS2 volume", mkfs("DEVICE"));
+  if (found.empty()) fail_with_remedy("no disk here holds an OCFS2 volume", mkfs_command("DEVICE"));
   options_.device = found.begin()->second;
 }
 
-std::string Check::network() {
+std::string Check::check_network() {
   const Names connected = members();
   if (connected.contains(own_name())) {
     const Names linked = minus(connected, {own_name()});
-    const Names missed =
+    const Names unconnected =
         minus(linked, Connections::to(host_, ClusterTree::find(host_, kConfigfs, cluster()), linked).working);
-    if (!missed.empty())
-      fail("OCFS2 has no working connection to " + joined(missed, ", ") + ": mend link " +
+    if (!unconnected.empty())
+      fail("OCFS2 has no working connection to " + joined(unconnected, ", ") + ": mend link " +
            std::to_string(options_.link) + " and TCP port " + std::to_string(options_.port) +
            ", or fence one side");
   }
   // The kernel complains of a member that connects twice.
   for (const ClusterNode& node : peers()) {
     if (connected.contains(node.name)) continue;
-    if (const std::string why = reach_(resolve_(node.address), options_.port); !why.empty())
+    if (const std::string error = probe_port_(resolve_(node.address), options_.port); !error.empty())
       fail(node.name + " (" + node.address + ") cannot be reached on TCP port " +
-           std::to_string(options_.port) + ", which its firewall must let through: " + why);
+           std::to_string(options_.port) + ", which its firewall must let through: " + error);
   }
   return {};
 }
 
-bool Check::others(const Print& print) {
+bool Check::check_other_nodes(const Print& print) {
   std::string command = "PATH=$PATH:/usr/sbin:/sbin o2member check --nodes own --link " +
                         std::to_string(options_.link) + " --port " + std::to_string(options_.port);
   if (!options_.cluster.empty()) command += " --cluster " + shell_quoted(options_.cluster);
   if (!options_.uuid.empty()) command += " --uuid " + options_.uuid;
-  if (named_) command += " " + shell_quoted(options_.device);
+  if (device_given_) command += " " + shell_quoted(options_.device);
   bool ready = true;
   for (const ClusterNode& node : nodes_ ? peers() : std::vector<ClusterNode>{}) {
     const std::string& target = resolve_(node.name).empty() ? node.address : node.name;
-    const CommandResult answer =
+    const CommandResult result =
         host_.run({"ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "root@" + target, command});
-    print(answer.status <= 1 ? answer.output
-                             : node.name + ": MISSING ssh: cannot be asked: " + trimmed(answer.output) +
+    print(result.status <= 1 ? result.output
+                             : node.name + ": MISSING ssh: cannot be asked: " + trimmed(result.output) +
                                    "\n    o2member check --nodes own    # there\n");
-    ready = ready && answer.status == 0;
+    ready = ready && result.status == 0;
   }
   return ready;
 }
@@ -277,7 +283,7 @@ Names Check::members() {
   return members;
 }
 
-std::string Check::mkfs(const std::string& device) const {
+std::string Check::mkfs_command(const std::string& device) const {
   return "mkfs.ocfs2 -N " + std::to_string(std::max<size_t>(8, nodes_ ? nodes_->nodes.size() : 0)) +
          " --cluster-stack=o2cb --cluster-name=" + cluster() + " " + device;
 }

@@ -19,50 +19,52 @@ struct FakeNodes {
 };
 
 /// node1 of two, with Pacemaker, a device that fences, and a volume: everything is ready.
-class CheckTest : public HandTest {
+class CheckTest : public MountHelperTest {
  protected:
   CheckTest() {
-    host.mount_now("/mnt");
-    host.connect({{3, 0}});  // node2
-    host.answers["stonith_admin"] = {
+    host.add_mount("/mnt");
+    host.set_connections({{3, 0}});  // node2
+    host.command_results["stonith_admin"] = {
         0, "<pacemaker-result><list><item>fencing</item></list></pacemaker-result>"};
-    host.answers["blkid"] = {0, "/dev/sda\n/dev/shared0\n"};
-    host.answers["ssh"] = {0, "node2: ready: all\n"};
+    host.command_results["blkid"] = {0, "/dev/sda\n/dev/shared0\n"};
+    host.command_results["ssh"] = {0, "node2: ready: all\n"};
     host.files["/proc/sys/kernel/osrelease"] = "6.12.121+deb12-amd64\n";
   }
   FakeNodes source;
   CheckOptions options;
-  std::map<std::string, std::string, std::less<>> closed;  ///< addresses, and why
+  std::map<std::string, std::string, std::less<>> connect_errors;  ///< addresses, and why
 
   /// What `o2member check` prints of this node, or of all.
   std::string check(bool all = false) {
     Check check(
         host, source, options,
-        [&](const std::string& address, int) { return closed.contains(address) ? closed.at(address) : ""; },
+        [&](const std::string& address, int) {
+          return connect_errors.contains(address) ? connect_errors.at(address) : "";
+        },
         [](const std::string& name) { return name; });
     std::string text;
     const auto print = [&](const std::string& more) { text += more; };
-    ready = check.here(print);
-    if (all && !check.others(print)) ready = false;
+    ready = check.check_this_node(print);
+    if (all && !check.check_other_nodes(print)) ready = false;
     return text;
   }
   bool ready = false;
   void TearDown() override {
-    EXPECT_THAT(host.strays, IsEmpty());
+    EXPECT_THAT(host.unexpected_changes, IsEmpty());
     EXPECT_THAT(host.calls_text(), Not(HasSubstr("set "))) << "a check changes nothing";
     EXPECT_THAT(host.calls_text(), Not(HasSubstr("mkdir ")));
   }
 };
 
-TEST_F(CheckTest, AReadyNodeIsOneLine) {
+TEST_F(CheckTest, PrintsOneLineForAReadyNode) {
   EXPECT_EQ(
       check(),
       "node1: ready: modules, heartbeat, corosync, manager, sbd, fencing (node2 not tried), volume, network, mount (on /mnt)\n");
   EXPECT_TRUE(ready);
 }
 
-TEST_F(CheckTest, TellsWhenFencingLastWorked) {
-  host.intercept([&](const Argv& argv) -> FakeHost::Answer {
+TEST_F(CheckTest, ShowsTheLastSuccessfulFencing) {
+  host.intercept([&](const Argv& argv) -> FakeHost::MaybeResult {
     if (argv != kShowNodes) return std::nullopt;
     return CommandResult{
         0,
@@ -71,9 +73,9 @@ TEST_F(CheckTest, TellsWhenFencingLastWorked) {
   EXPECT_THAT(check(), HasSubstr("fencing (node2 2026-12-18 15:31 UTC)"));
 }
 
-TEST_F(CheckTest, ANodeWithoutModulesIsToldThePackage) {
+TEST_F(CheckTest, SuggestsThePackageIfModulesAreMissing) {
   host.files.erase(kHeartbeatMode);
-  host.answers["modinfo"] = {0, "\n"};
+  host.command_results["modinfo"] = {0, "\n"};
   EXPECT_THAT(check(), HasSubstr("node1: MISSING modules: Linux 6.12.121+deb12-amd64 has no modules"));
   EXPECT_THAT(
       check(),
@@ -81,20 +83,21 @@ TEST_F(CheckTest, ANodeWithoutModulesIsToldThePackage) {
   EXPECT_FALSE(ready);
 }
 
-TEST_F(CheckTest, TheKernelsOwnModulesStayUntilTheNextBoot) {
+TEST_F(CheckTest, SuggestsARebootIfStockModulesAreLoaded) {
   host.files.erase(kHeartbeatMode);
-  host.answers["modinfo"] = {0, "0.1\n"};
+  host.command_results["modinfo"] = {0, "0.1\n"};
   host.add_directory("/sys/module/ocfs2_nodemanager");
   EXPECT_THAT(check(), HasSubstr("MISSING modules: the kernel's own modules are loaded"));
   EXPECT_THAT(check(), HasSubstr("\n    reboot\n"));
 }
 
-TEST_F(CheckTest, ModulesThatAreNotLoadedAreLoaded) {
+TEST_F(CheckTest, LoadsModulesThatAreNotLoaded) {
   host.files.erase(kHeartbeatMode);
-  host.answers["modinfo"] = {0, "0.1\n"};
-  host.answers["modprobe"] = {1, "modprobe: ERROR: could not insert 'ocfs2': Key was rejected by service"};
+  host.command_results["modinfo"] = {0, "0.1\n"};
+  host.command_results["modprobe"] = {
+      1, "modprobe: ERROR: could not insert 'ocfs2': Key was rejected by service"};
   EXPECT_THAT(check(), HasSubstr("mokutil --import"));
-  host.intercept([&](const Argv& argv) -> FakeHost::Answer {
+  host.intercept([&](const Argv& argv) -> FakeHost::MaybeResult {
     if (argv[0] != "modprobe") return std::nullopt;
     host.files[kHeartbeatMode] = "disk\n";
     return CommandResult{0, ""};
@@ -103,12 +106,12 @@ TEST_F(CheckTest, ModulesThatAreNotLoadedAreLoaded) {
   EXPECT_THAT(check(), HasSubstr("ready: modules, heartbeat,")) << "the first start sets the mode";
 }
 
-TEST_F(CheckTest, DiskHeartbeatInUseIsInTheWay) {
+TEST_F(CheckTest, ReportsDiskHeartbeatInUse) {
   host.files[kHeartbeatMode] = "disk\n";
   EXPECT_THAT(check(), HasSubstr("MISSING heartbeat: the heartbeat mode is disk, and cluster lab uses it"));
 }
 
-TEST_F(CheckTest, WithoutCorosyncNothingElseIsAsked) {
+TEST_F(CheckTest, SkipsOtherChecksWithoutCorosync) {
   source.failure = "corosync does not answer";
   EXPECT_THAT(check(true),
               HasSubstr("MISSING corosync: corosync does not answer\n    systemctl enable --now"));
@@ -116,7 +119,7 @@ TEST_F(CheckTest, WithoutCorosyncNothingElseIsAsked) {
   EXPECT_FALSE(ready);
 }
 
-TEST_F(CheckTest, NodesThatNobodyCouldReachAreNoCluster) {
+TEST_F(CheckTest, ReportsAnUnusableCorosyncConfiguration) {
   source.nodes.nodes[0].address = "127.0.0.1";
   EXPECT_THAT(check(), HasSubstr("MISSING corosync: node1 has the address 127.0.0.1"));
   source.nodes.nodes[0] = {"node1", 300, "10.77.0.1"};
@@ -126,48 +129,48 @@ TEST_F(CheckTest, NodesThatNobodyCouldReachAreNoCluster) {
   EXPECT_THAT(check(), HasSubstr("the kernel has cluster lab, and corosync has other"));
 }
 
-TEST_F(CheckTest, WithoutQuorumNothingStarts) {
+TEST_F(CheckTest, ReportsMissingQuorum) {
   crm.quorum = "false";
   EXPECT_THAT(check(), HasSubstr("MISSING manager: there is no quorum"));
 }
 
-TEST_F(CheckTest, WithoutPacemakerTheWatchHasToHaveThisNodeAsAMember) {
+TEST_F(CheckTest, WithoutPacemakerRequiresMembershipFromTheWatch) {
   crm.running = false;
   EXPECT_THAT(check(), HasSubstr("MISSING manager: neither Pacemaker"));
-  host.link_now({"node2"});
+  host.add_links({"node2"});
   EXPECT_THAT(check(), HasSubstr("MISSING manager"));
-  host.link_now({"node1"});
+  host.add_links({"node1"});
   EXPECT_THAT(check(), HasSubstr("corosync, manager, sbd, volume"));
   EXPECT_TRUE(ready);
 }
 
-TEST_F(CheckTest, ANodeThatNothingFencesIsNamedWithTheDeviceThatWould) {
-  host.answers["stonith_admin"] = {0, "<pacemaker-result><list/></pacemaker-result>"};
+TEST_F(CheckTest, ReportsANodeWithoutAFenceDevice) {
+  host.command_results["stonith_admin"] = {0, "<pacemaker-result><list/></pacemaker-result>"};
   EXPECT_THAT(check(), HasSubstr("MISSING fencing: Pacemaker has no device that fences node2: see"));
   host.files["/etc/default/sbd"] = "SBD_DEVICE=\"/dev/pills\"\n";
   host.files["/run/sbd.pid"] = "77\n";
   host.add_process(77, "sbd");
-  host.answers["sbd"] = {0, ""};
+  host.command_results["sbd"] = {0, ""};
   EXPECT_THAT(check(), HasSubstr("\n    cibadmin --modify --xml-file /usr/share/o2member/sbd.xml"));
 }
 
-TEST_F(CheckTest, AFencerThatHasMissedItsDevicesIsNamed) {
-  host.answers["stonith_admin"] = {0, "<pacemaker-result><list/></pacemaker-result>"};
+TEST_F(CheckTest, ReportsAFencerThatDoesNotSeeItsDevices) {
+  host.command_results["stonith_admin"] = {0, "<pacemaker-result><list/></pacemaker-result>"};
   crm.resources = "<primitive id=\"fencing\" class=\"stonith\" type=\"fence_o2sbd\"/>";
   EXPECT_THAT(check(), HasSubstr("MISSING fencing: Pacemaker's fencer on this node knows no device"));
   EXPECT_THAT(check(), HasSubstr("\n    kill -9 $(pidof pacemaker-fenced)\n"));
 }
 
-TEST_F(CheckTest, SbdHasToRunWhereItHasADisk) {
+TEST_F(CheckTest, RequiresARunningSbdIfItHasADisk) {
   host.files["/etc/default/sbd"] = "SBD_DEVICE=/dev/pills\n";
-  host.answers["sbd"] = {1, "== disk /dev/pills unreadable!"};
+  host.command_results["sbd"] = {1, "== disk /dev/pills unreadable!"};
   EXPECT_THAT(check(), HasSubstr("\n    sbd -d /dev/pills create\n"));
-  host.answers["sbd"] = {0, ""};
+  host.command_results["sbd"] = {0, ""};
   EXPECT_THAT(check(), HasSubstr("MISSING sbd: sbd does not run"));
 }
 
-TEST_F(CheckTest, TheCommandThatMakesAVolumeHasTheClustersName) {
-  host.answers["blkid"] = {2, ""};
+TEST_F(CheckTest, SuggestsMkfsWithTheClusterName) {
+  host.command_results["blkid"] = {2, ""};
   EXPECT_THAT(check(), HasSubstr("\n    mkfs.ocfs2 -N 8 --cluster-stack=o2cb --cluster-name=lab DEVICE\n"));
   options.device = "/dev/none";
   EXPECT_THAT(check(), HasSubstr("MISSING volume: /dev/none is no block device here"));
@@ -176,9 +179,9 @@ TEST_F(CheckTest, TheCommandThatMakesAVolumeHasTheClustersName) {
   EXPECT_THAT(check(), HasSubstr("belongs to cluster other"));
 }
 
-TEST_F(CheckTest, SeveralVolumesAreNotGuessedAt) {
+TEST_F(CheckTest, RequiresADeviceOrUuidIfThereAreSeveralVolumes) {
   host.add_disk("/dev/sdb", 1, {.uuid = std::string(32, 'A')});
-  host.answers["blkid"] = {0, "/dev/sda\n/dev/sdb\n"};
+  host.command_results["blkid"] = {0, "/dev/sda\n/dev/sdb\n"};
   EXPECT_THAT(check(), HasSubstr("MISSING volume: there are several"));
   options.uuid = kUuid;
   EXPECT_THAT(check(), HasSubstr("volume, network"));
@@ -186,35 +189,35 @@ TEST_F(CheckTest, SeveralVolumesAreNotGuessedAt) {
   EXPECT_THAT(check(), HasSubstr("/dev/sdb is another volume here"));
 }
 
-TEST_F(CheckTest, APortThatIsClosedIsNamedWithItsNode) {
-  closed["10.77.0.2"] = "ETIMEDOUT";
+TEST_F(CheckTest, ReportsAnUnreachablePortAndItsNode) {
+  connect_errors["10.77.0.2"] = "ETIMEDOUT";
   EXPECT_THAT(check(), HasSubstr("MISSING network: node2 (10.77.0.2) cannot be reached on TCP port 7777"));
-  host.link_now({"node1", "node2"});
+  host.add_links({"node1", "node2"});
   EXPECT_TRUE((check(), ready)) << "who is a member is connected, and not connected to again";
 }
 
-TEST_F(CheckTest, OtherNodesSpeakForThemselves) {
+TEST_F(CheckTest, ChecksOtherNodesOverSsh) {
   EXPECT_THAT(check(true), HasSubstr("network, mount (on /mnt)\nnode2: ready: all\n"));
   EXPECT_TRUE(ready);
   EXPECT_THAT(host.calls.back(), HasSubstr("root@node2 "));
   EXPECT_THAT(host.calls.back(), testing::EndsWith(std::string("--uuid ") + kUuid))
       << "a disk that was found here may have another name there";
   options.device = "/dev/shared0";
-  host.answers["ssh"] = {1, "node2: MISSING volume: /dev/shared0 is no block device here\n"};
+  host.command_results["ssh"] = {1, "node2: MISSING volume: /dev/shared0 is no block device here\n"};
   EXPECT_THAT(check(true), HasSubstr("node2: MISSING volume"));
   EXPECT_FALSE(ready);
   EXPECT_THAT(host.calls.back(), testing::EndsWith(" '/dev/shared0'"));
 }
 
-TEST_F(CheckTest, ANodeThatCannotBeAskedIsNotReady) {
-  host.answers["ssh"] = {255, "root@node2: Permission denied (publickey)."};
+TEST_F(CheckTest, ReportsAnSshFailure) {
+  host.command_results["ssh"] = {255, "root@node2: Permission denied (publickey)."};
   EXPECT_THAT(check(true), HasSubstr("node2: MISSING ssh: cannot be asked: root@node2: Permission denied"));
   EXPECT_FALSE(ready);
 }
 
-TEST(Unreachable, IsOnlyWhatDoesNotAnswer) {
-  EXPECT_EQ(unreachable("127.0.0.1", 1), "") << "refused: somebody is there";
-  EXPECT_EQ(unreachable("", 7777), "no IPv4 address");
+TEST(ConnectError, RefusedConnectionCountsAsReachable) {
+  EXPECT_EQ(connect_error("127.0.0.1", 1), "") << "refused: somebody is there";
+  EXPECT_EQ(connect_error("", 7777), "no IPv4 address");
 }
 
 TEST_F(CheckTest, IsNotReadyBeforeTheVolumeIsMounted) {
@@ -226,16 +229,16 @@ TEST_F(CheckTest, IsNotReadyBeforeTheVolumeIsMounted) {
   EXPECT_THAT(check(), HasSubstr("no luck\n    crm_resource --cleanup --resource shared --node node1"));
 }
 
-TEST_F(CheckTest, NamesWhatHoldsTheVolume) {
+TEST_F(CheckTest, ListsProcessesThatUseTheVolume) {
   host.add_process(10, "bash");
   host.add_link("/proc/10/cwd", "/mnt/home");
   EXPECT_THAT(check(), HasSubstr("mount (on /mnt, used by bash (pid 10))"));
 }
 
-TEST_F(CheckTest, NamesWhatStandsStill) {
-  host.link_now({"node1", "node2"});
-  host.connect({{3, 6}});
-  host.hangs = true;
+TEST_F(CheckTest, ReportsHungConnectionDiskAndWatch) {
+  host.add_links({"node1", "node2"});
+  host.set_connections({{3, 6}});
+  host.disk_hangs = true;
   crm.running = false;
   host.files["/run/o2member/watch.health"] = "look 0\n";
   host.pause(std::chrono::seconds(61));
@@ -243,12 +246,12 @@ TEST_F(CheckTest, NamesWhatStandsStill) {
     EXPECT_THAT(check(), HasSubstr(text));
 }
 
-TEST_F(CheckTest, NamesASnapshot) {
+TEST_F(CheckTest, ReportsASnapshotWithTheSameUuid) {
   host.devices["/dev/sda"] += 16;
   EXPECT_THAT(check(), HasSubstr("tunefs.ocfs2 --cloned-volume"));
 }
 
-TEST_F(CheckTest, WantsTheVolumeKeptWithoutQuorum) {
+TEST_F(CheckTest, RecommendsNoQuorumPolicyFreeze) {
   crm.policy = "stop";
   EXPECT_THAT(check(), HasSubstr("no-quorum-policy --update freeze"));
 }

@@ -9,7 +9,7 @@ namespace o2member {
 
 namespace {
 
-std::string hindrance_in(const Xml& status, const std::string& node) {
+std::string find_blocker(const Xml& status, const std::string& node) {
   if (status.get("summary/current_dc/@present") != "true") return "Pacemaker has elected no controller";
   if (status.get("summary/current_dc/@with_quorum") != "true") return "there is no quorum";
   if (status.get("summary/cluster_options/@maintenance-mode") == "true")
@@ -23,38 +23,41 @@ std::string hindrance_in(const Xml& status, const std::string& node) {
   return "Pacemaker does not know " + node;
 }
 
-Xml parsed(const std::string& text) {
+Xml parse_xml(const std::string& text) {
   Xml xml(text);
   if (!xml) fail("Pacemaker says something else than XML: " + text.substr(0, 200));
   return xml;
 }
 
-std::string constraint(const ManagedVolume& volume, const std::string& operation, const std::string& terms) {
+std::string constraint(const ManagedVolume& volume, const std::string& operation,
+                       const std::string& expressions) {
   const std::string id = volume.constraint();
   return "<rsc_location id=\"" + id + "\" rsc=\"" + volume.id + "\"><rule id=\"" + id +
-         "-rule\" score=\"-INFINITY\" boolean-op=\"" + operation + "\">" + terms + "</rule></rsc_location>";
+         "-rule\" score=\"-INFINITY\" boolean-op=\"" + operation + "\">" + expressions +
+         "</rule></rsc_location>";
 }
 
-std::string term(const ManagedVolume& volume, const std::string& operation, const std::string& rest) {
-  return "<expression id=\"" + volume.constraint() + "-" + operation + "\" attribute=\"" + volume.wish() +
-         "\" operation=\"" + operation + "\"" + rest + "/>";
+std::string expression(const ManagedVolume& volume, const std::string& operation,
+                       const std::string& value_attribute) {
+  return "<expression id=\"" + volume.constraint() + "-" + operation + "\" attribute=\"" +
+         volume.request_attribute() + "\" operation=\"" + operation + "\"" + value_attribute + "/>";
 }
 
 }  // namespace
 
-std::string ManagedVolume::only_where_asked() const {
-  return o2member::constraint(*this, "or",
-                              term(*this, "not_defined", "") + term(*this, "ne", " value=\"mounted\""));
+std::string ManagedVolume::opt_in_constraint() const {
+  return o2member::constraint(
+      *this, "or", expression(*this, "not_defined", "") + expression(*this, "ne", " value=\"mounted\""));
 }
 
-std::string ManagedVolume::not_where_unmounted() const {
-  return o2member::constraint(*this, "and", term(*this, "eq", " value=\"unmounted\""));
+std::string ManagedVolume::opt_out_constraint() const {
+  return o2member::constraint(*this, "and", expression(*this, "eq", " value=\"unmounted\""));
 }
 
 std::vector<ManagedVolume> managed_volumes(const Xml& cib) {
   Names ids;
-  for (const Xml& one : cib.all("configuration/constraints/* | configuration/resources//meta_attributes"))
-    ids.insert(one.get("@id"));
+  for (const Xml& element : cib.all("configuration/constraints/* | configuration/resources//meta_attributes"))
+    ids.insert(element.get("@id"));
   std::vector<ManagedVolume> volumes;
   for (
       const Xml& primitive : cib.all(
@@ -63,30 +66,31 @@ std::vector<ManagedVolume> managed_volumes(const Xml& cib) {
         .id = primitive.get("ancestor-or-self::*[parent::resources]/@id"),
         .primitive = primitive.get("@id"),
         .device = primitive.get("instance_attributes/nvpair[@name='device']/@value"),
-        .directory = without_slash(primitive.get("instance_attributes/nvpair[@name='directory']/@value")),
+        .directory =
+            strip_trailing_slash(primitive.get("instance_attributes/nvpair[@name='directory']/@value")),
         .options = primitive.get("instance_attributes/nvpair[@name='options']/@value"),
         .cloned = !primitive.all("ancestor::clone").empty()});
-    volume.placed = ids.contains(volume.constraint());
-    volume.held_back = ids.contains(volume.held_back_by());
+    volume.has_constraint = ids.contains(volume.constraint());
+    volume.start_blocked = ids.contains(volume.start_block_id());
   }
   return volumes;
 }
 
 std::optional<std::string> Crm::own_node() {
   const CommandResult result = host_.run({"crm_node", "--name"});
-  if (result.status == kCrmDisconnected || result.status == kNoProgram) return std::nullopt;
-  if (result.status != 0) fail(result.told("crm_node"));
+  if (result.status == kCrmDisconnected || result.status == kCommandNotFound) return std::nullopt;
+  if (result.status != 0) fail(result.error_text("crm_node"));
   return trimmed(result.output);
 }
 
 std::string Crm::run(const std::vector<std::string>& argv) {
   const CommandResult result = host_.run(argv);
-  if (result.status != 0) fail(result.told(argv[0] + " " + argv[1]));
+  if (result.status != 0) fail(result.error_text(argv[0] + " " + argv[1]));
   return result.output;
 }
 
 Xml Crm::cib() {
-  return parsed(cib_text());
+  return parse_xml(cib_text());
 }
 
 bool Crm::create(const std::string& section, const std::string& xml) {
@@ -116,9 +120,9 @@ void Crm::set_attribute(const std::string& node, const std::string& name, const 
   run(argv);
 }
 
-CrmView Crm::view(const std::string& primitive, const std::string& node, const CrmView& before) {
-  const Xml status = parsed(run({"crm_mon", "--one-shot", "--output-as=xml"}));
-  CrmView view{.hindrance = hindrance_in(status, node), .failures = {}};
+CrmStatus Crm::query_status(const std::string& primitive, const std::string& node, const CrmStatus& before) {
+  const Xml status = parse_xml(run({"crm_mon", "--one-shot", "--output-as=xml"}));
+  CrmStatus view{.blocker = find_blocker(status, node), .failures = {}};
   for (const Xml& failure : status.all("failures/failure")) {
     FailedAction action{.task = failure.get("@task"),
                         .reason = failure.get("@exitreason"),
@@ -132,22 +136,22 @@ CrmView Crm::view(const std::string& primitive, const std::string& node, const C
 }
 
 // Pacemaker works it out from a copy in which the resource is banned from the node.
-Names Crm::stopped_with(const std::string& id, const std::string& node) {
+Names Crm::dependent_resources(const std::string& id, const std::string& node) {
   const std::string cib = replaced(cib_text(), "<constraints/>", "<constraints></constraints>");
   const std::string ban = "<rsc_location id=\"" + id + "-question\" rsc=\"" + id + "\" node=\"" + node +
                           "\" score=\"-INFINITY\"/>";
-  const std::string file = kRun + id + ".question";
+  const std::string file = kRunDir + id + ".question";
   if (const int error = host_.write(file, replaced(cib, "</constraints>", ban + "</constraints>"));
       error != 0)
     fail("cannot write " + file + ": " + errno_text(error));
-  const std::string answer = run({"crm_simulate", "--xml-file", file, "--simulate", "--output-as=xml"});
+  const std::string output = run({"crm_simulate", "--xml-file", file, "--simulate", "--output-as=xml"});
   host_.remove_file(file);
 
   Names stopped;
-  for (const Xml& action : parsed(answer).all(".//rsc_action[@action != 'start']"))
+  for (const Xml& action : parse_xml(output).all(".//rsc_action[@action != 'start']"))
     if (action.get("@source | @node[not(../@source)]") == node)
       stopped.insert(without_instance(action.get("@resource")));
-  for (const ManagedVolume& volume : managed_volumes(parsed(cib)))
+  for (const ManagedVolume& volume : managed_volumes(parse_xml(cib)))
     if (volume.id == id) stopped.erase(volume.primitive);
   return stopped;
 }

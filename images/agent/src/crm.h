@@ -14,18 +14,18 @@ struct ManagedVolume {
   std::string directory;  ///< without a slash at the end
   std::string options;
   bool cloned = false;
-  bool placed = false;     ///< where it runs follows from what is asked for by hand
-  bool held_back = false;  ///< made by hand, and its constraint may still be missing
+  bool has_constraint = false;  ///< where it runs follows from what is asked for by hand
+  bool start_blocked = false;   ///< made by hand, and its constraint may still be missing
 
   /// Name of the node attribute by which a node is asked for or left out by hand: "mounted", "unmounted".
-  std::string wish() const { return "o2member-" + id; }
+  std::string request_attribute() const { return "o2member-" + id; }
   std::string constraint() const { return id + "-by-hand"; }
   /// Id of the attributes that keep a new one from starting anywhere.
-  std::string held_back_by() const { return id + "-making"; }
+  std::string start_block_id() const { return id + "-making"; }
   /// The constraint by which it runs where it is asked for by hand, and on no other node.
-  std::string only_where_asked() const;
+  std::string opt_in_constraint() const;
   /// The one by which it does not run where it has been unmounted by hand.
-  std::string not_where_unmounted() const;
+  std::string opt_out_constraint() const;
 };
 
 std::vector<ManagedVolume> managed_volumes(const Xml& cib);
@@ -38,8 +38,8 @@ struct FailedAction {
 };
 
 /// What Pacemaker shows of a node and a resource.
-struct CrmView {
-  std::string hindrance;  ///< why nothing can be started on the node at all; empty: nothing of the kind
+struct CrmStatus {
+  std::string blocker;  ///< why nothing can be started on the node at all; empty: nothing of the kind
   std::vector<FailedAction> failures;
 };
 
@@ -61,13 +61,13 @@ class Crm {
   std::string attribute(const std::string& node, const std::string& name);
   void set_attribute(const std::string& node, const std::string& name, const std::string& value);
   /// Without the failures that were there `before`.
-  CrmView view(const std::string& primitive, const std::string& node, const CrmView& before = {});
+  CrmStatus query_status(const std::string& primitive, const std::string& node, const CrmStatus& before = {});
   /// Forgets what has failed, so that it may be tried again.
   void cleanup(const std::string& primitive, const std::string& node) {
     run({"crm_resource", "--cleanup", "--resource", primitive, "--node", node});
   }
   /// The other resources that would stop on `node`, or leave it, if `id` was not allowed there any more.
-  Names stopped_with(const std::string& id, const std::string& node);
+  Names dependent_resources(const std::string& id, const std::string& node);
 
  private:
   std::string cib_text() { return run({"cibadmin", "--query"}); }

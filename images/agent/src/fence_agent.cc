@@ -7,7 +7,7 @@ namespace o2member {
 namespace {
 
 // Pacemaker ends an agent that takes longer than it may.
-constexpr std::chrono::hours kPatience{1};
+constexpr std::chrono::hours kFenceAgentTimeout{1};
 
 constexpr const char* kMetadata = R"(<?xml version="1.0" ?>
 <resource-agent name="fence_o2sbd" shortdesc="sbd, believed only when its message was read back">
@@ -41,9 +41,9 @@ after msgwait. `sbd message`, which other agents call, succeeds also when its me
 </resource-agent>
 )";
 
-Environment settings_in(const std::string& options) {
+Environment parse_options(const std::string& options) {
   Environment values;
-  for (const std::string& line : lines_of(options))
+  for (const std::string& line : split_lines(options))
     if (const size_t equals = line.find('='); equals != std::string::npos)
       values[trimmed(line.substr(0, equals))] = trimmed(line.substr(equals + 1));
   return values;
@@ -51,28 +51,28 @@ Environment settings_in(const std::string& options) {
 
 }  // namespace
 
-int fence_agent(Host& host, const std::string& options, std::string& output, const AskMembers& members) {
-  const Environment given = settings_in(options);
-  const std::string action = value_of(given, "action", "reboot");
+int fence_agent(Host& host, const std::string& options, std::string& output, const GetMembers& members) {
+  const Environment settings = parse_options(options);
+  const std::string action = value_of(settings, "action", "reboot");
   if (action == "metadata") {
     output = kMetadata;
     return 0;
   }
   try {
-    const auto disks = sbd_disks(host, {{"SBD_DEVICE", value_of(given, "devices")}});
+    const auto disks = sbd_disks(host, {{"SBD_DEVICE", value_of(settings, "devices")}});
     if (action == "list" || action == "monitor") {
-      const Names nodes = nodes_of_sbd(host, disks);
+      const Names nodes = sbd_nodes(host, disks);
       if (action == "list") output = joined(nodes, "\n") + "\n";
       return 0;
     }
-    const std::string node = value_of(given, "port", value_of(given, "nodename"));
+    const std::string node = value_of(settings, "port", value_of(settings, "nodename"));
     if (action != "off" && action != "reboot") throw Failure(Ocf::unimplemented, "no such action: " + action);
     if (node.empty()) throw Failure(Ocf::args, action + ": which node?");
-    end_by_sbd(host, disks, node, action == "off" ? "off" : "reset", kPatience,
-               value_of(given, "nodename", node), members);
+    fence_by_sbd(host, disks, node, action == "off" ? "off" : "reset", kFenceAgentTimeout,
+                 value_of(settings, "nodename", node), members);
     return 0;
   } catch (const Failure& failure) {
-    host.say(std::string("fence_o2sbd: ") + failure.what());
+    host.log(std::string("fence_o2sbd: ") + failure.what());
     return 1;
   }
 }

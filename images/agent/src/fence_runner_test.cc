@@ -9,51 +9,51 @@ namespace o2member {
 namespace {
 
 /// A volume whose node 2 of two is lost.
-class Volume : IdleActions {
+class FakeVolume : NoOpActions {
  public:
-  explicit Volume(SharedFences& fences) : fences_(fences) {
+  explicit FakeVolume(FenceRunner& fences) : fences_(fences) {
     const NodeSet both(0b110);
-    core_.begin(both, both, 7);
-    core_.quorum(true, {});
-    core_.group(both, both, {}, {}, {});
+    protocol_.start(both, both, 7);
+    protocol_.on_quorum_change(true, {});
+    protocol_.on_view_change(both, both, {}, {}, {});
   }
   void lose(Clock::time_point now) {
     now_ = now;
-    core_.group(NodeSet(0b010), {}, {}, NodeSet(0b100), now);
+    protocol_.on_view_change(NodeSet(0b010), {}, {}, NodeSet(0b100), now);
   }
-  void look(Clock::time_point now) {
+  void tick(Clock::time_point now) {
     now_ = now;
-    core_.look(now);
+    protocol_.tick(now);
   }
-  void answer(const SharedFences::Result& result, Clock::time_point now) {
+  void deliver(const FenceRunner::Result& result, Clock::time_point now) {
     now_ = now;
-    awaited_.answer(result, core_, now);
+    pending_fences_.deliver(result, protocol_, now);
   }
-  int asked = 0, proven = 0;
+  int requests = 0, successes = 0;
 
  private:
   bool send(const Message& message) override {
-    proven += message.type == Message::Type::fenced ? 1 : 0;
+    successes += message.type == Message::Type::fence_succeeded ? 1 : 0;
     return true;
   }
-  bool fence(uint32_t node, uint32_t ticket, Clock::time_point missed) override {
-    ++asked;
-    awaited_.ask(node, ticket, missed);
-    const bool taken = fences_.ask(node, "node2", missed, now_);
-    EXPECT_TRUE(taken);
-    return taken;
+  bool fence(uint32_t node, uint32_t request_id, Clock::time_point lost_at) override {
+    ++requests;
+    pending_fences_.add(node, request_id, lost_at);
+    const bool submitted = fences_.request(node, "node2", lost_at, now_);
+    EXPECT_TRUE(submitted);
+    return submitted;
   }
 
-  SharedFences& fences_;
-  AwaitedFences awaited_;
+  FenceRunner& fences_;
+  PendingFences pending_fences_;
   Clock::time_point now_{};
-  WatchCore core_{*this, 1, {.lost = Milliseconds(0)}};
+  MembershipProtocol protocol_{*this, 1, {.rejoin = Milliseconds(0)}};
 };
 
 /// A fencing command that writes down that it runs, and ends when it is let; two in a test.
-class SharedFencesTest : public DirectoryTest {
+class FenceRunnerTest : public DirectoryTest {
  protected:
-  SharedFencesTest() {
+  FenceRunnerTest() {
     for (const char* gate : {"/a", "/b"}) make_fifo(gate);
   }
   std::string command() const {
@@ -62,8 +62,8 @@ class SharedFencesTest : public DirectoryTest {
            "/runs; read word <$g; [ $word = good ]; }; f";
   }
   /// Lets one command end, and gives both volumes what comes of it.
-  void end(const char* word, Clock::time_point now) {
-    const std::string gate = dir_ + (++ended_ == 1 ? "/a" : "/b");
+  void finish_command(const char* word, Clock::time_point now) {
+    const std::string gate = dir_ + (++finished_ == 1 ? "/a" : "/b");
     int fd = -1;
     for (int tries = 0; fd < 0 && tries < 6000; ++tries) {
       fd = ::open(gate.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
@@ -74,50 +74,52 @@ class SharedFencesTest : public DirectoryTest {
     EXPECT_EQ(::write(fd, line.data(), line.size()), static_cast<ssize_t>(line.size()));
     ::close(fd);
     ASSERT_TRUE(is_readable_in_a_minute(fences_.descriptor()));
-    SharedFences::Result result{};
-    if (!fences_.next(result)) return;
-    for (Volume* volume : {&first_, &second_}) volume->answer(result, now);
-    EXPECT_FALSE(fences_.next(result)) << "each is told once";
+    FenceRunner::Result result{};
+    if (!fences_.next_result(result)) return;
+    for (FakeVolume* volume : {&first_, &second_}) volume->deliver(result, now);
+    EXPECT_FALSE(fences_.next_result(result)) << "each is told once";
   }
-  int runs() const { return static_cast<int>(lines_of(system_host().text_of(dir_ + "/runs")).size()); }
+  int runs() const {
+    return static_cast<int>(split_lines(system_host().read_trimmed(dir_ + "/runs")).size());
+  }
   static Clock::time_point at(int second) { return Clock::time_point{} + seconds(second); }
 
-  int ended_ = 0;
-  SharedFences fences_{command()};
-  Volume first_{fences_}, second_{fences_};
+  int finished_ = 0;
+  FenceRunner fences_{command()};
+  FakeVolume first_{fences_}, second_{fences_};
 };
 
-TEST_F(SharedFencesTest, OneCommandIsTheProofForBothVolumes) {
+TEST_F(FenceRunnerTest, OneCommandServesBothVolumes) {
   first_.lose(at(1));
   second_.lose(at(1));
-  EXPECT_EQ(first_.asked + second_.asked, 2);
-  end("good", at(3));
-  EXPECT_EQ(first_.proven, 1);
-  EXPECT_EQ(second_.proven, 1);
+  EXPECT_EQ(first_.requests + second_.requests, 2);
+  finish_command("good", at(3));
+  EXPECT_EQ(first_.successes, 1);
+  EXPECT_EQ(second_.successes, 1);
   EXPECT_EQ(runs(), 1);
 }
 
-TEST_F(SharedFencesTest, WhatFailsFailsForBothAndIsTriedAgainOnce) {
+TEST_F(FenceRunnerTest, FailureReachesBothVolumesAndIsRetriedWithOneCommand) {
   first_.lose(at(1));
   second_.lose(at(1));
-  end("bad", at(2));
-  EXPECT_EQ(first_.proven + second_.proven, 0);
-  first_.look(at(4));
-  second_.look(at(4));
-  end("good", at(5));
-  EXPECT_EQ(first_.proven, 1);
-  EXPECT_EQ(second_.proven, 1);
+  finish_command("bad", at(2));
+  EXPECT_EQ(first_.successes + second_.successes, 0);
+  first_.tick(at(4));
+  second_.tick(at(4));
+  finish_command("good", at(5));
+  EXPECT_EQ(first_.successes, 1);
+  EXPECT_EQ(second_.successes, 1);
   EXPECT_EQ(runs(), 2);
 }
 
-TEST_F(SharedFencesTest, ACommandThatBeganBeforeAVolumeMissedTheNodeProvesNothingForIt) {
+TEST_F(FenceRunnerTest, CommandStartedBeforeAVolumeLostTheNodeDoesNotCountForIt) {
   first_.lose(at(1));
   second_.lose(at(2));
   // The first of the two commands is told to nobody.
-  end("good", at(3));
-  end("good", at(4));
-  EXPECT_EQ(first_.proven, 1);
-  EXPECT_EQ(second_.proven, 1);
+  finish_command("good", at(3));
+  finish_command("good", at(4));
+  EXPECT_EQ(first_.successes, 1);
+  EXPECT_EQ(second_.successes, 1);
   EXPECT_EQ(runs(), 2);
 }
 

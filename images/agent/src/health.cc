@@ -12,42 +12,43 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kOneRead{10'000};
-constexpr Milliseconds kSilence{5000};       // a heartbeat that stays the same for so long has stopped
-constexpr Milliseconds kUnwatched{300'000};  // between two looks: trouble may have ended meanwhile
-constexpr unsigned long kUnanswered = 3;     // segments in a row; o2net's keepalives see to traffic
+constexpr Milliseconds kDiskReadTimeout{10'000};
+constexpr Milliseconds kHeartbeatTimeout{5000};  // a heartbeat that stays the same for so long has stopped
+constexpr Milliseconds kMaxCheckGap{300'000};    // between two looks: trouble may have ended meanwhile
+constexpr unsigned long kStalledRetries = 3;     // segments in a row; o2net's keepalives see to traffic
 
 // Nothing when the kernel has removed the device.
 std::optional<std::string> device_of(Host& host, const Mount& mount) {
-  for (const std::string& line : lines_of(host.text_of("/sys/dev/block/" + mount.device + "/uevent")))
+  for (const std::string& line : split_lines(host.read_trimmed("/sys/dev/block/" + mount.device + "/uevent")))
     if (line.starts_with("DEVNAME=")) return "/dev/" + line.substr(line.find('=') + 1);
   return std::nullopt;
 }
 
 // MAJOR:MINOR of a mounted volume, without a read of its disk; empty without debugfs.
 std::string device_number(Host& host, const std::string& uuid) {
-  const auto words = words_of(fs_state(host, uuid).value_or(""));  // Device => Id: 8,0
+  const auto words = split_words(fs_state(host, uuid).value_or(""));  // Device => Id: 8,0
   return words.size() < 4 ? "" : replaced(words[3], ",", ":");
 }
 
-unsigned long hex_of(const std::string& text) {
+unsigned long parse_hex(const std::string& text) {
   return std::strtoul(text.c_str(), nullptr, 16);
 }
 
 // Both ends of a broken connection see the same, and cannot tell whose fault it is. So nodes give up in
 // turns, each a timeout after the last, until the rest is connected: who reaches a minority; the lowest node,
 // if it does; who misses a lower node. Returns this node's turn, or 0.
-int turn_to_give_up(const ClusterTree& tree, const Connections& connections) {
+int timeouts_until_self_fence(const ClusterTree& tree, const Connections& connections) {
   const auto any_lower = [&](const Names& nodes) {
-    return std::ranges::any_of(
-        nodes, [&](const std::string& node) { return tree.nodes().at(node) < tree.nodes().at(tree.own()); });
+    return std::ranges::any_of(nodes, [&](const std::string& node) {
+      return tree.nodes().at(node) < tree.nodes().at(tree.local_node());
+    });
   };
-  const bool misses_lower = any_lower(connections.stalled);
-  const bool reaches_lower = any_lower(connections.working);
-  if (connections.working.empty() && misses_lower) return 1;
+  const bool stalled_to_lower = any_lower(connections.stalled);
+  const bool connected_to_lower = any_lower(connections.working);
+  if (connections.working.empty() && stalled_to_lower) return 1;
   if (connections.working.size() + 1 < connections.stalled.size())
-    return misses_lower || reaches_lower ? 1 : 2;
-  return misses_lower ? 3 : 0;
+    return stalled_to_lower || connected_to_lower ? 1 : 2;
+  return stalled_to_lower ? 3 : 0;
 }
 
 std::string seconds_text(Clock::duration time) {
@@ -59,16 +60,18 @@ std::string seconds_text(Clock::duration time) {
 // o2net keeps a connection that nothing gets through, so only TCP's counters tell.
 Connections Connections::to(Host& host, const ClusterTree& tree, const Names& peers) {
   enum Column { local = 1, remote = 2, state = 3, retransmits = 6, probes = 8 };
-  const long port = number_of(host.text_of(tree.node_path(tree.own()) + "/ipv4_port"), kLastPort);
+  const long port =
+      parse_number(host.read_trimmed(tree.node_path(tree.local_node()) + "/ipv4_port"), kMaxPort);
   const auto is_o2net = [&](const std::string& end) {
-    return static_cast<long>(hex_of(end.substr(end.find(':') + 1))) == port;
+    return static_cast<long>(parse_hex(end.substr(end.find(':') + 1))) == port;
   };
   Connections all;
-  for (const auto& words : rows_of(host.text_of("/proc/net/tcp"), probes + 1)) {
+  for (const auto& words : split_rows(host.read_trimmed("/proc/net/tcp"), probes + 1)) {
     if (words[state] != "01" || !(is_o2net(words[local]) || is_o2net(words[remote]))) continue;
-    const bool stalled = std::max(hex_of(words[retransmits]), hex_of(words[probes])) >= kUnanswered;
+    const bool stalled = std::max(parse_hex(words[retransmits]), parse_hex(words[probes])) >= kStalledRetries;
     for (const std::string& peer : peers)
-      if (hex_of(words[remote]) == ::inet_addr(host.text_of(tree.node_path(peer) + "/ipv4_address").c_str()))
+      if (parse_hex(words[remote]) ==
+          ::inet_addr(host.read_trimmed(tree.node_path(peer) + "/ipv4_address").c_str()))
         (stalled ? all.stalled : all.working).insert(peer);
   }
   all.stalled = minus(all.stalled, all.working);
@@ -80,9 +83,9 @@ bool disk_is_gone(Host& host, const Mount& mount) {
   return !device_of(host, mount);
 }
 
-std::string disk_trouble(Host& host, const Mount& mount) {
+std::string disk_error(Host& host, const Mount& mount) {
   const auto device = device_of(host, mount);
-  if (device && host.disk_answers(*device, kOneRead)) return {};
+  if (device && host.disk_responds(*device, kDiskReadTimeout)) return {};
   return "the disk " + mount.source + " of " + mount.point + (device ? " does not answer" : " is gone");
 }
 
@@ -96,50 +99,51 @@ std::vector<Mount> shared_mounts(Host& host) {
   return shared;
 }
 
-std::string Health::look(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
-                         const AskMembers& members) {
-  before_ = recorded();
-  if (host_.now() - before_["look"] > kUnwatched) before_.clear();
-  found_ = {{"look", host_.now()}};
+std::string Health::check(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
+                          const GetMembers& members) {
+  previous_ = read_record();
+  if (host_.now() - previous_["look"] > kMaxCheckGap) previous_.clear();
+  current_ = {{"look", host_.now()}};
   if (timeout_.count() > 0 && !peers.empty()) {
-    bool disks_answer = true;
+    bool disks_respond = true;
     for (const Mount& mount : mounts)
-      if (const std::string text = disks_answer ? disk_trouble(host_, mount) : ""; !text.empty()) {
-        trouble(mount.device, text, disk_is_gone(host_, mount) ? Milliseconds(0) : timeout_);
-        disks_answer = false;
+      if (const std::string text = disks_respond ? disk_error(host_, mount) : ""; !text.empty()) {
+        report_problem(mount.device, text, disk_is_gone(host_, mount) ? Milliseconds(0) : timeout_);
+        disks_respond = false;
       }
     // Whom corosync has lost too is the cluster manager's business.
     if (Connections::to(host_, tree, peers).working != peers)
-      look_at_connections(disks_answer ? mounts : std::vector<Mount>{}, tree,
-                          minus(peers, minus(peers, members().value_or(Names{}))));
+      check_connections(disks_respond ? mounts : std::vector<Mount>{}, tree,
+                        minus(peers, minus(peers, members().value_or(Names{}))));
   }
   std::string record;
-  for (const auto& [key, since] : found_)
+  for (const auto& [key, since] : current_)
     record += key + " " + std::to_string(since.time_since_epoch() / Milliseconds(1)) + "\n";
   if (const int error = host_.replace(path_, record); error != 0) {
-    host_.say("cannot write " + path_ + ": " + errno_text(error));
-    forget();
+    host_.log("cannot write " + path_ + ": " + errno_text(error));
+    remove_record();
   }
-  return fatal_;
+  return fatal_error_;
 }
 
 // Nobody waits for a member that does not use the volume. And there is no connection either to one that is
 // about to mount or has rebooted: only a slot and a heartbeat together show that it was closed.
-void Health::look_at_connections(const std::vector<Mount>& mounts, const ClusterTree& tree,
-                                 const Names& peers) {
+void Health::check_connections(const std::vector<Mount>& mounts, const ClusterTree& tree,
+                               const Names& peers) {
   Names users = mounts.empty() ? peers : Names{};
   Names mounted;
   for (const Mount& mount : mounts) {
     const std::string device = device_of(host_, mount).value_or(mount.source);
     const auto slots = slot_holders(host_, device);
-    const auto beats = heartbeats(host_, device);
+    const auto heartbeat_values = heartbeats(host_, device);
     for (const std::string& peer : peers) {
       const long number = tree.nodes().at(peer);
       const bool has_slot = !slots || slots->contains(number);
-      const bool writes = beats.contains(number) &&
-                          (lasts(beats.at(number)) < kSilence || !before_.contains(beats.at(number)));
-      if (has_slot || writes) users.insert(peer);
-      if (has_slot && writes) mounted.insert(peer);
+      const bool is_heartbeating = heartbeat_values.contains(number) &&
+                                   (track_duration(heartbeat_values.at(number)) < kHeartbeatTimeout ||
+                                    !previous_.contains(heartbeat_values.at(number)));
+      if (has_slot || is_heartbeating) users.insert(peer);
+      if (has_slot && is_heartbeating) mounted.insert(peer);
     }
   }
   Connections connections = Connections::to(host_, tree, users);
@@ -147,38 +151,41 @@ void Health::look_at_connections(const std::vector<Mount>& mounts, const Cluster
   connections.working = Connections::to(host_, tree, peers).working;
   const Names absent = minus(connections.absent, mounted);
   connections.stalled.merge(minus(connections.absent, absent));
-  if (!absent.empty()) trouble("absent", "OCFS2 has no connection to " + joined(absent, ", "), std::nullopt);
-  if (const int turn = turn_to_give_up(tree, connections); !connections.stalled.empty())
-    trouble(
+  if (!absent.empty())
+    report_problem("absent", "OCFS2 has no connection to " + joined(absent, ", "), std::nullopt);
+  if (const int timeouts = timeouts_until_self_fence(tree, connections); !connections.stalled.empty())
+    report_problem(
         "stalled",
         "OCFS2's connection to " + joined(connections.stalled, ", ") + " is broken while corosync's works",
-        turn > 0 ? std::optional(turn * timeout_) : std::nullopt);
+        timeouts > 0 ? std::optional(timeouts * timeout_) : std::nullopt);
 }
 
-Clock::duration Health::lasts(const std::string& key) {
-  found_[key] = before_.contains(key) ? before_.at(key) : found_.at("look");
-  return host_.now() - found_[key];
+Clock::duration Health::track_duration(const std::string& key) {
+  current_[key] = previous_.contains(key) ? previous_.at(key) : current_.at("look");
+  return host_.now() - current_[key];
 }
 
-void Health::trouble(const std::string& key, const std::string& text, std::optional<Milliseconds> limit) {
-  if (const auto lasted = lasts(key); limit && lasted >= *limit) {
-    fatal_ = text;
-    found_["fatal"] = host_.now();
+void Health::report_problem(const std::string& key, const std::string& text,
+                            std::optional<Milliseconds> fence_after) {
+  if (const auto duration = track_duration(key); fence_after && duration >= *fence_after) {
+    fatal_error_ = text;
+    current_["fatal"] = host_.now();
   } else {
-    host_.say(text + ", for " + seconds_text(lasted) +
-              (limit ? "; this node is fenced after " + seconds_text(*limit) : ""));
+    host_.log(text + ", for " + seconds_text(duration) +
+              (fence_after ? "; this node is fenced after " + seconds_text(*fence_after) : ""));
   }
 }
 
-Moments Health::recorded() const {
-  Moments moments;
-  for (const auto& words : rows_of(host_.text_of(path_), 2))
-    if (const long since = number_of(words[1], 1L << 42); since >= 0)
-      moments.emplace(words[0], Milliseconds(since));
-  return moments;
+Timestamps Health::read_record() const {
+  Timestamps timestamps;
+  for (const auto& words : split_rows(host_.read_trimmed(path_), 2))
+    if (const long since = parse_number(words[1], 1L << 42); since >= 0)
+      timestamps.emplace(words[0], Milliseconds(since));
+  return timestamps;
 }
 
-void keep_healthy(Host& host, const ClusterTree& tree, Milliseconds timeout, const AskMembers& members) {
+void check_health_or_reset(Host& host, const ClusterTree& tree, Milliseconds timeout,
+                           const GetMembers& members) {
   Names peers;
   std::vector<Mount> mounts = shared_mounts(host);
   for (const std::string& uuid : regions_of(host, tree.path())) {
@@ -186,15 +193,17 @@ void keep_healthy(Host& host, const ClusterTree& tree, Milliseconds timeout, con
     if (!region.is_mounted()) continue;
     Names others = region.peers();
     if (others.empty())
-      std::erase_if(mounts,
-                    [own = device_number(host, uuid)](const Mount& mount) { return mount.device == own; });
+      std::erase_if(mounts, [number = device_number(host, uuid)](const Mount& mount) {
+        return mount.device == number;
+      });
     peers.merge(others);
   }
-  const std::string fatal = Health(host, kWatchHealth, timeout).look(mounts, tree, peers, members);
-  if (fatal.empty()) return;
-  host.say(fatal + ": this node resets itself, so that the others can recover it");
+  const std::string fatal_error =
+      Health(host, kWatchHealthRecord, timeout).check(mounts, tree, peers, members);
+  if (fatal_error.empty()) return;
+  host.log(fatal_error + ": this node resets itself, so that the others can recover it");
   for (const std::string& uuid : regions_of(host, tree.path()))
-    if (Region region(host, tree, uuid); region.is_mounted()) region.remove(tree.own());
+    if (Region region(host, tree, uuid); region.is_mounted()) region.remove(tree.local_node());
 }
 
 }  // namespace o2member

@@ -20,7 +20,7 @@ struct Connections {
 /// Whether the kernel has removed the disk below a mount. One that comes back is another device.
 bool disk_is_gone(Host& host, const Mount& mount);
 /// What is wrong with the disk below a mount; empty: nothing. Waits for no lock, and not for long.
-std::string disk_trouble(Host& host, const Mount& mount);
+std::string disk_error(Host& host, const Mount& mount);
 /// The mounts of OCFS2 volumes that other nodes may have too, one for each volume.
 std::vector<Mount> shared_mounts(Host& host);
 
@@ -29,41 +29,43 @@ std::vector<Mount> shared_mounts(Host& host);
 class Health {
  public:
   /// `owner` names the record. `timeout`: how long trouble may last; 0: nothing is looked at.
-  Health(Host& host, const std::string& owner, Milliseconds timeout)
-      : host_(host), path_(kRun + owner + ".health"), timeout_(timeout) {}
+  Health(Host& host, const std::string& record_name, Milliseconds timeout)
+      : host_(host), path_(kRunDir + record_name + ".health"), timeout_(timeout) {}
 
   /// Logs any trouble. Returns why this node has to be fenced for the others to go on; empty: it has not.
-  std::string look(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
-                   const AskMembers& members);
+  std::string check(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
+                    const GetMembers& members);
   /// Whether the last look returned a reason.
-  bool has_given_up() const { return recorded().contains("fatal"); }
+  bool has_fatal_error() const { return read_record().contains("fatal"); }
   /// Whether there was a look, and none for so long.
   bool is_older_than(Milliseconds time) const {
-    const Moments moments = recorded();
-    return moments.contains("look") && host_.now() - moments.at("look") > time;
+    const Timestamps timestamps = read_record();
+    return timestamps.contains("look") && host_.now() - timestamps.at("look") > time;
   }
-  void forget() const { host_.remove_file(path_); }
+  void remove_record() const { host_.remove_file(path_); }
 
  private:
-  Moments recorded() const;
+  Timestamps read_record() const;
   /// For how long every look has found `key`, this one included.
-  Clock::duration lasts(const std::string& key);
+  Clock::duration track_duration(const std::string& key);
   /// `limit`: after which this node has to be fenced.
-  void trouble(const std::string& key, const std::string& text, std::optional<Milliseconds> limit);
+  void report_problem(const std::string& key, const std::string& text,
+                      std::optional<Milliseconds> fence_after);
   /// `mounts`: whose disks tell who uses the volumes; none: anybody may.
-  void look_at_connections(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers);
+  void check_connections(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers);
 
   Host& host_;
   const std::string path_;
   const Milliseconds timeout_;
-  Moments before_;  ///< what the last look found, and since when
-  Moments found_;   ///< the same of this one
-  std::string fatal_;
+  Timestamps previous_;  ///< what the last look found, and since when
+  Timestamps current_;   ///< the same of this one
+  std::string fatal_error_;
 };
 
-inline constexpr const char* kWatchHealth = "watch";
+inline constexpr const char* kWatchHealthRecord = "watch";
 
 /// One look for the watch, at all volumes. Resets this node where it has to be fenced.
-void keep_healthy(Host& host, const ClusterTree& tree, Milliseconds timeout, const AskMembers& members);
+void check_health_or_reset(Host& host, const ClusterTree& tree, Milliseconds timeout,
+                           const GetMembers& members);
 
 }  // namespace o2member

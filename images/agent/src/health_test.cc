@@ -10,7 +10,7 @@ class Disk : public AgentTest {
  protected:
   Disk() {
     started_with({"node2"});
-    meta("interval", "20000");
+    set_meta("interval", "20000");
   }
   Ocf monitor_after(int time) {
     host.pause(seconds(time));
@@ -18,112 +18,117 @@ class Disk : public AgentTest {
   }
 };
 
-TEST_F(Disk, ThatIsGoneHasTheNodeFencedWithoutAUmount) {
+TEST_F(Disk, RemovedDiskFailsMonitorAndStopWithoutUmount) {
   host.files.erase("/sys/dev/block/8:0/uevent");
-  EXPECT_TRUE(ends("monitor", Ocf::generic, "the disk /dev/shared0 of /mnt is gone"));
+  EXPECT_TRUE(exits_with("monitor", Ocf::generic, "the disk /dev/shared0 of /mnt is gone"));
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(Disk, ThatIsGoneFailsAStopThatComesBeforeTheMonitor) {
+TEST_F(Disk, RemovedDiskFailsStopImmediately) {
   host.files.erase("/sys/dev/block/8:0/uevent");
   const auto begun = host.now();
-  EXPECT_TRUE(ends("stop", Ocf::generic, "is gone: this node has to be fenced"));
+  EXPECT_TRUE(exits_with("stop", Ocf::generic, "is gone: this node has to be fenced"));
   EXPECT_EQ(host.calls_text(), "");
   EXPECT_LT(host.now() - begun, seconds(1)) << "it cannot come back";
 }
 
-TEST_F(Disk, ThatHangsIsWaitedForByAStop) {
-  host.hangs = true;
-  meta("timeout", "120000");
+TEST_F(Disk, StopWaitsForAHungDiskAndThenFails) {
+  host.disk_hangs = true;
+  set_meta("timeout", "120000");
   const auto begun = host.now();
-  EXPECT_TRUE(ends("stop", Ocf::generic, "does not answer: this node has to be fenced"));
+  EXPECT_TRUE(exits_with("stop", Ocf::generic, "does not answer: this node has to be fenced"));
   EXPECT_EQ(host.calls_text(), "");
   EXPECT_GE(host.now() - begun, seconds(105));
   EXPECT_LT(host.now() - begun, seconds(120)) << "Pacemaker would kill it, and show no reason";
 }
 
-TEST_F(Disk, ThatHangsIsGivenTheTimeoutAnewEachTime) {
-  for (const bool hangs : {true, true, false, true, true}) {
-    host.hangs = hangs;
+TEST_F(Disk, StallTimeoutRestartsAfterTheDiskResponds) {
+  for (const bool disk_hangs : {true, true, false, true, true}) {
+    host.disk_hangs = disk_hangs;
     EXPECT_EQ(monitor_after(90), Ocf::success);
   }
-  EXPECT_THAT(host.said.back(), HasSubstr("does not answer, for 110 s; this node is fenced after 120 s"));
+  EXPECT_THAT(host.logged.back(), HasSubstr("does not answer, for 110 s; this node is fenced after 120 s"));
   EXPECT_EQ(monitor_after(0), Ocf::generic);
-  host.hangs = false;
+  host.disk_hangs = false;
   EXPECT_EQ(run("stop"), Ocf::success) << "it is back in time";
 }
 
-TEST_F(Disk, IsNotLookedAtWithoutATimeout) {
+TEST_F(Disk, ZeroStallTimeoutDisablesTheCheck) {
   environment["OCF_RESKEY_stall_timeout"] = "0";
-  host.hangs = true;
+  host.disk_hangs = true;
   for (const int time : {0, 1000}) EXPECT_EQ(monitor_after(time), Ocf::success);
   EXPECT_EQ(run("stop"), Ocf::success);
 }
 
 /// After how many timeouts node `own` resets itself under the watch; 0: never.
-int turn_of(int own, const std::map<int, int>& unanswered, const Names& in_corosync = {"1", "2", "3"},
-            const std::map<int, bool>& beats = {}, const std::string& slots = "0 1\n1 2\n2 3\n") {
+int timeouts_until_reset(int own, const std::map<int, int>& unanswered,
+                         const Names& in_corosync = {"1", "2", "3"},
+                         const std::map<int, bool>& heartbeat_slots = {},
+                         const std::string& slots = "0 1\n1 2\n2 3\n") {
   FakeHost host({"1", "2", "3"}, std::to_string(own));
-  host.beats = beats;
+  host.heartbeat_slots = heartbeat_slots;
   host.slots = slots;
-  host.link_now({"1", "2", "3"});
-  host.mount_now("/mnt");
-  host.connect(unanswered);
-  for (int turn = 0; turn < 9; ++turn, host.pause(seconds(120))) {
-    keep_healthy(host, ClusterTree::find(host, kRoot, "lab"), seconds(120), [&] { return in_corosync; });
-    if (host.fenced) return turn > 0 ? turn : -1;
+  host.add_links({"1", "2", "3"});
+  host.add_mount("/mnt");
+  host.set_connections(unanswered);
+  for (int timeouts = 0; timeouts < 9; ++timeouts, host.pause(seconds(120))) {
+    check_health_or_reset(host, ClusterTree::find(host, kRoot, "lab"), seconds(120),
+                          [&] { return in_corosync; });
+    if (host.fenced) return timeouts > 0 ? timeouts : -1;
   }
   return 0;
 }
 
-TEST(BrokenConnection, WhoIsCutOffGoesBeforeAnyOther) {
-  EXPECT_EQ(turn_of(3, {{1, 5}, {2, 5}}), 1);
-  EXPECT_EQ(turn_of(2, {{1, 0}, {3, 5}}), 0);
-  EXPECT_EQ(turn_of(1, {{2, 5}, {3, 5}}), 2) << "if all are cut off, the others are gone by then";
-  EXPECT_EQ(turn_of(2, {{1, 5}, {3, 0}}), 3);
-  EXPECT_EQ(turn_of(3, {{1, 0}, {2, 5}}, {"1", "2", "3"}, {}, "0 2\n1 3\n"), 3)
+TEST(BrokenConnection, IsolatedNodeResetsFirst) {
+  EXPECT_EQ(timeouts_until_reset(3, {{1, 5}, {2, 5}}), 1);
+  EXPECT_EQ(timeouts_until_reset(2, {{1, 0}, {3, 5}}), 0);
+  EXPECT_EQ(timeouts_until_reset(1, {{2, 5}, {3, 5}}), 2)
+      << "if all are cut off, the others are gone by then";
+  EXPECT_EQ(timeouts_until_reset(2, {{1, 5}, {3, 0}}), 3);
+  EXPECT_EQ(timeouts_until_reset(3, {{1, 0}, {2, 5}}, {"1", "2", "3"}, {}, "0 2\n1 3\n"), 3)
       << "node 1 uses another volume";
 }
 
-TEST(BrokenConnection, OfTwoTheLowerStays) {
-  EXPECT_EQ(turn_of(1, {{2, 5}}), 0);
-  EXPECT_EQ(turn_of(2, {{1, 5}}), 1);
+TEST(BrokenConnection, LowerOfTwoNodesSurvives) {
+  EXPECT_EQ(timeouts_until_reset(1, {{2, 5}}), 0);
+  EXPECT_EQ(timeouts_until_reset(2, {{1, 5}}), 1);
 }
 
-TEST(BrokenConnection, ResetsNobodyForWhatIsNone) {
-  EXPECT_EQ(turn_of(3, {{1, 5}, {2, 5}}, {"3"}), 0) << "the whole network is down";
-  EXPECT_EQ(turn_of(3, {{1, 1}, {2, 2}}), 0) << "some packets are lost";
-  EXPECT_EQ(turn_of(3, {}), 0) << "the others have not connected";
+TEST(BrokenConnection, NoResetOnFullOutagePacketLossOrMissingConnections) {
+  EXPECT_EQ(timeouts_until_reset(3, {{1, 5}, {2, 5}}, {"3"}), 0) << "the whole network is down";
+  EXPECT_EQ(timeouts_until_reset(3, {{1, 1}, {2, 2}}), 0) << "some packets are lost";
+  EXPECT_EQ(timeouts_until_reset(3, {}), 0) << "the others have not connected";
 }
 
-TEST(BrokenConnection, ThatIsClosedCountsOnlyWhileThePeerHasTheVolumeMounted) {
+TEST(BrokenConnection, ClosedConnectionCountsOnlyWhileThePeerHasTheVolumeMounted) {
   const Names all = {"1", "2", "3"};
-  EXPECT_EQ(turn_of(3, {}, all, {{1, true}, {2, true}}), 1);
-  EXPECT_EQ(turn_of(2, {{1, 0}}, all, {{1, true}, {3, true}}), 0) << "node 3 goes";
-  EXPECT_EQ(turn_of(3, {}, all, {{1, false}, {2, false}}), 0) << "they have rebooted";
-  EXPECT_EQ(turn_of(3, {}, all, {{1, true}, {2, true}}, "0 3\n"), 0) << "they try to mount";
-  EXPECT_EQ(turn_of(3, {{1, 5}, {2, 5}}, all, {}, "0 3\n"), 0) << "they are members, and have not mounted";
+  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, true}, {2, true}}), 1);
+  EXPECT_EQ(timeouts_until_reset(2, {{1, 0}}, all, {{1, true}, {3, true}}), 0) << "node 3 goes";
+  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, false}, {2, false}}), 0) << "they have rebooted";
+  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, true}, {2, true}}, "0 3\n"), 0) << "they try to mount";
+  EXPECT_EQ(timeouts_until_reset(3, {{1, 5}, {2, 5}}, all, {}, "0 3\n"), 0)
+      << "they are members, and have not mounted";
 }
 
-TEST_F(Disk, TwoHangsAnHourApartAreNotOne) {
-  host.hangs = true;
+TEST_F(Disk, TwoHangsAnHourApartAreTimedSeparately) {
+  host.disk_hangs = true;
   for (const int time : {0, 3600}) EXPECT_EQ(monitor_after(time), Ocf::success);
 }
 
-TEST(DiskUnderWatch, OfAVolumeThatNobodySharesResetsNobody) {
+TEST(DiskUnderWatch, RemovedDiskResetsTheNodeOnlyIfTheVolumeIsShared) {
   FakeHost host;
   const std::string shared(32, 'F');
-  host.link_now({"node1", "node2"}, shared);
+  host.add_links({"node1", "node2"}, shared);
   host.domains = {shared};
-  host.link_now({"node1"});
-  host.mount_now("/mnt");
+  host.add_links({"node1"});
+  host.add_mount("/mnt");
   host.files[std::string("/sys/kernel/debug/ocfs2/") + kUuid + "/fs_state"] =
       "    Device => Id: 8,0  Uuid: 0\n";
   host.files.erase("/sys/dev/block/8:0/uevent");
   for (const bool is_shared : {false, true}) {
-    if (is_shared) host.link_now({"node2"});
-    keep_healthy(host, ClusterTree::find(host, kRoot, "lab"), seconds(120), [] { return Names{}; });
+    if (is_shared) host.add_links({"node2"});
+    check_health_or_reset(host, ClusterTree::find(host, kRoot, "lab"), seconds(120), [] { return Names{}; });
     EXPECT_EQ(host.fenced, is_shared);
   }
 }

@@ -6,9 +6,9 @@ namespace o2member {
 namespace {
 
 /// Used by a shell, a database and a loop device; pid 40 and 50 only seem to use it.
-class Held : public AgentTest {
+class BusyVolume : public AgentTest {
  protected:
-  Held() {
+  BusyVolume() {
     started_with({"node2"});
     host.busy = {"/mnt"};
     for (const int pid : {10, 20, 30, 40, 50}) host.add_process(pid, pid == 10 ? "bash" : "db");
@@ -25,12 +25,13 @@ class Held : public AgentTest {
   }
 };
 
-TEST_F(Held, AStopThatFailsNamesThemAndEndsNobody) {
-  EXPECT_TRUE(ends("stop", Ocf::generic, "used by /dev/loop0, bash (pid 10), db (pid 20), db (pid 30) (see"));
+TEST_F(BusyVolume, FailedStopListsHoldersAndKillsNone) {
+  EXPECT_TRUE(
+      exits_with("stop", Ocf::generic, "used by /dev/loop0, bash (pid 10), db (pid 20), db (pid 30) (see"));
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("kill")));
 }
 
-TEST_F(Held, ForceUnmountAsksFirstAndThenKills) {
+TEST_F(BusyVolume, ForceUnmountSendsSigtermThenSigkill) {
   environment["OCF_RESKEY_force_unmount"] = "true";
   host.on_pause = [&] {
     if (host.calls_text().find("kill -9 10") != std::string::npos) host.busy.clear();
@@ -41,16 +42,16 @@ TEST_F(Held, ForceUnmountAsksFirstAndThenKills) {
           "umount /mnt, kill -15 10, kill -15 20, kill -15 30, losetup --detach /dev/loop0, umount /mnt, umount"));
 }
 
-TEST_F(Held, AMountInAnotherNamespaceIsNamedAndIsNoStop) {
+TEST_F(BusyVolume, MountInAnotherNamespaceFailsMonitorAndStop) {
   host.mounts.clear();
   host.domains = {kUuid};
   for (const char* action : {"monitor", "stop"}) {
     EXPECT_EQ(run(action), Ocf::generic);
-    EXPECT_THAT(host.said.back(), HasSubstr("/data in the mount namespace of pid 50"));
+    EXPECT_THAT(host.logged.back(), HasSubstr("/data in the mount namespace of pid 50"));
   }
 }
 
-TEST_F(Held, ForceUnmountEndsAUserInAnotherNamespace) {
+TEST_F(BusyVolume, ForceUnmountKillsAProcessInAnotherNamespace) {
   environment["OCF_RESKEY_force_unmount"] = "true";
   host.busy.clear();
   host.domains = {kUuid};
@@ -61,7 +62,7 @@ TEST_F(Held, ForceUnmountEndsAUserInAnotherNamespace) {
   EXPECT_EQ(run("stop"), Ocf::success);
 }
 
-TEST_F(Held, TheMountOfAnotherResourceFailsNoProbe) {
+TEST_F(BusyVolume, ProbeIgnoresTheMountOfAnotherResource) {
   environment["OCF_RESKEY_directory"] = "/other";
   EXPECT_EQ(run("monitor"), Ocf::generic);
   environment["OCF_RESOURCE_INSTANCE"] = "second";

@@ -17,143 +17,143 @@ namespace {
 
 constexpr Milliseconds kLong{600'000};
 
-Helper::Result wait_result(Helper& helper) {
-  Helper::Result result{};
+JobRunner::Result wait_result(JobRunner& runner) {
+  JobRunner::Result result{};
   for (;;) {
-    const bool readable = is_readable_in_a_minute(helper.descriptor());
+    const bool readable = is_readable_in_a_minute(runner.descriptor());
     EXPECT_TRUE(readable);
     // That the process is gone is readable, too.
-    if (helper.next(result) || !readable) return result;
+    if (runner.next_result(result) || !readable) return result;
   }
 }
 
-using HelperTest = DirectoryTest;
+using JobRunnerTest = DirectoryTest;
 
-TEST_F(HelperTest, TheExitStatusIsTheProof) {
-  Helper helper(shell_command("test node2 ="), kLong);
-  ASSERT_TRUE(helper.ask(2, 7, "node2"));
-  Helper::Result result = wait_result(helper);
+TEST_F(JobRunnerTest, ReportsSuccessByExitStatus) {
+  JobRunner runner(shell_command("test node2 ="), kLong);
+  ASSERT_TRUE(runner.submit(2, 7, "node2"));
+  JobRunner::Result result = wait_result(runner);
   EXPECT_EQ(result.node, 2U);
-  EXPECT_EQ(result.ticket, 7U);
+  EXPECT_EQ(result.request_id, 7U);
   EXPECT_TRUE(result.success);
-  ASSERT_TRUE(helper.ask(3, 8, "node3"));
-  result = wait_result(helper);
+  ASSERT_TRUE(runner.submit(3, 8, "node3"));
+  result = wait_result(runner);
   EXPECT_EQ(result.node, 3U);
   EXPECT_FALSE(result.success);
-  EXPECT_FALSE(helper.next(result)) << "each is told once";
+  EXPECT_FALSE(runner.next_result(result)) << "each is told once";
 }
 
-TEST_F(HelperTest, ACommandThatIsNotThereOrDiesProvesNothing) {
-  Helper missing(shell_command("/nowhere/fence"), kLong);
-  ASSERT_TRUE(missing.ask(2, 1, "node2"));
+TEST_F(JobRunnerTest, MissingOrKilledCommandFails) {
+  JobRunner missing(shell_command("/nowhere/fence"), kLong);
+  ASSERT_TRUE(missing.submit(2, 1, "node2"));
   EXPECT_FALSE(wait_result(missing).success);
-  Helper killed(shell_command("kill -9 $$;"), kLong);
-  ASSERT_TRUE(killed.ask(2, 1, "node2"));
+  JobRunner killed(shell_command("kill -9 $$;"), kLong);
+  ASSERT_TRUE(killed.submit(2, 1, "node2"));
   EXPECT_FALSE(wait_result(killed).success);
 }
 
-TEST_F(HelperTest, OneThatHangsKeepsNoOtherBack) {
+TEST_F(JobRunnerTest, HungJobDoesNotBlockOtherJobs) {
   const std::string gate = make_fifo();
-  Helper helper(shell_command("f() { [ \"$1\" = node3 ] || read line <" + gate + "; }; f"), kLong);
-  ASSERT_TRUE(helper.ask(2, 1, "node2"));
-  ASSERT_TRUE(helper.ask(3, 2, "node3"));
-  EXPECT_EQ(wait_result(helper).node, 3U);
+  JobRunner runner(shell_command("f() { [ \"$1\" = node3 ] || read line <" + gate + "; }; f"), kLong);
+  ASSERT_TRUE(runner.submit(2, 1, "node2"));
+  ASSERT_TRUE(runner.submit(3, 2, "node3"));
+  EXPECT_EQ(wait_result(runner).node, 3U);
   std::ofstream(gate) << "go\n";
-  EXPECT_EQ(wait_result(helper).node, 2U);
+  EXPECT_EQ(wait_result(runner).node, 2U);
 }
 
-TEST_F(HelperTest, OneThatTakesTooLongHasFailedAndIsGone) {
-  Helper helper(shell_command("sleep 600; true"), Milliseconds(50));
-  ASSERT_TRUE(helper.ask(2, 1, "node2"));
-  const Helper::Result result = wait_result(helper);
-  EXPECT_EQ(result.ticket, 1U);
+TEST_F(JobRunnerTest, JobFailsAfterItsTimeout) {
+  JobRunner runner(shell_command("sleep 600; true"), Milliseconds(50));
+  ASSERT_TRUE(runner.submit(2, 1, "node2"));
+  const JobRunner::Result result = wait_result(runner);
+  EXPECT_EQ(result.request_id, 1U);
   EXPECT_FALSE(result.success);
 }
 
 // A process that is traced cannot be reaped before its tracer has seen its end: as one that waits for a disk,
 // it stays after it was killed.
-TEST_F(HelperTest, OneThatCannotBeEndedHasFailedOnce) {
+TEST_F(JobRunnerTest, UnkillableJobIsReportedAsFailedOnce) {
   const std::string fifo = make_fifo();
-  Helper helper(shell_command("echo $$ >" + fifo + "; exec sleep 600; true"), Milliseconds(1000));
-  ASSERT_TRUE(helper.ask(2, 1, "node2"));
+  JobRunner runner(shell_command("echo $$ >" + fifo + "; exec sleep 600; true"), Milliseconds(1000));
+  ASSERT_TRUE(runner.submit(2, 1, "node2"));
   pid_t pid = 0;
   std::ifstream(fifo) >> pid;
   if (::ptrace(PTRACE_SEIZE, pid, nullptr, nullptr) != 0) GTEST_SKIP() << "nobody may be traced here";
-  Helper::Result result = wait_result(helper);
-  EXPECT_EQ(result.ticket, 1U);
+  JobRunner::Result result = wait_result(runner);
+  EXPECT_EQ(result.request_id, 1U);
   EXPECT_FALSE(result.success);
   ASSERT_EQ(::waitpid(pid, nullptr, __WALL), pid);
-  ASSERT_TRUE(helper.ask(2, 2, "node2"));
+  ASSERT_TRUE(runner.submit(2, 2, "node2"));
   std::ifstream(fifo) >> pid;
-  EXPECT_EQ(wait_result(helper).ticket, 2U) << "each is told once";
+  EXPECT_EQ(wait_result(runner).request_id, 2U) << "each is told once";
 }
 
-TEST_F(HelperTest, NamesArePassedWhole) {
-  Helper helper(shell_command("[ $# -eq 1 ] && test 'a b' = "), kLong);
-  EXPECT_FALSE(helper.ask(2, 1, std::string(64, 'n').c_str())) << "never a part of a name";
-  EXPECT_TRUE(helper.ask(2, 1, std::string(63, 'n').c_str()));
-  EXPECT_FALSE(wait_result(helper).success);
+TEST_F(JobRunnerTest, RejectsNamesThatAreTooLong) {
+  JobRunner runner(shell_command("[ $# -eq 1 ] && test 'a b' = "), kLong);
+  EXPECT_FALSE(runner.submit(2, 1, std::string(64, 'n').c_str())) << "never a part of a name";
+  EXPECT_TRUE(runner.submit(2, 1, std::string(63, 'n').c_str()));
+  EXPECT_FALSE(wait_result(runner).success);
 }
 
-TEST_F(HelperTest, AProcessThatDiesIsReplacedAndNothingAskedIsLost) {
+TEST_F(JobRunnerTest, RestartsADeadSupervisorAndResubmitsItsJobs) {
   const std::string first = dir_ + "/first";
-  Helper helper(
+  JobRunner runner(
       [&](const char* /*name*/) {
         if (::mkdir(first.c_str(), 0700) != 0) return 0;
         ::kill(::getppid(), SIGKILL);
         for (;;) ::pause();  // it goes with the process
       },
       kLong);
-  ASSERT_TRUE(helper.ask(2, 9, "node2"));
-  const Helper::Result result = wait_result(helper);
+  ASSERT_TRUE(runner.submit(2, 9, "node2"));
+  const JobRunner::Result result = wait_result(runner);
   EXPECT_EQ(result.node, 2U);
-  EXPECT_EQ(result.ticket, 9U);
+  EXPECT_EQ(result.request_id, 9U);
   EXPECT_TRUE(result.success) << "done again";
 }
 
-TEST_F(HelperTest, WhatRunsGoesWithTheWatch) {
+TEST_F(JobRunnerTest, DestructorKillsRunningJobs) {
   const std::string fifo = make_fifo();
-  auto helper = std::make_unique<Helper>(shell_command("exec 3>" + fifo + "; sleep 600; true"), kLong);
-  ASSERT_TRUE(helper->ask(2, 1, "node2"));
+  auto runner = std::make_unique<JobRunner>(shell_command("exec 3>" + fifo + "; sleep 600; true"), kLong);
+  ASSERT_TRUE(runner->submit(2, 1, "node2"));
   const int end = ::open(fifo.c_str(), O_RDONLY | O_CLOEXEC);
-  helper.reset();
+  runner.reset();
   char byte = 0;
   EXPECT_EQ(::read(end, &byte, 1), 0) << "everybody who had it open is gone";
   ::close(end);
 }
 
 // Corosync takes a process for alive as long as any other has its connection.
-TEST_F(HelperTest, NothingThatTheWatchHasOpenStaysOpenWithIt) {
+TEST_F(JobRunnerTest, SupervisorClosesInheritedDescriptors) {
   int ends[2];
   ASSERT_EQ(::pipe(ends), 0);
-  const Helper helper(shell_command("true"), kLong);
+  const JobRunner runner(shell_command("true"), kLong);
   ::close(ends[1]);
   char byte = 0;
   EXPECT_EQ(::read(ends[0], &byte, 1), 0);
   ::close(ends[0]);
 }
 
-std::string score_of(const std::string& process) {
-  return system_host().text_of("/proc/" + process + "/oom_score_adj");
+std::string oom_score_of(const std::string& process) {
+  return system_host().read_trimmed("/proc/" + process + "/oom_score_adj");
 }
 
-TEST_F(HelperTest, OnlyTheProcessIsSparedWhenMemoryIsShort) {
-  const std::string before = score_of("self");
-  Helper helper(
+TEST_F(JobRunnerTest, OnlyTheSupervisorIsExemptFromTheOomKiller) {
+  const std::string before = oom_score_of("self");
+  JobRunner runner(
       [&](const char* /*name*/) {
-        if (score_of("self") != before) return 1;
+        if (oom_score_of("self") != before) return 1;
         // Who may not lower it has the same for both.
-        return score_of(std::to_string(::getppid())) == "-1000" || !set_oom_score("-1000") ? 0 : 2;
+        return oom_score_of(std::to_string(::getppid())) == "-1000" || !set_oom_score("-1000") ? 0 : 2;
       },
       kLong);
-  ASSERT_TRUE(helper.ask(2, 1, "node2"));
-  EXPECT_TRUE(wait_result(helper).success);
+  ASSERT_TRUE(runner.submit(2, 1, "node2"));
+  EXPECT_TRUE(wait_result(runner).success);
 }
 
-TEST_F(HelperTest, ACallerThatHangsIsKilled) {
+TEST_F(JobRunnerTest, KillsAHungCaller) {
   const pid_t caller = ::fork();
   if (caller == 0) {
-    const Helper helper(shell_command("true"), kLong, Milliseconds(1));
+    const JobRunner runner(shell_command("true"), kLong, Milliseconds(1));
     ::alarm(60);
     ::pause();
     ::_exit(0);
@@ -163,86 +163,87 @@ TEST_F(HelperTest, ACallerThatHangsIsKilled) {
   EXPECT_EQ(WTERMSIG(status), SIGKILL);
 }
 
-TEST_F(HelperTest, AReadThatHangsIsNotWaitedFor) {
+TEST_F(JobRunnerTest, DiskProbeTimesOutOnAHungRead) {
   Host* const host = &system_host();
-  EXPECT_TRUE(host->disk_answers("/dev/zero", kLong));
-  EXPECT_FALSE(host->disk_answers("/dev/null", kLong));
-  EXPECT_FALSE(host->disk_answers(make_fifo(), Milliseconds(50)));
+  EXPECT_TRUE(host->disk_responds("/dev/zero", kLong));
+  EXPECT_FALSE(host->disk_responds("/dev/null", kLong));
+  EXPECT_FALSE(host->disk_responds(make_fifo(), Milliseconds(50)));
 }
 
-TEST(RoundsTest, AResolverThatHangsKeepsNoFencingBack) {
-  Rounds sync([](const char* /*name*/) { return ::pause(); }, seconds(2), kLong);
-  SharedFences fences("test node2 =");
-  sync.want();
-  EXPECT_FALSE(sync.look(Clock::now()));
-  ASSERT_TRUE(fences.ask(2, "node2", {}, Clock::now()));
+TEST(RecurringJobTest, HungSyncJobDoesNotBlockFencing) {
+  RecurringJob sync([](const char* /*name*/) { return ::pause(); }, seconds(2), kLong);
+  FenceRunner fences("test node2 =");
+  sync.request();
+  EXPECT_FALSE(sync.update(Clock::now()));
+  ASSERT_TRUE(fences.request(2, "node2", {}, Clock::now()));
   ASSERT_TRUE(is_readable_in_a_minute(fences.descriptor()));
-  SharedFences::Result result{};
-  ASSERT_TRUE(fences.next(result));
+  FenceRunner::Result result{};
+  ASSERT_TRUE(fences.next_result(result));
   EXPECT_TRUE(result.success);
-  EXPECT_FALSE(sync.look(Clock::now())) << "it is at it still";
+  EXPECT_FALSE(sync.update(Clock::now())) << "it is at it still";
 }
 
-TEST(RoundsTest, EachThatIsWantedEndsOnceAndNotAllAtOnce) {
-  Rounds sync([](const char* /*name*/) { return 1; }, seconds(2), kLong);
+TEST(RecurringJobTest, RunsOncePerRequestAndKeepsTheInterval) {
+  RecurringJob sync([](const char* /*name*/) { return 1; }, seconds(2), kLong);
   auto now = Clock::now();
-  EXPECT_FALSE(sync.look(now));
+  EXPECT_FALSE(sync.update(now));
   for (int i = 0; i < 2; ++i) {
-    sync.want();
-    EXPECT_FALSE(sync.look(now));
+    sync.request();
+    EXPECT_FALSE(sync.update(now));
     ASSERT_TRUE(is_readable_in_a_minute(sync.descriptor()));
-    EXPECT_TRUE(sync.look(now));
-    EXPECT_FALSE(sync.look(now));
-    sync.want();
-    EXPECT_FALSE(sync.look(now + Milliseconds(1999))) << "one has only just been done";
+    EXPECT_TRUE(sync.update(now));
+    EXPECT_FALSE(sync.update(now));
+    sync.request();
+    EXPECT_FALSE(sync.update(now + Milliseconds(1999))) << "one has only just been done";
     now += Milliseconds(2000);
   }
 }
 
-Names names_of(const std::vector<UnreadVolumes::Found>& found) {
+Names found_names(const std::vector<SuperblockReader::Found>& found) {
   Names names;
   for (const auto& one : found) names.insert(one.name);
   return names;
 }
 
 /// Waits for the helper.
-std::vector<UnreadVolumes::Found> next(UnreadVolumes& volumes, Clock::time_point now) {
+std::vector<SuperblockReader::Found> wait_for_superblocks(SuperblockReader& volumes, Clock::time_point now) {
   while (is_readable_in_a_minute(volumes.descriptor()))
-    if (auto found = volumes.look(now); !found.empty()) return found;
+    if (auto found = volumes.update(now); !found.empty()) return found;
   return {};
 }
 
-TEST(UnreadVolumesTest, OneThatHangsAndOneThatIsMissingKeepNoOtherBack) {
+TEST(SuperblockReaderTest, HungOrMissingDeviceDoesNotBlockOthers) {
   const std::string uuid(32, 'A');
-  UnreadVolumes volumes({"/dev/hangs", "/dev/missing", "/dev/good", uuid},
-                        [](const std::string& device) -> std::optional<Volume> {
-                          while (device == "/dev/hangs") ::pause();
-                          if (device == "/dev/missing") return std::nullopt;
-                          return Volume{.uuid = std::string(32, 'B'), .cluster = "sixteencharsname"};
-                        });
+  SuperblockReader volumes({"/dev/hangs", "/dev/missing", "/dev/good", uuid},
+                           [](const std::string& device) -> std::optional<Volume> {
+                             while (device == "/dev/hangs") ::pause();
+                             if (device == "/dev/missing") return std::nullopt;
+                             return Volume{.uuid = std::string(32, 'B'), .cluster = "sixteencharsname"};
+                           });
   const auto now = Clock::now();
-  EXPECT_EQ(names_of(volumes.look(now)), Names{uuid});
-  const auto found = next(volumes, now);
-  ASSERT_EQ(names_of(found), Names{"/dev/good"});
+  EXPECT_EQ(found_names(volumes.update(now)), Names{uuid});
+  const auto found = wait_for_superblocks(volumes, now);
+  ASSERT_EQ(found_names(found), Names{"/dev/good"});
   EXPECT_EQ(found[0].volume.uuid, std::string(32, 'B'));
   EXPECT_EQ(found[0].volume.cluster, "sixteencharsname");
   EXPECT_FALSE(found[0].volume.local);
-  EXPECT_THAT(volumes.look(now), IsEmpty()) << "each is told once";
-  EXPECT_TRUE(volumes.any());
+  EXPECT_THAT(volumes.update(now), IsEmpty()) << "each is told once";
+  EXPECT_TRUE(volumes.has_pending());
 }
 
-TEST(UnreadVolumesTest, WhatIsOfNoUseIsReadAgain) {
-  UnreadVolumes volumes({"/dev/good"}, [](const std::string&) { return Volume{.uuid = "A", .cluster = ""}; });
+TEST(SuperblockReaderTest, RetryReadsTheDeviceAgainAfterADelay) {
+  SuperblockReader volumes({"/dev/good"},
+                           [](const std::string&) { return Volume{.uuid = "A", .cluster = ""}; });
   auto now = Clock::now();
-  volumes.look(now);
-  ASSERT_EQ(names_of(next(volumes, now)), Names{"/dev/good"});
-  EXPECT_FALSE(volumes.any());
-  volumes.again("/dev/good", now);
-  EXPECT_TRUE(volumes.any());
-  EXPECT_THAT(volumes.look(now), IsEmpty()) << "not at once";
+  volumes.update(now);
+  ASSERT_EQ(found_names(wait_for_superblocks(volumes, now)), Names{"/dev/good"});
+  EXPECT_FALSE(volumes.has_pending());
+  volumes.retry("/dev/good", now);
+  EXPECT_TRUE(volumes.has_pending());
+  EXPECT_THAT(volumes.update(now), IsEmpty()) << "not at once";
   now += std::chrono::seconds(3);
-  volumes.look(now);
-  EXPECT_EQ(names_of(next(volumes, now)), Names{"/dev/good"});
+  volumes.update(now);
+  EXPECT_EQ(found_names(wait_for_superblocks(volumes, now)), Names{"/dev/good"});
 }
 
 }  // namespace

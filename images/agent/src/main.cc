@@ -44,7 +44,7 @@ Membership of OCFS2 volumes from a cluster manager, for kernels with the heartbe
 o2member(8) has each option with its default, and leads from mkfs.ocfs2 to a volume that fails over.
 )";
 
-using Usage = std::invalid_argument;
+using UsageError = std::invalid_argument;
 
 int ocf(const std::string& action) {
   if (action == "meta-data") {
@@ -54,42 +54,42 @@ int ocf(const std::string& action) {
   const Environment environment = environment_of_process();
   Pacemaker manager(system_host(), value_of(environment, "OCF_RESOURCE_INSTANCE"));
   const Parameters parameters = Parameters::from(environment);
-  const auto sync = [&] { Sync(system_host(), parameters).run(corosync_nodes(parameters.link)); };
+  const auto sync = [&] { ConfigfsSync(system_host(), parameters).run(corosync_nodes(parameters.link)); };
   return static_cast<int>(Agent(system_host(), manager, environment, sync, corosync_members).run(action));
 }
 
 /// --name VALUE pairs.
-Environment options_of(const std::vector<std::string>& arguments, const std::string& known) {
+Environment parse_options(const std::vector<std::string>& arguments, const std::string& known) {
   Environment options;
   for (size_t i = 1; i < arguments.size(); i += 2) {
-    if (!names_of(known + " --cluster --link --port").contains(arguments[i]))
-      throw Usage("unknown option " + arguments[i]);
-    if (i + 1 == arguments.size()) throw Usage(arguments[i] + " needs a value");
+    if (!split_names(known + " --cluster --link --port").contains(arguments[i]))
+      throw UsageError("unknown option " + arguments[i]);
+    if (i + 1 == arguments.size()) throw UsageError(arguments[i] + " needs a value");
     options[arguments[i]] = arguments[i + 1];
   }
   return options;
 }
 
-int number_option(const Environment& options, const std::string& name, int otherwise, int limit) {
-  const std::string text = value_of(options, name, std::to_string(otherwise));
-  const long number = number_of(text, limit);
+int number_option(const Environment& options, const std::string& name, int fallback, int max) {
+  const std::string text = value_of(options, name, std::to_string(fallback));
+  const long number = parse_number(text, max);
   if (number < 0)
-    throw Usage(name + " must be a number from 0 to " + std::to_string(limit) + ", not " + text);
+    throw UsageError(name + " must be a number from 0 to " + std::to_string(max) + ", not " + text);
   return static_cast<int>(number);
 }
 
-void take_sync_options(const Environment& given, SyncOptions& options) {
+void read_sync_options(const Environment& given, SyncOptions& options) {
   options = {.configfs = value_of(given, "--configfs", kConfigfs),
              .cluster = value_of(given, "--cluster"),
-             .link = number_option(given, "--link", 0, kLastLink),
-             .port = number_option(given, "--port", kO2netPort, kLastPort)};
+             .link = number_option(given, "--link", 0, kMaxLink),
+             .port = number_option(given, "--port", kO2netPort, kMaxPort)};
 }
 
 int sync(const std::vector<std::string>& arguments) {
   SyncOptions options;
-  take_sync_options(options_of(arguments, "--configfs"), options);
+  read_sync_options(parse_options(arguments, "--configfs"), options);
   const ClusterNodes nodes = corosync_nodes(options.link);
-  Sync(system_host(), options).run(nodes);
+  ConfigfsSync(system_host(), options).run(nodes);
   for (const ClusterNode& node : nodes.nodes)
     std::printf("%u %s %s%s\n", node.id, node.name.c_str(), node.address.c_str(),
                 node.id == nodes.own ? " *" : "");
@@ -100,70 +100,72 @@ int check(std::vector<std::string> arguments) {
   CheckOptions options;
   if (arguments.size() % 2 == 0) {
     options.device = arguments.back();
-    if (options.device[0] != '/') throw Usage("DEVICE is an absolute path, not " + options.device);
+    if (options.device[0] != '/') throw UsageError("DEVICE is an absolute path, not " + options.device);
     arguments.pop_back();
   }
-  const Environment given = options_of(arguments, "--nodes --uuid");
+  const Environment given = parse_options(arguments, "--nodes --uuid");
   const std::string nodes = value_of(given, "--nodes", "all");
-  if (nodes != "all" && nodes != "own") throw Usage("--nodes is all or own, not " + nodes);
+  if (nodes != "all" && nodes != "own") throw UsageError("--nodes is all or own, not " + nodes);
   options.uuid = value_of(given, "--uuid");
-  take_sync_options(given, options);
+  read_sync_options(given, options);
   if (::geteuid() != 0) throw Failure(Ocf::permission, "only root can check what a volume needs");
   Check check(system_host(), corosync_nodes, options);
   const auto print = [](const std::string& text) { std::fputs(text.c_str(), stdout); };
-  const bool ready = check.here(print);
-  return (nodes == "own" || check.others(print)) && ready ? 0 : 1;
+  const bool ready = check.check_this_node(print);
+  return (nodes == "own" || check.check_other_nodes(print)) && ready ? 0 : 1;
 }
 
-constexpr int kLongest = 3600'000;                               // ms
-constexpr const char* kFenceTimeout = "O2MEMBER_FENCE_TIMEOUT";  // in ms, for what the watch runs
-constexpr const char* kBySbd = "PATH=$PATH:/usr/sbin:/sbin exec o2member sbd";
+constexpr int kMaxMilliseconds = 3600'000;                               // ms
+constexpr const char* kFenceTimeoutVariable = "O2MEMBER_FENCE_TIMEOUT";  // in ms, for what the watch runs
+constexpr const char* kSbdFenceCommand = "PATH=$PATH:/usr/sbin:/sbin exec o2member sbd";
 
-void check_fence(const std::string& command) {
+void check_fence_command(const std::string& command) {
   if (command.empty())
-    throw Usage(
+    throw UsageError(
         "watch needs --fence, or sbd with SBD_DEVICE in /etc/default/sbd: without fencing nothing could ever be recovered");
   if (trusts_sbd_message(command))
-    throw Usage(
+    throw UsageError(
         "`sbd message` also ends with 0 when its message was not written, so that a node that lives would be taken for dead: leave --fence out, or use `o2member sbd`");
 }
 
 int sbd(const std::string& node) {
   const Environment environment = environment_of_process();
-  const long limit = number_of(value_of(environment, kFenceTimeout), kLongest);
-  end_by_sbd(system_host(), sbd_disks(system_host(), environment), node, "reset",
-             Milliseconds(limit > 0 ? limit : kLongest), node, corosync_members);
+  const long timeout = parse_number(value_of(environment, kFenceTimeoutVariable), kMaxMilliseconds);
+  fence_by_sbd(system_host(), sbd_disks(system_host(), environment), node, "reset",
+               Milliseconds(timeout > 0 ? timeout : kMaxMilliseconds), node, corosync_members);
   return 0;
 }
 
 int watch_command(const std::vector<std::string>& arguments) {
   WatchOptions options;
-  const Environment given = options_of(
+  const Environment given = parse_options(
       arguments, "--volume --fence --configfs --patience --startup-patience --fence-timeout --stall-timeout");
   for (size_t i = 1; i < arguments.size(); i += 2)
-    if (arguments[i] == "--volume") options.devices.push_back(arguments[i + 1]);
-  take_sync_options(given, options);
-  const bool by_sbd =
+    if (arguments[i] == "--volume") options.volumes.push_back(arguments[i + 1]);
+  read_sync_options(given, options);
+  const bool uses_sbd =
       !given.contains("--fence") && !sbd_disks(system_host(), environment_of_process()).empty();
-  options.fence = by_sbd ? kBySbd : value_of(given, "--fence");
-  options.patience = {.lost = Milliseconds(number_option(given, "--patience", 2000, kLongest)),
-                      .startup = Milliseconds(number_option(given, "--startup-patience", 20'000, kLongest))};
-  options.fence_limit =
-      Milliseconds(number_option(given, "--fence-timeout", by_sbd ? 600'000 : 120'000, kLongest));
-  options.patience_given = given.contains("--patience");
-  options.by_sbd = options.fence.find("o2member sbd") != std::string::npos;
-  const int stall = number_option(given, "--stall-timeout", kStallSeconds * 1000, kLongest);
+  options.fence = uses_sbd ? kSbdFenceCommand : value_of(given, "--fence");
+  options.timeouts = {
+      .rejoin = Milliseconds(number_option(given, "--patience", 2000, kMaxMilliseconds)),
+      .startup = Milliseconds(number_option(given, "--startup-patience", 20'000, kMaxMilliseconds))};
+  options.fence_timeout =
+      Milliseconds(number_option(given, "--fence-timeout", uses_sbd ? 600'000 : 120'000, kMaxMilliseconds));
+  options.rejoin_timeout_given = given.contains("--patience");
+  options.uses_sbd = options.fence.find("o2member sbd") != std::string::npos;
+  const int stall = number_option(given, "--stall-timeout", kDefaultStallSeconds * 1000, kMaxMilliseconds);
   if (stall > 0 && stall < 20'000)
-    throw Usage("--stall-timeout is in milliseconds: at least 20000, or 0 for none");
+    throw UsageError("--stall-timeout is in milliseconds: at least 20000, or 0 for none");
   options.stall_timeout = Milliseconds(stall);
-  if (options.fence_limit.count() == 0)
-    throw Usage("--fence-timeout 0 would end every fencing as soon as it begins");
-  check_fence(options.fence);
-  for (const std::string& volume : options.devices)
+  if (options.fence_timeout.count() == 0)
+    throw UsageError("--fence-timeout 0 would end every fencing as soon as it begins");
+  check_fence_command(options.fence);
+  for (const std::string& volume : options.volumes)
     if (volume[0] != '/' &&
         (volume.size() != 32 || volume.find_first_not_of("0123456789ABCDEF") != std::string::npos))
-      throw Usage("--volume is a device's path or a UUID of 32 capital hexadecimal digits, not " + volume);
-  ::setenv(kFenceTimeout, std::to_string(options.fence_limit.count()).c_str(), 1);
+      throw UsageError("--volume is a device's path or a UUID of 32 capital hexadecimal digits, not " +
+                       volume);
+  ::setenv(kFenceTimeoutVariable, std::to_string(options.fence_timeout.count()).c_str(), 1);
   return watch(options);
 }
 
@@ -179,10 +181,10 @@ int fence_o2sbd(const std::vector<std::string>& arguments) {
   return status;
 }
 
-int main_of(const std::string& called, const std::vector<std::string>& arguments) {
-  if (called == "mount.o2member") return mount_command(called, arguments);
-  if (called == "umount.ocfs2") return umount_command(called, arguments);
-  if (called == "fence_o2sbd") return fence_o2sbd(arguments);
+int run_program(const std::string& program, const std::vector<std::string>& arguments) {
+  if (program == "mount.o2member") return mount_command(program, arguments);
+  if (program == "umount.ocfs2") return umount_command(program, arguments);
+  if (program == "fence_o2sbd") return fence_o2sbd(arguments);
   const std::string command = arguments.empty() ? "" : arguments[0];
   if (command == "--help" || command == "-h" || command == "help") {
     std::fputs(kUsage, stdout);
@@ -197,8 +199,8 @@ int main_of(const std::string& called, const std::vector<std::string>& arguments
     const std::vector<std::string> rest(arguments.begin() + (arguments.empty() ? 0 : 1), arguments.end());
     if (command == "mount") return mount_command("o2member mount", rest);
     if (command == "umount") return umount_command("o2member umount", rest);
-    throw Usage(command.empty() ? "a command is missing" : "no such command, or not so: " + command);
-  } catch (const Usage& usage) {
+    throw UsageError(command.empty() ? "a command is missing" : "no such command, or not so: " + command);
+  } catch (const UsageError& usage) {
     std::fprintf(stderr, "o2member: %s (o2member --help)\n", usage.what());
     return static_cast<int>(Ocf::args);
   } catch (const Failure& failure) {
@@ -211,5 +213,5 @@ int main_of(const std::string& called, const std::vector<std::string>& arguments
 }  // namespace o2member
 
 int main(int argc, char** argv) {
-  return o2member::main_of(o2member::last_component(argv[0]), {argv + 1, argv + argc});
+  return o2member::run_program(o2member::last_component(argv[0]), {argv + 1, argv + argc});
 }

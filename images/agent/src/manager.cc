@@ -8,8 +8,8 @@ namespace o2member {
 
 namespace {
 
-constexpr long kCalls = 1L << 31;
-const std::vector<std::string> kHistory = {"cibadmin", "--query", "--scope", "status"};
+constexpr long kMaxCallId = 1L << 31;
+const std::vector<std::string> kQueryStatus = {"cibadmin", "--query", "--scope", "status"};
 
 // Name and exit code of the newest operation, as "stop 0"; empty while a start or stop is under way. Those
 // before it stay in the history, a recurring monitor's after a stop for one.
@@ -18,7 +18,8 @@ std::string last_result(const Xml& history) {
   std::string result;
   for (const Xml& operation : history.all("lrm_rsc_op")) {
     // What is under way has no number yet, and its end is not known.
-    const long call = operation.get("@op-status") == "-1" ? -1 : number_of(operation.get("@call-id"), kCalls);
+    const long call =
+        operation.get("@op-status") == "-1" ? -1 : parse_number(operation.get("@call-id"), kMaxCallId);
     if (call < 0 && operation.get("@operation") != "monitor") return {};
     if (call < 0 || call < newest) continue;
     newest = call;
@@ -36,16 +37,16 @@ Names last_results(const Xml& node, const std::string& resource) {
   return results;
 }
 
-enum class Past { none, stopped, running };
+enum class LastState { none, stopped, running };
 
-Past past_of(const Xml& node, const std::string& resource) {
+LastState last_state(const Xml& node, const std::string& resource) {
   const Names results = last_results(node, resource);
-  if (results.empty()) return Past::none;
-  return minus(results, {"stop 0", "monitor 7"}).empty() ? Past::stopped : Past::running;
+  if (results.empty()) return LastState::none;
+  return minus(results, {"stop 0", "monitor 7"}).empty() ? LastState::stopped : LastState::running;
 }
 
 // "2026-12-18 15:31:04Z"; newer versions add a fraction, and where it is not UTC " +01:00" is the end.
-std::time_t time_of(const std::string& text) {
+std::time_t parse_time(const std::string& text) {
   std::tm local{};
   const char* rest = ::strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &local);
   if (rest == nullptr) return 0;
@@ -57,11 +58,11 @@ std::time_t time_of(const std::string& text) {
 
 }  // namespace
 
-std::map<std::string, NodeState> Pacemaker::states_in(const Xml& shown) {
+std::map<std::string, NodeState> Pacemaker::parse_node_states(const Xml& crm_mon_xml) {
   // Without fencing Pacemaker calls a lost node clean and means that it does not care.
-  const bool fencing = shown.get("summary/cluster_options/@stonith-enabled") == "true";
+  const bool fencing = crm_mon_xml.get("summary/cluster_options/@stonith-enabled") == "true";
   std::map<std::string, NodeState> states;
-  for (const Xml& member : shown.all("nodes/node[@online][@unclean]"))
+  for (const Xml& member : crm_mon_xml.all("nodes/node[@online][@unclean]"))
     states.emplace(member.get("@name"), member.get("@unclean") != "false" ? NodeState::unclean
                                         : member.get("@online") == "true" ? NodeState::online
                                         : fencing                         ? NodeState::down
@@ -69,21 +70,21 @@ std::map<std::string, NodeState> Pacemaker::states_in(const Xml& shown) {
   return states;
 }
 
-Names Pacemaker::gone_in(const Xml& status, const Names& fenced, const std::string& resource) {
-  Names gone;
+Names Pacemaker::parse_inactive_nodes(const Xml& status, const Names& fenced, const std::string& resource) {
+  Names inactive;
   // "0" is what Pacemaker 2.1.7 and later say.
   for (const Xml& node : status.all("node_state[@crmd='offline' or @crmd='0']"))
-    if (past_of(node, "") != Past::running &&
-        (past_of(node, resource) == Past::stopped || fenced.contains(node.get("@uname"))))
-      gone.insert(node.get("@uname"));
-  return gone;
+    if (last_state(node, "") != LastState::running &&
+        (last_state(node, resource) == LastState::stopped || fenced.contains(node.get("@uname"))))
+      inactive.insert(node.get("@uname"));
+  return inactive;
 }
 
 Names Pacemaker::stopped_on(const Names& nodes, const std::string& resource) {
   Names stopped;
   if (nodes.empty()) return stopped;
-  for (const Xml& node : ask(kHistory).all("node_state"))
-    if (nodes.contains(node.get("@uname")) && past_of(node, resource) == Past::stopped)
+  for (const Xml& node : query(kQueryStatus).all("node_state"))
+    if (nodes.contains(node.get("@uname")) && last_state(node, resource) == LastState::stopped)
       stopped.insert(node.get("@uname"));
   return stopped;
 }
@@ -91,92 +92,94 @@ Names Pacemaker::stopped_on(const Names& nodes, const std::string& resource) {
 Names Pacemaker::start_failed_on(const Names& nodes, const std::string& resource) {
   Names failed;
   if (nodes.empty()) return failed;
-  for (const Xml& node : ask(kHistory).all("node_state"))
+  for (const Xml& node : query(kQueryStatus).all("node_state"))
     for (const std::string& result : last_results(node, resource))
       if (nodes.contains(node.get("@uname")) && result.starts_with("start ") && result != "start 0")
         failed.insert(node.get("@uname"));
   return failed;
 }
 
-Xml Pacemaker::ask(const std::vector<std::string>& argv) {
+Xml Pacemaker::query(const std::vector<std::string>& argv) {
   const CommandResult result = host_.run(argv);
-  if (result.status != 0) host_.say(result.told(argv[0]));
+  if (result.status != 0) host_.log(result.error_text(argv[0]));
   return Xml(result.status == 0 ? result.output : "");
 }
 
 // By its age: the clock that the history goes by may have been set since the node was linked, as it is after
 // a boot, but hardly in the moments since the fencing.
-Names Pacemaker::fenced_since(const Xml& shown, const Moments& since) {
+Names Pacemaker::fenced_since(const Xml& crm_mon_xml, const Timestamps& since) {
   constexpr std::chrono::seconds kRounding{1};
   Names fenced;
-  for (const auto& [node, when] : fenced_in(shown)) {
+  for (const auto& [node, when] : parse_fence_times(crm_mon_xml)) {
     const auto from = since.find(node);
-    const std::chrono::seconds age(host_.date() - when);
+    const std::chrono::seconds age(host_.wall_time() - when);
     if (from == since.end() || host_.now() - age + kRounding >= from->second) fenced.insert(node);
   }
   return fenced;
 }
 
 // That no o2member runs there at all is asked for as well: the same volume may be mounted by another.
-Names Pacemaker::back_since(const Moments& since) {
+Names Pacemaker::rebooted_since(const Timestamps& since) {
   if (since.empty()) return {};
-  const Xml shown = ask(kShowNodes);
-  const Names fenced = fenced_since(shown, since);
-  Names back;
-  for (const auto& [node, state] : states_in(shown))
-    if (state == NodeState::online && since.contains(node) && fenced.contains(node)) back.insert(node);
-  return stopped_on(back, "");
+  const Xml crm_mon_xml = query(kShowNodes);
+  const Names fenced = fenced_since(crm_mon_xml, since);
+  Names rebooted;
+  for (const auto& [node, state] : parse_node_states(crm_mon_xml))
+    if (state == NodeState::online && since.contains(node) && fenced.contains(node)) rebooted.insert(node);
+  return stopped_on(rebooted, "");
 }
 
 // Pacemaker hands agents no such attribute of a resource, but works it out for who asks: from the resource,
 // its template, what it is in, and the defaults.
-std::string Pacemaker::requirement_of(const std::string& resource) {
+std::string Pacemaker::requires_attribute(const std::string& resource) {
   if (resource.empty()) return {};
   const CommandResult result =
       host_.run({"crm_resource", "--resource", resource, "--meta", "--get-parameter", "requires"});
-  if (result.status == kCrmDisconnected || result.status == kCrmNoSuch || result.status == kNoProgram)
+  if (result.status == kCrmDisconnected || result.status == kCrmNoSuchObject ||
+      result.status == kCommandNotFound)
     return {};
-  if (result.status != 0) fail(result.told("crm_resource"));
+  if (result.status != 0) fail(result.error_text("crm_resource"));
   // Where there is none it says so, in a sentence, as it does with warnings.
-  for (const std::string& line : lines_of(result.output))
-    if (const auto words = words_of(line); words.size() == 1) return words[0];
+  for (const std::string& line : split_lines(result.output))
+    if (const auto words = split_words(line); words.size() == 1) return words[0];
   return {};
 }
 
-std::map<std::string, NodeState> Pacemaker::states_of(const Names& nodes, const Moments& since) {
+std::map<std::string, NodeState> Pacemaker::states_of(const Names& nodes, const Timestamps& since) {
   std::map<std::string, NodeState> states;
   if (nodes.empty()) return states;
-  const Xml shown = ask(kShowNodes);
-  const auto told = states_in(shown);
+  const Xml crm_mon_xml = query(kShowNodes);
+  const auto reported = parse_node_states(crm_mon_xml);
   for (const std::string& node : nodes)
-    states[node] = told.contains(node) ? told.at(node) : NodeState::unknown;
-  if (std::ranges::none_of(states, [](const auto& one) { return one.second == NodeState::down; }))
+    states[node] = reported.contains(node) ? reported.at(node) : NodeState::unknown;
+  if (std::ranges::none_of(states, [](const auto& entry) { return entry.second == NodeState::down; }))
     return states;
   // A node with something unmanaged on it, or in maintenance, is called clean when its manager is stopped, as
   // for an upgrade, and goes on using the volume.
-  const Xml history = ask(kHistory);
-  Names fenced = fenced_since(shown, since);
+  const Xml history = query(kQueryStatus);
+  Names fenced = fenced_since(crm_mon_xml, since);
   // Where no link tells the age of a node's life: fencing erases all its history, so who has any was back
   // since.
   for (const Xml& node : history.all("node_state[lrm]"))
     if (!since.contains(node.get("@uname"))) fenced.erase(node.get("@uname"));
-  const Names gone = gone_in(history, fenced, resource_);
+  const Names inactive = parse_inactive_nodes(history, fenced, resource_);
   for (auto& [node, state] : states)
-    if (state == NodeState::down && !gone.contains(node))
+    if (state == NodeState::down && !inactive.contains(node))
       state = history ? NodeState::detached : NodeState::unknown;
   return states;
 }
 
-std::map<std::string, std::time_t> fenced_in(const Xml& shown) {
+std::map<std::string, std::time_t> parse_fence_times(const Xml& crm_mon_xml) {
   std::map<std::string, std::time_t> fenced;
-  for (const Xml& event : shown.all(".//fence_event[@status='success'][@action='off' or @action='reboot']")) {
+  for (const Xml& event :
+       crm_mon_xml.all(".//fence_event[@status='success'][@action='off' or @action='reboot']")) {
     std::time_t& last = fenced[event.get("@target")];
-    last = std::max(last, time_of(event.get("@completed")));
+    last = std::max(last, parse_time(event.get("@completed")));
   }
   return fenced;
 }
 
-std::string why_unproven(const std::string& node, NodeState state) {
+std::string unconfirmed_reason(const std::string& node, NodeState state) {
   const std::string fence = "`stonith_admin --reboot " + node + "`";
   if (state == NodeState::online)
     return "Pacemaker does not say that the volume has stopped there (`crm_resource --refresh --node " +

@@ -28,8 +28,8 @@ class PacemakerState : public testing::Test {
   Pacemaker manager{host};
 };
 
-TEST_F(PacemakerState, TellsOnlineDownAndUnclean) {
-  const auto states = Pacemaker::states_in(
+TEST_F(PacemakerState, ParsesOnlineDownAndUnclean) {
+  const auto states = Pacemaker::parse_node_states(
       Xml(crm_mon("true", node("node10", "false", "false") + node("node1", "true", "false") +
                               node("node2", "false", "true") + node("node3", "true", "true"))));
   EXPECT_EQ(states.at("node1"), NodeState::online);
@@ -37,20 +37,20 @@ TEST_F(PacemakerState, TellsOnlineDownAndUnclean) {
   EXPECT_EQ(states.at("node2"), NodeState::unclean);
   EXPECT_EQ(states.at("node3"), NodeState::unclean) << "in the membership, but with a failed stop";
   EXPECT_EQ(states.size(), 4U) << "the names as they are, no part of one";
-  EXPECT_TRUE(Pacemaker::states_in(Xml("")).empty());
+  EXPECT_TRUE(Pacemaker::parse_node_states(Xml("")).empty());
 }
 
-TEST_F(PacemakerState, WithoutFencingNobodyIsProvenDown) {
-  const auto states = Pacemaker::states_in(
+TEST_F(PacemakerState, OfflineNodeIsUncleanIfFencingIsDisabled) {
+  const auto states = Pacemaker::parse_node_states(
       Xml(crm_mon("false", node("node1", "true", "false") + node("node2", "false", "false"))));
   EXPECT_EQ(states.at("node2"), NodeState::unclean);
   EXPECT_EQ(states.at("node1"), NodeState::online);
 }
 
-TEST_F(PacemakerState, ASilentManagerKnowsNothing) {
-  host.answers["crm_mon"] = {102, crm_mon("true", node("node1", "true", "false"))};
+TEST_F(PacemakerState, StateIsUnknownIfCrmMonFails) {
+  host.command_results["crm_mon"] = {102, crm_mon("true", node("node1", "true", "false"))};
   EXPECT_EQ(manager.state_of("node1"), NodeState::unknown);
-  host.answers["crm_mon"] = {0, crm_mon("true", node("node1", "true", "false"))};
+  host.command_results["crm_mon"] = {0, crm_mon("true", node("node1", "true", "false"))};
   EXPECT_EQ(manager.state_of("node1"), NodeState::online);
 }
 
@@ -80,15 +80,16 @@ std::string history(const std::string& name, const std::string& operations,
          operations + "</lrm_resource></lrm_resources></lrm></node_state>";
 }
 
-TEST_F(PacemakerState, ANodeThatWasDetachedIsNotDown) {
+TEST_F(PacemakerState, DetachedNodeIsNotReportedAsDown) {
   std::string shown;
   const Names all = {"fenced", "stopped", "probed", "left", "found",
                      "failed", "midway",  "back",   "new",  "forgotten"};
   for (const std::string& name : all) shown += node(name, "false", "false");
-  host.answers["crm_mon"] = {0, crm_mon("true", shown,
-                                        event("fenced", "reboot", "success") + event("new", "off", "failed") +
-                                            event("forgotten", "on", "success"))};
-  host.answers["cibadmin"] = {
+  host.command_results["crm_mon"] = {
+      0, crm_mon("true", shown,
+                 event("fenced", "reboot", "success") + event("new", "off", "failed") +
+                     event("forgotten", "on", "success"))};
+  host.command_results["cibadmin"] = {
       0,
       "<status>\n<node_state id=\"7\" uname=\"fenced\" crmd=\"offline\" expected=\"down\"/><node_state id=\"7\" uname=\"forgotten\" crmd=\"offline\" expected=\"down\"/>" +
           history("stopped", operation("stop", 20, 0) + operation("monitor", 13, 0)) +
@@ -102,51 +103,53 @@ TEST_F(PacemakerState, ANodeThatWasDetachedIsNotDown) {
     EXPECT_EQ(states.at(name), NodeState::down) << name;
   for (const char* name : {"left", "found", "failed", "midway", "back", "new", "forgotten"})
     EXPECT_EQ(states.at(name), NodeState::detached) << name;
-  host.answers["cibadmin"] = {102, "Connection refused"};
+  host.command_results["cibadmin"] = {102, "Connection refused"};
   EXPECT_EQ(manager.state_of("fenced"), NodeState::unknown);
 }
 
 // As of one who was fenced, came back, and was detached: it may still write.
-TEST_F(PacemakerState, AFencingOfAnEarlierLifeProvesNothing) {
+TEST_F(PacemakerState, IgnoresFencingOfAnEarlierIncarnation) {
   host.clock_set_to = 1'797'607'800;  // 15:30:00 on the day of event()
   host.pause(std::chrono::minutes(30));
-  host.answers["crm_mon"] = {0,
-                             crm_mon("true", node("node2", "false", "false") + node("node3", "true", "false"),
-                                     event("node2", "reboot", "success") + event("node3", "off", "success"))};
-  host.answers["cibadmin"] = {0, "<status><node_state uname=\"node2\" crmd=\"offline\"/>" +
-                                     history("node3", operation("monitor", 10, 7), "online") + "</status>"};
+  host.command_results["crm_mon"] = {
+      0, crm_mon("true", node("node2", "false", "false") + node("node3", "true", "false"),
+                 event("node2", "reboot", "success") + event("node3", "off", "success"))};
+  host.command_results["cibadmin"] = {0, "<status><node_state uname=\"node2\" crmd=\"offline\"/>" +
+                                             history("node3", operation("monitor", 10, 7), "online") +
+                                             "</status>"};
   const Clock::time_point fenced = Clock::time_point{} + std::chrono::seconds(64);
   const auto later = fenced + std::chrono::seconds(5);
   const auto before = fenced - std::chrono::seconds(5);
   EXPECT_EQ(manager.states_of({"node2"}, {{"node2", later}}).at("node2"), NodeState::detached);
   EXPECT_EQ(manager.states_of({"node2"}, {{"node2", before}}).at("node2"), NodeState::down);
-  EXPECT_EQ(manager.back_since({{"node2", before}, {"node3", before}}), Names{"node3"});
-  EXPECT_EQ(manager.back_since({{"node3", later}}), Names{});
-  host.answers["cibadmin"].output =
+  EXPECT_EQ(manager.rebooted_since({{"node2", before}, {"node3", before}}), Names{"node3"});
+  EXPECT_EQ(manager.rebooted_since({{"node3", later}}), Names{});
+  host.command_results["cibadmin"].output =
       "<status>" + history("node3", operation("start", 11, 0), "online") + "</status>";
-  EXPECT_EQ(manager.back_since({{"node3", before}}), Names{}) << "it has the volume mounted";
+  EXPECT_EQ(manager.rebooted_since({{"node3", before}}), Names{}) << "it has the volume mounted";
 }
 
-TEST_F(PacemakerState, AStartHasFailedUntilTheNextActionBegins) {
+TEST_F(PacemakerState, StartCountsAsFailedUntilTheNextActionBegins) {
   const std::string failed = operation("monitor", 5, 7) + operation("start", 11, 1);
-  host.answers["cibadmin"] = {0, "<status>" + history("failed", failed) + history("unasked", failed) +
-                                     history("stopped", failed + operation("stop", 12, 0)) +
-                                     history("again", failed + operation("start", -1, 193)) +
-                                     history("runs", failed + operation("start", 13, 0)) + "</status>"};
+  host.command_results["cibadmin"] = {0, "<status>" + history("failed", failed) + history("unasked", failed) +
+                                             history("stopped", failed + operation("stop", 12, 0)) +
+                                             history("again", failed + operation("start", -1, 193)) +
+                                             history("runs", failed + operation("start", 13, 0)) +
+                                             "</status>"};
   EXPECT_EQ(manager.start_failed_on({"failed", "stopped", "again", "runs"}, "volume:1"), Names{"failed"});
   EXPECT_EQ(manager.start_failed_on({"failed"}, "other"), Names{});
 }
 
-TEST_F(PacemakerState, AMonitorThatWasUnderWayDoesNotHideTheStop) {
-  const auto gone = [](const std::string& operations) {
-    return Pacemaker::gone_in(Xml("<status>" + history("node2", operations) + "</status>"), {});
+TEST_F(PacemakerState, PendingMonitorDoesNotHideTheStop) {
+  const auto inactive = [](const std::string& operations) {
+    return Pacemaker::parse_inactive_nodes(Xml("<status>" + history("node2", operations) + "</status>"), {});
   };
-  EXPECT_EQ(gone(operation("monitor", -1, 193) + operation("stop", 20, 0)), Names{"node2"});
-  EXPECT_EQ(gone(operation("monitor", -1, 193)), Names{});
+  EXPECT_EQ(inactive(operation("monitor", -1, 193) + operation("stop", 20, 0)), Names{"node2"});
+  EXPECT_EQ(inactive(operation("monitor", -1, 193)), Names{});
 }
 
-TEST_F(PacemakerState, WhoIsOnlineHasStoppedOnlyByItsHistory) {
-  host.answers["cibadmin"] = {
+TEST_F(PacemakerState, OnlineNodeIsStoppedOnlyIfItsHistoryShowsIt) {
+  host.command_results["cibadmin"] = {
       0, "<status>" + history("stopped", operation("stop", 20, 0) + operation("monitor", 13, 0), "online") +
              history("probed", operation("monitor", 10, 7), "online") +
              history("running", operation("start", 11, 0) + operation("monitor", 13, 0), "online") +
@@ -155,37 +158,39 @@ TEST_F(PacemakerState, WhoIsOnlineHasStoppedOnlyByItsHistory) {
   for (const char* resource : {"volume", "volume:2", ""})
     EXPECT_EQ(manager.stopped_on(all, resource), (Names{"probed", "stopped"})) << resource;
   EXPECT_EQ(manager.stopped_on(all, "other"), Names{});
-  host.answers["cibadmin"] = {102, "Connection refused"};
+  host.command_results["cibadmin"] = {102, "Connection refused"};
   EXPECT_EQ(manager.stopped_on(all, "volume"), Names{});
 }
 
 // As Pacemaker 2.1.5 and 3.0 answer.
-TEST_F(PacemakerState, TellsWhatAResourceRequires) {
-  const auto told = [&](int status, const std::string& output) {
-    host.answers["crm_resource --resource volume --meta --get-parameter requires"] = {status, output};
-    return manager.requirement_of("volume");
+TEST_F(PacemakerState, ReadsTheRequiresAttribute) {
+  const auto requirement_for = [&](int status, const std::string& output) {
+    host.command_results["crm_resource --resource volume --meta --get-parameter requires"] = {status, output};
+    return manager.requires_attribute("volume");
   };
-  EXPECT_EQ(told(0, "nothing\n"), "nothing");
-  EXPECT_EQ(told(0, "warning: volume requires fencing but fencing is disabled\nfencing\n"), "fencing");
-  EXPECT_EQ(told(0, "Attribute 'requires' not found for 'volume'\n"), "");
+  EXPECT_EQ(requirement_for(0, "nothing\n"), "nothing");
+  EXPECT_EQ(requirement_for(0, "warning: volume requires fencing but fencing is disabled\nfencing\n"),
+            "fencing");
+  EXPECT_EQ(requirement_for(0, "Attribute 'requires' not found for 'volume'\n"), "");
   EXPECT_EQ(
-      told(105, "crm_resource: Resource 'volume' not found\nError performing operation: No such object\n"),
+      requirement_for(
+          105, "crm_resource: Resource 'volume' not found\nError performing operation: No such object\n"),
       "");
-  EXPECT_EQ(told(102, "Error performing operation: Not connected\n"), "") << "called by hand";
-  EXPECT_THROW(told(124, "Error performing operation: Timeout occurred\n"), Failure);
-  EXPECT_EQ(manager.requirement_of(""), "") << "called by hand";
+  EXPECT_EQ(requirement_for(102, "Error performing operation: Not connected\n"), "") << "called by hand";
+  EXPECT_THROW(requirement_for(124, "Error performing operation: Timeout occurred\n"), Failure);
+  EXPECT_EQ(manager.requires_attribute(""), "") << "called by hand";
 }
 
-TEST_F(PacemakerState, ManyNodesAreOneLook) {
-  host.answers["crm_mon"] = {102, ""};
+TEST_F(PacemakerState, QueriesAllNodesWithOneCommand) {
+  host.command_results["crm_mon"] = {102, ""};
   EXPECT_EQ(manager.states_of({"node1", "node2"}).size(), 2U);
-  EXPECT_EQ(host.said.size(), 1U) << "each look that fails says so";
+  EXPECT_EQ(host.logged.size(), 1U) << "each look that fails says so";
   EXPECT_TRUE(manager.states_of({}).empty());
-  EXPECT_EQ(host.said.size(), 1U) << "nobody is asked about nobody";
+  EXPECT_EQ(host.logged.size(), 1U) << "nobody is asked about nobody";
 }
 
-TEST(FenceHistory, HasTheLastSuccessOfEachNodeWhateverTheTimeIsWrittenLike) {
-  const auto fenced = fenced_in(Xml(
+TEST(FenceHistory, ParsesTheLastSuccessOfEachNodeInAllTimeFormats) {
+  const auto fenced = parse_fence_times(Xml(
       "<r><fence_history>" + fence_at("utc", "2026-12-18 15:31:04Z") +
       fence_at("utc", "2026-12-17 15:31:04Z") + fence_at("fraction", "2026-12-18 15:31:04.250000Z") +
       fence_at("east", "2026-12-18 16:31:04 +01:00") + fence_at("west", "2026-12-18 10:01:04.123456 -05:30") +
@@ -195,14 +200,15 @@ TEST(FenceHistory, HasTheLastSuccessOfEachNodeWhateverTheTimeIsWrittenLike) {
   const std::map<std::string, std::time_t> all = {
       {"utc", when}, {"fraction", when}, {"east", when}, {"west", when}, {"other", 0}};
   EXPECT_EQ(fenced, all);
-  EXPECT_TRUE(fenced_in(Xml("no XML")).empty());
+  EXPECT_TRUE(parse_fence_times(Xml("no XML")).empty());
 }
 
 // What `crm_resource --refresh` leaves of a node in maintenance.
-TEST_F(PacemakerState, NeitherAnotherVolumeNorAnOldFenceProvesAnEnd) {
-  host.answers["cibadmin"] = {0, "<status>" + history("node2", operation("stop", 20, 0)) + "</status>"};
+TEST_F(PacemakerState, StopOfAnotherVolumeOrOldFencingDoesNotMeanDown) {
+  host.command_results["cibadmin"] = {0,
+                                      "<status>" + history("node2", operation("stop", 20, 0)) + "</status>"};
   for (const std::string& events : {std::string(), event("node2", "reboot", "success")}) {
-    host.answers["crm_mon"] = {0, crm_mon("true", node("node2", "false", "false"), events)};
+    host.command_results["crm_mon"] = {0, crm_mon("true", node("node2", "false", "false"), events)};
     EXPECT_EQ(Pacemaker(host, "refreshed").state_of("node2"), NodeState::detached);
     EXPECT_EQ(Pacemaker(host, "volume:1").state_of("node2"), NodeState::down);
   }

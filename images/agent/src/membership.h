@@ -18,18 +18,19 @@ using NodeSet = std::bitset<kMaxNodes>;
 /// What the watches of one volume tell each other, in one order for all (corosync's cpg).
 struct Message {
   enum class Type : uint8_t {
-    hello = 1,  ///< the sender has no link of its own here: it uses the volume no more, or not yet
-    here = 2,   ///< the sender has one, and knows no end of `members`: who is not among them needs no fencing
-    linked = 3,  ///< the sender has linked `subject`, as its hello number `sequence` asked for
-    fenced = 4,  ///< `subject` is proven dead
-    failed = 5,  ///< the sender's fencing of `subject` has failed
+    join_request = 1,  ///< the sender has no link of its own here: it uses the volume no more, or not yet
+    member_announce =
+        2,  ///< the sender has one, and knows no end of `members`: who is not among them needs no fencing
+    join_ack = 3,         ///< the sender has linked `subject`, as its hello number `sequence` asked for
+    fence_succeeded = 4,  ///< `subject` is proven dead
+    fence_failed = 5,     ///< the sender's fencing of `subject` has failed
   };
-  Type type = Type::hello;
+  Type type = Type::join_request;
   uint32_t subject = 0;
   uint32_t sequence = 0;
   uint64_t session =
       0;  ///< one run of the sender's watch; with linked and fenced of the subject's, 0 if nobody knows it
-  NodeSet members;
+  NodeSet possible_members;
 
   static constexpr size_t kSize = 4 + 1 + 4 + 4 + 8 + 32;
   using Bytes = std::array<uint8_t, kSize>;
@@ -39,9 +40,9 @@ struct Message {
 };
 
 /// What the core can do; the calls come from its inputs and do not call back.
-class WatchActions {
+class MembershipActions {
  public:
-  virtual ~WatchActions() = default;
+  virtual ~MembershipActions() = default;
   /// Membership in the kernel, of others and of this node; true when it is as asked for afterwards.
   virtual bool link(uint32_t node) = 0;
   virtual bool unlink(uint32_t node) = 0;
@@ -51,10 +52,10 @@ class WatchActions {
   virtual bool send(const Message& message) = 0;
   /// Asks all watches whether they keep this volume; WatchCore::not_kept_by() gets the answer of each that
   /// does not, with this number, and is called by no other way.
-  virtual void inquire(uint64_t number) = 0;
+  virtual void send_usage_query(uint64_t query_id) = 0;
   /// Asks for fencing of a node that is missed since then; WatchCore::fence_ended() gets the answer, with
   /// this ticket. False where it cannot be asked for: then there is no answer, and it is tried again.
-  virtual bool fence(uint32_t node, uint32_t ticket, Clock::time_point missed) = 0;
+  virtual bool fence(uint32_t node, uint32_t request_id, Clock::time_point lost_at) = 0;
 };
 
 /// Membership of one volume as this node sees it, without a cluster manager beyond corosync. Its rules:
@@ -70,90 +71,91 @@ class WatchActions {
 ///   does not keep this volume;
 /// - nobody comes in while a lost node is not resolved, or while its own recovery is under way.
 /// After it is made nothing here allocates memory.
-class WatchCore {
+class MembershipProtocol {
  public:
   /// How long a node that has vanished may take to come back before it is fenced.
-  struct Patience {
-    Milliseconds lost{2000};
-    Milliseconds startup{20'000};  ///< of one that was not there when the first came
-    Milliseconds answer{120'000};  ///< with a watch that should fence and says nothing
+  struct Timeouts {
+    Milliseconds rejoin{2000};
+    Milliseconds startup{20'000};        ///< of one that was not there when the first came
+    Milliseconds fence_result{120'000};  ///< with a watch that should fence and says nothing
   };
-  WatchCore(WatchActions& actions, uint32_t own, const Patience& patience)
-      : actions_(actions), own_(own), patience_(patience) {}
+  MembershipProtocol(MembershipActions& actions, uint32_t self, const Timeouts& timeouts)
+      : actions_(actions), self_(self), timeouts_(timeouts) {}
 
   /// Begins anew with corosync: `linked` is what configfs has now, from an earlier run or none; `configured`
   /// is who there can be; `session` is a random number that is not 0.
-  void begin(const NodeSet& linked, const NodeSet& configured, uint64_t session);
+  void start(const NodeSet& linked, const NodeSet& configured, uint64_t session);
   /// Who is configured has changed, or is known only now.
   void configure(const NodeSet& configured) { configured_ = configured; }
   /// The group has changed. `left` have said good-bye, `lost` have not.
-  void group(const NodeSet& members, const NodeSet& joined, const NodeSet& left, const NodeSet& lost,
-             Clock::time_point now);
-  void received(uint32_t from, const Message& message, Clock::time_point now);
-  void quorum(bool quorate, Clock::time_point now);
-  void fence_ended(uint32_t node, uint32_t ticket, bool success, Clock::time_point now);
+  void on_view_change(const NodeSet& view, const NodeSet& joined, const NodeSet& left, const NodeSet& lost,
+                      Clock::time_point now);
+  void on_message(uint32_t from, const Message& message, Clock::time_point now);
+  void on_quorum_change(bool quorate, Clock::time_point now);
+  void on_fence_result(uint32_t node, uint32_t request_id, bool success, Clock::time_point now);
   /// The watch of `node` keeps other volumes, and its machine does not use this one, as it has answered to
   /// `inquiry`. Before it could, it would have to join the group.
-  void not_kept_by(uint32_t node, uint64_t inquiry, Clock::time_point now);
+  void on_not_in_use(uint32_t node, uint64_t query_id, Clock::time_point now);
   /// Does what has become due. To be called again within next_look().
-  void look(Clock::time_point now);
-  Milliseconds next_look() const;
+  void tick(Clock::time_point now);
+  Milliseconds tick_interval() const;
 
   const NodeSet& lost() const { return lost_; }
   /// Linked, and not heard of since it vanished or this watch began.
-  NodeSet unconfirmed() const { return linked_ & (lost_ | ~known_); }
-  bool is_member() const { return linked_.test(own_); }
+  NodeSet unconfirmed() const { return linked_ & (lost_ | ~announced_); }
+  bool is_member() const { return linked_.test(self_); }
 
  private:
-  void announce();
-  void lose(size_t node, Clock::time_point now, Milliseconds patience);
-  void doubt_absent(Clock::time_point now);
-  void inquire(Clock::time_point now);
-  void drop(size_t node);
-  void let_in();
-  void come_in(Clock::time_point now);
-  bool is_of_this_life(const Message& fenced) const;
-  void ask_for_fencing(Clock::time_point now);
-  bool asks_for_fencing(size_t node, Clock::time_point now) const;
+  void announce_state();
+  void mark_lost(size_t node, Clock::time_point now, Milliseconds timeout);
+  void suspect_absent_nodes(Clock::time_point now);
+  void query_suspected_nodes(Clock::time_point now);
+  void remove_node(size_t node);
+  void admit_pending_nodes();
+  void try_to_join(Clock::time_point now);
+  bool is_about_current_incarnation(const Message& message) const;
+  void fence_lost_nodes(Clock::time_point now);
+  bool is_fencer_for(size_t node, Clock::time_point now) const;
   void send(Message::Type type, size_t subject, uint32_t sequence, uint64_t session);
-  void send_waiting();
-  void forget_waiting(Message::Type type, size_t subject);
+  void flush_send_queue();
+  void discard_queued(Message::Type type, size_t subject);
 
-  WatchActions& actions_;
-  const uint32_t own_;
-  const Patience patience_;
+  MembershipActions& actions_;
+  const uint32_t self_;
+  const Timeouts timeouts_;
   uint64_t session_ = 0;
   uint32_t sequence_ = 0;
   bool quorate_ = false;
   Clock::time_point quorate_since_{};
-  uint64_t inquiry_ = 0;  ///< what an answer must name to be of now
-  Clock::time_point inquire_at_{};
-  bool begun_ = false;
-  bool heard_ = false;  ///< the own hello has come back: everybody has it, and nothing older is under way
+  uint64_t query_id_ = 0;  ///< what an answer must name to be of now
+  Clock::time_point next_query_at_{};
+  bool has_view_ = false;
+  bool join_request_delivered_ =
+      false;  ///< the own hello has come back: everybody has it, and nothing older is under way
   NodeSet configured_;
-  NodeSet cleared_;  ///< known not to use the volume when last seen
-  NodeSet group_;
+  NodeSet known_inactive_;  ///< known not to use the volume when last seen
+  NodeSet view_;
   NodeSet linked_;
-  NodeSet lost_;     ///< vanished, and not known to be dead
-  NodeSet doubted_;  ///< of these, absent when they were looked for, and not seen in the group since
-  NodeSet fencing_;  ///< asked for
-  NodeSet pending_;  ///< to be linked
-  NodeSet asking_;   ///< wait for a `linked`
-  NodeSet in_;       ///< have their own link, as they say
-  NodeSet known_;    ///< have said hello or here since they joined
-  NodeSet acked_;    ///< have linked this node
+  NodeSet lost_;       ///< vanished, and not known to be dead
+  NodeSet suspected_;  ///< of these, absent when they were looked for, and not seen in the group since
+  NodeSet fence_in_progress_;  ///< asked for
+  NodeSet link_pending_;       ///< to be linked
+  NodeSet ack_pending_;        ///< wait for a `linked`
+  NodeSet members_;            ///< have their own link, as they say
+  NodeSet announced_;          ///< have said hello or here since they joined
+  NodeSet acked_by_;           ///< have linked this node
   std::array<uint64_t, kMaxNodes> sessions_{};
   std::array<uint32_t, kMaxNodes> sequences_{};
-  std::array<Clock::time_point, kMaxNodes> missed_{};
-  std::array<Clock::time_point, kMaxNodes> due_{};
-  std::array<Clock::time_point, kMaxNodes> first_due_{};
-  std::array<uint32_t, kMaxNodes> tickets_{};
-  std::array<uint32_t, kMaxNodes> failures_{};  ///< of its fencing since it was lost, by whomever
-  uint32_t last_ticket_ = 0;
+  std::array<Clock::time_point, kMaxNodes> lost_at_{};
+  std::array<Clock::time_point, kMaxNodes> fence_at_{};
+  std::array<Clock::time_point, kMaxNodes> first_fence_at_{};
+  std::array<uint32_t, kMaxNodes> request_ids_{};
+  std::array<uint32_t, kMaxNodes> fence_failures_{};  ///< of its fencing since it was lost, by whomever
+  uint32_t last_request_id_ = 0;
   /// What could not be sent yet, in order; of a kind and subject only the newest. Their members are filled in
   /// as they are sent: who is not among them counts as known to be gone.
-  std::array<Message, 2 + 3 * kMaxNodes> waiting_{};
-  size_t waiting_count_ = 0;
+  std::array<Message, 2 + 3 * kMaxNodes> send_queue_{};
+  size_t send_queue_size_ = 0;
 };
 
 namespace wire {

@@ -30,10 +30,10 @@ void operator delete(void* memory, size_t /*size*/) noexcept {
 namespace o2member {
 namespace {
 
-struct Loop : IdleActions {
+struct LoopbackActions : NoOpActions {
   Message last;
   int unlinked = 0;
-  uint32_t ticket = 0;
+  uint32_t request_id = 0;
   bool unlink(uint32_t /*node*/) override {
     ++unlinked;
     return true;
@@ -44,27 +44,27 @@ struct Loop : IdleActions {
     return ++sends % 2 == 0;
   }
   int sends = 0;
-  bool fence(uint32_t /*node*/, uint32_t with, Clock::time_point /*missed*/) override {
-    ticket = with;
+  bool fence(uint32_t /*node*/, uint32_t id, Clock::time_point /*missed*/) override {
+    request_id = id;
     return true;
   }
 };
 
-TEST(WatchMemory, NothingIsAllocatedFromLossToRemoval) {
-  Loop loop;
-  WatchCore core(loop, 1, {.lost = Milliseconds(0)});
+TEST(MembershipMemory, NothingIsAllocatedFromLossToRemoval) {
+  LoopbackActions actions;
+  MembershipProtocol protocol(actions, 1, {.rejoin = Milliseconds(0)});
   const NodeSet both(0b110);
-  core.begin(both, both, 77);
-  core.quorum(true, {});
-  core.group(both, both, {}, {}, {});
+  protocol.start(both, both, 77);
+  protocol.on_quorum_change(true, {});
+  protocol.on_view_change(both, both, {}, {}, {});
   const long before = allocations;
-  core.group(NodeSet(0b010), {}, {}, NodeSet(0b100), {});
-  ASSERT_NE(loop.ticket, 0U);
-  core.fence_ended(2, loop.ticket, true, {});
-  core.look({});
-  ASSERT_EQ(loop.last.type, Message::Type::fenced);
-  core.received(1, loop.last, {});
-  EXPECT_EQ(loop.unlinked, 1);
+  protocol.on_view_change(NodeSet(0b010), {}, {}, NodeSet(0b100), {});
+  ASSERT_NE(actions.request_id, 0U);
+  protocol.on_fence_result(2, actions.request_id, true, {});
+  protocol.tick({});
+  ASSERT_EQ(actions.last.type, Message::Type::fence_succeeded);
+  protocol.on_message(1, actions.last, {});
+  EXPECT_EQ(actions.unlinked, 1);
   EXPECT_EQ(allocations, before);
 }
 

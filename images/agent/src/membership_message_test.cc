@@ -8,13 +8,13 @@ namespace {
 
 using Type = Message::Type;
 
-struct Recorder : IdleActions {
+struct Recorder : NoOpActions {
   NodeSet links;
   std::vector<Message> sent;
   std::vector<uint32_t> fenced;
-  uint32_t ticket = 0;
-  Clock::time_point missed;
-  std::vector<uint64_t> inquiries;
+  uint32_t request_id = 0;
+  Clock::time_point lost_at;
+  std::vector<uint64_t> queries;
   bool link(uint32_t node) override {
     links.set(node);
     return true;
@@ -23,250 +23,259 @@ struct Recorder : IdleActions {
     links.reset(node);
     return true;
   }
-  void inquire(uint64_t number) override { inquiries.push_back(number); }
+  void send_usage_query(uint64_t number) override { queries.push_back(number); }
   bool busy = false;
   bool send(const Message& message) override {
     if (!busy) sent.push_back(message);
     return !busy;
   }
   bool can_fence = true;
-  bool fence(uint32_t node, uint32_t with, Clock::time_point since) override {
-    ticket = with;
+  bool fence(uint32_t node, uint32_t id, Clock::time_point since) override {
+    request_id = id;
     fenced.push_back(node);
-    missed = since;
+    lost_at = since;
     return can_fence;
   }
 };
 
-class WatchMessage : public testing::Test {
+class MembershipMessages : public testing::Test {
  protected:
   Recorder recorder;
-  WatchCore core{recorder, 1, {.lost = Milliseconds(0), .startup = Milliseconds(1000)}};
-  static constexpr uint64_t kOwn = 100;
+  MembershipProtocol protocol{recorder, 1, {.rejoin = Milliseconds(0), .startup = Milliseconds(1000)}};
+  static constexpr uint64_t kOwnSession = 100;
 
   /// With `present` in the group from the start.
-  void begin(const NodeSet& linked, const NodeSet& present = {}) {
+  void start(const NodeSet& linked, const NodeSet& present = {}) {
     recorder.links = linked;
-    core.begin(linked, set_of({1, 2, 3}), kOwn);
-    core.quorum(true, {});
+    protocol.start(linked, set_of({1, 2, 3}), kOwnSession);
+    protocol.on_quorum_change(true, {});
     if (present.any()) join(present, present);
   }
-  void begin_with_node2() {
-    begin({}, set_of({1, 2}));
-    say(1, Type::hello, 1, 1, kOwn);
-    say(2, Type::hello, 2, 1, 5);
+  void start_with_node2() {
+    start({}, set_of({1, 2}));
+    receive(1, Type::join_request, 1, 1, kOwnSession);
+    receive(2, Type::join_request, 2, 1, 5);
   }
-  void join(const NodeSet& members, const NodeSet& joined) { core.group(members, joined, {}, {}, {}); }
-  void lose(const NodeSet& members, const NodeSet& lost) { core.group(members, {}, {}, lost, {}); }
-  void say(uint32_t from, Type type, uint32_t subject, uint32_t sequence, uint64_t session,
-           const NodeSet& members = {}) {
-    core.received(
-        from,
-        {.type = type, .subject = subject, .sequence = sequence, .session = session, .members = members}, {});
+  void join(const NodeSet& members, const NodeSet& joined) {
+    protocol.on_view_change(members, joined, {}, {}, {});
+  }
+  void lose(const NodeSet& members, const NodeSet& lost) {
+    protocol.on_view_change(members, {}, {}, lost, {});
+  }
+  void receive(uint32_t from, Type type, uint32_t subject, uint32_t sequence, uint64_t session,
+               const NodeSet& members = {}) {
+    protocol.on_message(from,
+                        {.type = type,
+                         .subject = subject,
+                         .sequence = sequence,
+                         .session = session,
+                         .possible_members = members},
+                        {});
   }
 };
 
-TEST_F(WatchMessage, FencingIsAskedForWithWhenTheNodeWentHoweverOftenItFails) {
-  begin(set_of({1, 2, 3}), set_of({1, 2, 3}));
-  const Clock::time_point went = Clock::time_point{} + seconds(5);
-  core.group(set_of({1, 3}), {}, {}, set_of({2}), went);
-  core.look(went + seconds(1));
-  core.fence_ended(2, recorder.ticket, false, went + seconds(2));
-  core.look(went + seconds(9));
+TEST_F(MembershipMessages, FenceRetriesKeepTheOriginalLossTime) {
+  start(set_of({1, 2, 3}), set_of({1, 2, 3}));
+  const Clock::time_point lost_time = Clock::time_point{} + seconds(5);
+  protocol.on_view_change(set_of({1, 3}), {}, {}, set_of({2}), lost_time);
+  protocol.tick(lost_time + seconds(1));
+  protocol.on_fence_result(2, recorder.request_id, false, lost_time + seconds(2));
+  protocol.tick(lost_time + seconds(9));
   EXPECT_EQ(recorder.fenced, (std::vector<uint32_t>{2, 2}));
-  EXPECT_EQ(recorder.missed, went);
+  EXPECT_EQ(recorder.lost_at, lost_time);
 }
 
-TEST_F(WatchMessage, AFencingCountsForTheLifeItEnded) {
-  begin(set_of({1}), set_of({1, 2}));
-  say(2, Type::hello, 2, 1, 5);
+TEST_F(MembershipMessages, FenceSucceededAppliesOnlyToTheMatchingSession) {
+  start(set_of({1}), set_of({1, 2}));
+  receive(2, Type::join_request, 2, 1, 5);
   ASSERT_TRUE(recorder.links.test(2));
-  say(1, Type::fenced, 2, 0, 4);
+  receive(1, Type::fence_succeeded, 2, 0, 4);
   EXPECT_TRUE(recorder.links.test(2)) << "that was an earlier life";
-  say(1, Type::fenced, 2, 0, 5);
+  receive(1, Type::fence_succeeded, 2, 0, 5);
   EXPECT_FALSE(recorder.links.test(2));
 }
 
-TEST_F(WatchMessage, AnAnswerToAnEarlierHelloIsNone) {
-  begin_with_node2();
+TEST_F(MembershipMessages, IgnoresAnAckForAnEarlierJoinRequest) {
+  start_with_node2();
   join(set_of({1, 2, 3}), set_of({3}));
-  say(1, Type::hello, 1, 2, kOwn);
-  say(3, Type::hello, 3, 1, 6);
-  say(2, Type::linked, 1, 1, kOwn);
-  say(3, Type::linked, 1, 2, kOwn);
-  EXPECT_FALSE(core.is_member());
-  say(2, Type::linked, 1, 2, kOwn);
-  EXPECT_TRUE(core.is_member());
+  receive(1, Type::join_request, 1, 2, kOwnSession);
+  receive(3, Type::join_request, 3, 1, 6);
+  receive(2, Type::join_ack, 1, 1, kOwnSession);
+  receive(3, Type::join_ack, 1, 2, kOwnSession);
+  EXPECT_FALSE(protocol.is_member());
+  receive(2, Type::join_ack, 1, 2, kOwnSession);
+  EXPECT_TRUE(protocol.is_member());
 }
 
-TEST_F(WatchMessage, AnAnswerToAnEarlierRunIsNone) {
-  begin_with_node2();
-  core.group(set_of({1, 2}), {}, {}, {}, {});
-  say(3, Type::hello, 3, 1, 6);
-  core.fence_ended(3, 0, true, {});
-  say(1, Type::fenced, 3, 0, 6);
-  say(2, Type::linked, 1, 1, kOwn - 1);
-  EXPECT_FALSE(core.is_member());
-  say(2, Type::linked, 1, 1, kOwn);
-  EXPECT_TRUE(core.is_member());
+TEST_F(MembershipMessages, IgnoresAnAckForAnEarlierSession) {
+  start_with_node2();
+  protocol.on_view_change(set_of({1, 2}), {}, {}, {}, {});
+  receive(3, Type::join_request, 3, 1, 6);
+  protocol.on_fence_result(3, 0, true, {});
+  receive(1, Type::fence_succeeded, 3, 0, 6);
+  receive(2, Type::join_ack, 1, 1, kOwnSession - 1);
+  EXPECT_FALSE(protocol.is_member());
+  receive(2, Type::join_ack, 1, 1, kOwnSession);
+  EXPECT_TRUE(protocol.is_member());
 }
 
-TEST_F(WatchMessage, AnAnswerFromBeforeTheLastHelloIsForgotten) {
-  begin_with_node2();
-  core.quorum(false, {});
-  say(2, Type::linked, 1, 1, kOwn);
+TEST_F(MembershipMessages, NewJoinRequestDiscardsEarlierAcks) {
+  start_with_node2();
+  protocol.on_quorum_change(false, {});
+  receive(2, Type::join_ack, 1, 1, kOwnSession);
   join(set_of({1, 2, 3}), set_of({3}));
-  core.quorum(true, {});
-  say(1, Type::hello, 1, 2, kOwn);
-  say(3, Type::hello, 3, 1, 6);
-  say(3, Type::linked, 1, 2, kOwn);
-  EXPECT_FALSE(core.is_member()) << "node 2 may have lost the link meanwhile";
+  protocol.on_quorum_change(true, {});
+  receive(1, Type::join_request, 1, 2, kOwnSession);
+  receive(3, Type::join_request, 3, 1, 6);
+  receive(3, Type::join_ack, 1, 2, kOwnSession);
+  EXPECT_FALSE(protocol.is_member()) << "node 2 may have lost the link meanwhile";
 }
 
-TEST_F(WatchMessage, WhoUsesTheVolumeUnlinkedIsFenced) {
-  begin(set_of({1}), set_of({1, 2}));
-  say(2, Type::here, 0, 0, 5, set_of({1, 2}));
+TEST_F(MembershipMessages, FencesAnUnlinkedNodeThatAnnouncesMembership) {
+  start(set_of({1}), set_of({1, 2}));
+  receive(2, Type::member_announce, 0, 0, 5, set_of({1, 2}));
   EXPECT_EQ(recorder.fenced, std::vector<uint32_t>{2});
 }
 
-TEST_F(WatchMessage, WhoIsLostIsNotVouchedFor) {
-  begin(set_of({1}), set_of({1, 2}));
+TEST_F(MembershipMessages, AnnouncementListsLostNodesAsPossibleMembers) {
+  start(set_of({1}), set_of({1, 2}));
   lose(set_of({1}), set_of({2}));
   ASSERT_EQ(recorder.fenced, std::vector<uint32_t>{2}) << "it may have been let in by others";
   join(set_of({1, 3}), set_of({3}));
-  ASSERT_EQ(recorder.sent.back().type, Type::here);
-  EXPECT_TRUE(recorder.sent.back().members.test(2));
+  ASSERT_EQ(recorder.sent.back().type, Type::member_announce);
+  EXPECT_TRUE(recorder.sent.back().possible_members.test(2));
 }
 
-TEST_F(WatchMessage, WhatWasKnownBeforeQuorumWasLostIsDoubted) {
-  begin_with_node2();
-  core.group(set_of({1}), {}, set_of({2}), {}, {});  // has said good-bye
-  core.quorum(false, {});
-  core.quorum(true, {});
-  core.look(Clock::time_point{} + Milliseconds(999));
+TEST_F(MembershipMessages, QuorumLossMakesInactiveNodesSuspectedAgain) {
+  start_with_node2();
+  protocol.on_view_change(set_of({1}), {}, set_of({2}), {}, {});  // has said good-bye
+  protocol.on_quorum_change(false, {});
+  protocol.on_quorum_change(true, {});
+  protocol.tick(Clock::time_point{} + Milliseconds(999));
   EXPECT_TRUE(recorder.fenced.empty());
-  core.look(Clock::time_point{} + Milliseconds(1000));
+  protocol.tick(Clock::time_point{} + Milliseconds(1000));
   EXPECT_EQ(recorder.fenced, (std::vector<uint32_t>{2, 3}));
-  EXPECT_FALSE(core.is_member());
+  EXPECT_FALSE(protocol.is_member());
 }
 
-TEST_F(WatchMessage, AnAnswerCountsOnceItIsAskedForAndAsLongAsNothingElseIsKnown) {
-  begin({}, set_of({1}));
-  say(1, Type::hello, 1, 1, kOwn);
-  ASSERT_EQ(recorder.inquiries, std::vector<uint64_t>{kOwn});
-  core.not_kept_by(2, kOwn - 1, {});
+TEST_F(MembershipMessages, NotInUseReplyCountsOnlyForTheCurrentQueryAndASuspectedNode) {
+  start({}, set_of({1}));
+  receive(1, Type::join_request, 1, 1, kOwnSession);
+  ASSERT_EQ(recorder.queries, std::vector<uint64_t>{kOwnSession});
+  protocol.on_not_in_use(2, kOwnSession - 1, {});
   join(set_of({1, 3}), set_of({3}));
-  say(1, Type::hello, 1, 2, kOwn);
+  receive(1, Type::join_request, 1, 2, kOwnSession);
   lose(set_of({1}), set_of({3}));
-  core.not_kept_by(3, kOwn, {});
-  EXPECT_EQ(core.lost(), set_of({2, 3})) << "not asked for, and of before it came";
-  core.quorum(false, {});
-  core.not_kept_by(2, kOwn, {});
-  core.quorum(true, {});
-  core.not_kept_by(2, kOwn, {});
-  EXPECT_TRUE(core.lost().test(2)) << "of before what others did unheard";
-  core.look(Clock::time_point{} + Milliseconds(1000));
-  ASSERT_EQ(recorder.inquiries, (std::vector<uint64_t>{kOwn, kOwn + 1}));
-  core.not_kept_by(2, kOwn + 1, {});
-  EXPECT_FALSE(core.lost().test(2));
+  protocol.on_not_in_use(3, kOwnSession, {});
+  EXPECT_EQ(protocol.lost(), set_of({2, 3})) << "not asked for, and of before it came";
+  protocol.on_quorum_change(false, {});
+  protocol.on_not_in_use(2, kOwnSession, {});
+  protocol.on_quorum_change(true, {});
+  protocol.on_not_in_use(2, kOwnSession, {});
+  EXPECT_TRUE(protocol.lost().test(2)) << "of before what others did unheard";
+  protocol.tick(Clock::time_point{} + Milliseconds(1000));
+  ASSERT_EQ(recorder.queries, (std::vector<uint64_t>{kOwnSession, kOwnSession + 1}));
+  protocol.on_not_in_use(2, kOwnSession + 1, {});
+  EXPECT_FALSE(protocol.lost().test(2));
 }
 
-TEST_F(WatchMessage, WhatCorosyncDoesNotTakeIsSentLaterAndInOrder) {
-  begin({});
+TEST_F(MembershipMessages, QueuesMessagesInOrderWhileCorosyncIsBusy) {
+  start({});
   recorder.busy = true;
   join(set_of({1, 2}), set_of({1, 2}));
-  say(2, Type::hello, 2, 1, 5);
+  receive(2, Type::join_request, 2, 1, 5);
   join(set_of({1, 2, 3}), set_of({3}));
-  EXPECT_LE(core.next_look(), Milliseconds(10));
+  EXPECT_LE(protocol.tick_interval(), Milliseconds(10));
   recorder.busy = false;
-  core.look({});
+  protocol.tick({});
   ASSERT_EQ(recorder.sent.size(), 2U);
-  EXPECT_EQ(recorder.sent[0].type, Type::linked);
-  EXPECT_EQ(recorder.sent[1].type, Type::hello);
+  EXPECT_EQ(recorder.sent[0].type, Type::join_ack);
+  EXPECT_EQ(recorder.sent[1].type, Type::join_request);
   EXPECT_EQ(recorder.sent[1].sequence, 2U) << "the newest, and no other";
-  core.look({});
+  protocol.tick({});
   EXPECT_EQ(recorder.sent.size(), 2U);
 }
 
-TEST_F(WatchMessage, AProofThatCouldNotBeSentInTimeEndsNoLaterLife) {
-  begin(set_of({1}), set_of({1, 2}));
-  say(2, Type::hello, 2, 1, 5);
+TEST_F(MembershipMessages, DiscardsAQueuedFenceResultWhenTheNodeRejoins) {
+  start(set_of({1}), set_of({1, 2}));
+  receive(2, Type::join_request, 2, 1, 5);
   lose(set_of({1}), set_of({2}));
   recorder.busy = true;
-  core.fence_ended(2, recorder.ticket, true, {});
+  protocol.on_fence_result(2, recorder.request_id, true, {});
   join(set_of({1, 2}), set_of({2}));
-  say(2, Type::hello, 2, 1, 6);
+  receive(2, Type::join_request, 2, 1, 6);
   recorder.busy = false;
   recorder.sent.clear();
-  core.look({});
-  for (const Message& message : recorder.sent) EXPECT_NE(message.type, Type::fenced);
+  protocol.tick({});
+  for (const Message& message : recorder.sent) EXPECT_NE(message.type, Type::fence_succeeded);
 }
 
-TEST_F(WatchMessage, WhoIsToldOfLateIsAmongTheMembersAllTheSame) {
-  begin(set_of({1}));
+TEST_F(MembershipMessages, QueuedAnnouncementListsTheMembersAtSendTime) {
+  start(set_of({1}));
   recorder.busy = true;
   join(set_of({1, 2}), set_of({1, 2}));
-  say(2, Type::hello, 2, 1, 5);
+  receive(2, Type::join_request, 2, 1, 5);
   recorder.busy = false;
-  core.look({});
-  ASSERT_EQ(recorder.sent.front().type, Type::here);
-  EXPECT_EQ(recorder.sent.front().members, set_of({1, 2})) << "who is not named counts as gone";
+  protocol.tick({});
+  ASSERT_EQ(recorder.sent.front().type, Type::member_announce);
+  EXPECT_EQ(recorder.sent.front().possible_members, set_of({1, 2})) << "who is not named counts as gone";
 }
 
-TEST_F(WatchMessage, FencingThatCannotBeAskedForIsTriedAgain) {
-  begin(set_of({1, 2}), set_of({1, 2}));
+TEST_F(MembershipMessages, RetriesFencingThatCouldNotBeStarted) {
+  start(set_of({1, 2}), set_of({1, 2}));
   recorder.can_fence = false;
   lose(set_of({1}), set_of({2}));
-  core.look(Clock::time_point{} + Milliseconds(5000));
+  protocol.tick(Clock::time_point{} + Milliseconds(5000));
   EXPECT_EQ(recorder.fenced, (std::vector<uint32_t>{2, 2}));
   EXPECT_TRUE(recorder.links.test(2));
 }
 
-TEST_F(WatchMessage, WhoIsConfiguredLaterIsDoubtedToo) {
-  begin({});
-  core.configure(set_of({1, 2, 3, 4}));
+TEST_F(MembershipMessages, SuspectsANodeThatWasConfiguredLater) {
+  start({});
+  protocol.configure(set_of({1, 2, 3, 4}));
   join(set_of({1, 2, 3}), set_of({1, 2, 3}));
-  say(1, Type::hello, 1, 1, kOwn);
-  EXPECT_TRUE(core.lost().test(4));
+  receive(1, Type::join_request, 1, 1, kOwnSession);
+  EXPECT_TRUE(protocol.lost().test(4));
 }
 
-TEST_F(WatchMessage, WhoIsBackIsHeardBeforeItIsFenced) {
-  begin(set_of({1, 2}));
-  core.quorum(false, {});
+TEST_F(MembershipMessages, DoesNotFenceARejoinedNodeBeforeItAnnouncesItsState) {
+  start(set_of({1, 2}));
+  protocol.on_quorum_change(false, {});
   join(set_of({1, 2}), set_of({1, 2}));
-  say(2, Type::here, 0, 0, 5, set_of({1, 2}));
+  receive(2, Type::member_announce, 0, 0, 5, set_of({1, 2}));
   lose(set_of({1}), set_of({2}));
   join(set_of({1, 2}), set_of({2}));
-  core.quorum(true, {});
+  protocol.on_quorum_change(true, {});
   EXPECT_TRUE(recorder.fenced.empty());
-  say(2, Type::here, 0, 0, 5, set_of({1, 2}));
+  receive(2, Type::member_announce, 0, 0, 5, set_of({1, 2}));
   EXPECT_TRUE(recorder.fenced.empty());
   EXPECT_TRUE(recorder.links.test(2));
 }
 
-TEST_F(WatchMessage, PatienceBeginsAnewWhenQuorumIsBack) {
-  WatchCore patient{recorder, 1, {.lost = seconds(10)}};
+TEST_F(MembershipMessages, RejoinTimeoutRestartsWhenQuorumReturns) {
+  MembershipProtocol with_timeout{recorder, 1, {.rejoin = seconds(10)}};
   const auto at = [](int time) { return Clock::time_point(seconds(time)); };
-  patient.begin(set_of({1, 2, 3}), set_of({1, 2, 3}), kOwn);
-  patient.group(set_of({1}), set_of({1}), {}, {}, at(0));
-  patient.group(set_of({1, 2}), set_of({2}), {}, {}, at(120));
-  patient.quorum(true, at(120));
-  patient.received(2, {.type = Type::here, .session = 5, .members = set_of({1, 2, 3})}, at(120));
-  patient.look(at(129));
+  with_timeout.start(set_of({1, 2, 3}), set_of({1, 2, 3}), kOwnSession);
+  with_timeout.on_view_change(set_of({1}), set_of({1}), {}, {}, at(0));
+  with_timeout.on_view_change(set_of({1, 2}), set_of({2}), {}, {}, at(120));
+  with_timeout.on_quorum_change(true, at(120));
+  with_timeout.on_message(
+      2, {.type = Type::member_announce, .session = 5, .possible_members = set_of({1, 2, 3})}, at(120));
+  with_timeout.tick(at(129));
   EXPECT_TRUE(recorder.fenced.empty());
-  patient.look(at(130));
+  with_timeout.tick(at(130));
   EXPECT_EQ(recorder.fenced, std::vector<uint32_t>{3});
 }
 
-TEST_F(WatchMessage, TheNextFencesWhenTheLowestSaysNothing) {
-  begin(set_of({0, 1, 2}));
+TEST_F(MembershipMessages, NextNodeFencesIfTheLowestNodeReportsNoResult) {
+  start(set_of({0, 1, 2}));
   join(set_of({0, 1, 2}), set_of({1}));
-  say(0, Type::here, 0, 0, 5, set_of({0, 1, 2}));
+  receive(0, Type::member_announce, 0, 0, 5, set_of({0, 1, 2}));
   lose(set_of({0, 1}), set_of({2}));
-  const Clock::time_point overdue(WatchCore::Patience().answer);
-  core.look(overdue - Milliseconds(1));
+  const Clock::time_point overdue(MembershipProtocol::Timeouts().fence_result);
+  protocol.tick(overdue - Milliseconds(1));
   EXPECT_TRUE(recorder.fenced.empty());
-  core.look(overdue);
+  protocol.tick(overdue);
   EXPECT_EQ(recorder.fenced, std::vector<uint32_t>{2});
 }
 

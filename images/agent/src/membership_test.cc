@@ -6,30 +6,30 @@
 namespace o2member {
 namespace {
 
-size_t position(const WatchBus& bus, const std::string& entry) {
-  const auto found = std::find(bus.log.begin(), bus.log.end(), entry);
-  EXPECT_NE(found, bus.log.end()) << entry << " is missing: " << bus.log_text();
-  return static_cast<size_t>(found - bus.log.begin());
+size_t position(const SimulatedCluster& cluster, const std::string& entry) {
+  const auto found = std::find(cluster.log.begin(), cluster.log.end(), entry);
+  EXPECT_NE(found, cluster.log.end()) << entry << " is missing: " << cluster.log_text();
+  return static_cast<size_t>(found - cluster.log.begin());
 }
 
-class WatchTest : public testing::Test {
+class MembershipTest : public testing::Test {
  protected:
-  WatchBus bus{3, 1};
+  SimulatedCluster cluster{3, 1};
   void start_all() {
-    for (const uint32_t node : {1U, 2U, 3U}) bus.start(node);
-    bus.settle();
+    for (const uint32_t node : {1U, 2U, 3U}) cluster.start(node);
+    cluster.settle();
     for (const uint32_t node : {1U, 2U, 3U})
-      ASSERT_EQ(bus.node(node).links, set_of({1, 2, 3})) << bus.log_text();
-    bus.log.clear();
+      ASSERT_EQ(cluster.node(node).links, set_of({1, 2, 3})) << cluster.log_text();
+    cluster.log.clear();
   }
 };
 
-TEST_F(WatchTest, MessagesSurviveTheWire) {
-  const Message sent{.type = Message::Type::linked,
+TEST_F(MembershipTest, MessageEncodingRoundTrips) {
+  const Message sent{.type = Message::Type::join_ack,
                      .subject = 254,
                      .sequence = 0x01020304,
                      .session = 0x1122334455667788,
-                     .members = set_of({0, 7, 8, 254})};
+                     .possible_members = set_of({0, 7, 8, 254})};
   const Message::Bytes bytes = sent.encode();
   Message got;
   ASSERT_TRUE(Message::decode(bytes.data(), bytes.size(), got));
@@ -37,7 +37,7 @@ TEST_F(WatchTest, MessagesSurviveTheWire) {
   EXPECT_EQ(got.subject, sent.subject);
   EXPECT_EQ(got.sequence, sent.sequence);
   EXPECT_EQ(got.session, sent.session);
-  EXPECT_EQ(got.members, sent.members);
+  EXPECT_EQ(got.possible_members, sent.possible_members);
   EXPECT_FALSE(Message::decode(bytes.data(), bytes.size() - 1, got));
   Message::Bytes other = bytes;
   other[0] ^= 1;
@@ -50,155 +50,155 @@ TEST_F(WatchTest, MessagesSurviveTheWire) {
   EXPECT_FALSE(Message::decode(other.data(), other.size(), got)) << "no such node";
 }
 
-TEST_F(WatchTest, EverybodyLinksAComerBeforeItLinksItself) {
+TEST_F(MembershipTest, AllPeersLinkAJoiningNodeBeforeItLinksItself) {
   start_all();
-  bus.leave(3);
-  bus.settle();
-  bus.log.clear();
-  bus.start(3);
-  bus.settle();
-  const size_t itself = position(bus, "3+3");
-  for (const char* first : {"1+3", "2+3", "3+1", "3+2"}) EXPECT_LT(position(bus, first), itself) << first;
+  cluster.leave(3);
+  cluster.settle();
+  cluster.log.clear();
+  cluster.start(3);
+  cluster.settle();
+  const size_t itself = position(cluster, "3+3");
+  for (const char* first : {"1+3", "2+3", "3+1", "3+2"}) EXPECT_LT(position(cluster, first), itself) << first;
 }
 
-TEST_F(WatchTest, WhoLeavesIsUnlinkedAtOnceAndNotFenced) {
+TEST_F(MembershipTest, NodeThatLeavesCleanlyIsUnlinkedWithoutFencing) {
   start_all();
-  bus.leave(2);
-  bus.settle();
-  EXPECT_EQ(bus.log_text(), "leave 2 1-2 3-2 ");
+  cluster.leave(2);
+  cluster.settle();
+  EXPECT_EQ(cluster.log_text(), "leave 2 1-2 3-2 ");
 }
 
-TEST_F(WatchTest, WhoVanishesIsUnlinkedAfterItsFencing) {
+TEST_F(MembershipTest, LostNodeIsUnlinkedAfterFencing) {
   start_all();
-  bus.isolate(2);
-  bus.settle();
-  const size_t dead = position(bus, "dead 2");
-  EXPECT_LT(position(bus, "1!2"), dead);
-  EXPECT_GT(position(bus, "1-2"), dead);
-  EXPECT_GT(position(bus, "3-2"), dead);
-  EXPECT_EQ(std::count(bus.log.begin(), bus.log.end(), "3!2"), 0) << "one asks";
+  cluster.isolate(2);
+  cluster.settle();
+  const size_t dead = position(cluster, "dead 2");
+  EXPECT_LT(position(cluster, "1!2"), dead);
+  EXPECT_GT(position(cluster, "1-2"), dead);
+  EXPECT_GT(position(cluster, "3-2"), dead);
+  EXPECT_EQ(std::count(cluster.log.begin(), cluster.log.end(), "3!2"), 0) << "one asks";
 }
 
-TEST_F(WatchTest, FencingThatFailsRemovesNoLink) {
+TEST_F(MembershipTest, FailedFencingRemovesNoLink) {
   start_all();
-  bus.fencing_works = false;
-  bus.isolate(2);
-  for (int i = 0; i < 500; ++i) bus.step();
-  EXPECT_EQ(bus.node(1).links, set_of({1, 2, 3}));
-  EXPECT_GT(std::count(bus.log.begin(), bus.log.end(), "1!2"), 3) << "tried again and again";
-  bus.fencing_works = true;
-  bus.settle();
-  EXPECT_EQ(bus.node(1).links, set_of({1, 3}));
+  cluster.fencing_works = false;
+  cluster.isolate(2);
+  for (int i = 0; i < 500; ++i) cluster.step();
+  EXPECT_EQ(cluster.node(1).links, set_of({1, 2, 3}));
+  EXPECT_GT(std::count(cluster.log.begin(), cluster.log.end(), "1!2"), 3) << "tried again and again";
+  cluster.fencing_works = true;
+  cluster.settle();
+  EXPECT_EQ(cluster.node(1).links, set_of({1, 3}));
 }
 
-TEST_F(WatchTest, WhereTheLowestCannotFenceTheNextDoes) {
+TEST_F(MembershipTest, NextNodeFencesIfTheLowestNodeFails) {
   start_all();
-  bus.cannot_fence = 1;
-  bus.isolate(2);
-  bus.settle();
-  EXPECT_GE(std::count(bus.log.begin(), bus.log.end(), "1!2"), 3);
-  EXPECT_GT(position(bus, "dead 2"), position(bus, "3!2"));
-  EXPECT_EQ(bus.node(1).links, set_of({1, 3}));
-  EXPECT_EQ(bus.node(3).links, set_of({1, 3}));
+  cluster.cannot_fence = 1;
+  cluster.isolate(2);
+  cluster.settle();
+  EXPECT_GE(std::count(cluster.log.begin(), cluster.log.end(), "1!2"), 3);
+  EXPECT_GT(position(cluster, "dead 2"), position(cluster, "3!2"));
+  EXPECT_EQ(cluster.node(1).links, set_of({1, 3}));
+  EXPECT_EQ(cluster.node(3).links, set_of({1, 3}));
 }
 
-TEST_F(WatchTest, WithoutQuorumNobodyIsFencedAndNobodyComesIn) {
+TEST_F(MembershipTest, NoFencingAndNoJoinWithoutQuorum) {
   start_all();
-  bus.quorate = false;
-  bus.node(1).core->quorum(false, {});
-  bus.node(3).core->quorum(false, {});
-  bus.crash(2);
-  bus.settle();
-  EXPECT_EQ(bus.log_text(), "kill 2 ");
-  bus.power_on(2);
-  bus.settle();
-  EXPECT_FALSE(bus.node(2).uses());
+  cluster.quorate = false;
+  cluster.node(1).protocol->on_quorum_change(false, {});
+  cluster.node(3).protocol->on_quorum_change(false, {});
+  cluster.crash(2);
+  cluster.settle();
+  EXPECT_EQ(cluster.log_text(), "kill 2 ");
+  cluster.power_on(2);
+  cluster.settle();
+  EXPECT_FALSE(cluster.node(2).uses_volume());
 }
 
-TEST_F(WatchTest, NobodyComesInWhileALostNodeIsNotResolved) {
+TEST_F(MembershipTest, NoJoinWhileANodeIsLost) {
   start_all();
-  bus.leave(3);
-  bus.settle();
-  bus.fencing_works = false;
-  bus.isolate(2);
-  bus.start(3);
-  for (int i = 0; i < 300; ++i) bus.step();
-  EXPECT_FALSE(bus.node(3).uses());
-  bus.fencing_works = true;
-  bus.settle();
-  EXPECT_TRUE(bus.node(3).uses());
+  cluster.leave(3);
+  cluster.settle();
+  cluster.fencing_works = false;
+  cluster.isolate(2);
+  cluster.start(3);
+  for (int i = 0; i < 300; ++i) cluster.step();
+  EXPECT_FALSE(cluster.node(3).uses_volume());
+  cluster.fencing_works = true;
+  cluster.settle();
+  EXPECT_TRUE(cluster.node(3).uses_volume());
 }
 
-TEST_F(WatchTest, NobodyComesInWhileItIsBeingRecovered) {
+TEST_F(MembershipTest, NodeCannotRejoinDuringItsRecovery) {
   start_all();
-  bus.crash(2);
-  bus.settle();
-  bus.log.clear();
-  bus.node(1).recovering.set(2);
-  bus.node(1).core->look({});
-  bus.power_on(2);
-  for (int i = 0; i < 4; ++i) bus.step();
-  EXPECT_EQ(std::count(bus.log.begin(), bus.log.end(), "1+2"), 0);
-  bus.settle();
-  EXPECT_TRUE(bus.node(2).uses());
+  cluster.crash(2);
+  cluster.settle();
+  cluster.log.clear();
+  cluster.node(1).recovering.set(2);
+  cluster.node(1).protocol->tick({});
+  cluster.power_on(2);
+  for (int i = 0; i < 4; ++i) cluster.step();
+  EXPECT_EQ(std::count(cluster.log.begin(), cluster.log.end(), "1+2"), 0);
+  cluster.settle();
+  EXPECT_TRUE(cluster.node(2).uses_volume());
 }
 
-TEST_F(WatchTest, AWatchThatIsStartedAgainGoesOn) {
-  WatchBus patient(3, 1, {});
-  for (const uint32_t node : {1U, 2U, 3U}) patient.start(node);
-  patient.settle();
-  patient.log.clear();
-  patient.kill_watch(2);
-  patient.start(2);
-  patient.settle();
-  EXPECT_EQ(patient.log_text(), "kill 2 start 2 ") << "no link changed, nobody fenced";
-  ASSERT_TRUE(patient.node(2).core);
-  EXPECT_TRUE(patient.node(2).core->is_member());
+TEST_F(MembershipTest, RestartedWatchKeepsItsMembership) {
+  SimulatedCluster with_timeout(3, 1, {});
+  for (const uint32_t node : {1U, 2U, 3U}) with_timeout.start(node);
+  with_timeout.settle();
+  with_timeout.log.clear();
+  with_timeout.kill_watch(2);
+  with_timeout.start(2);
+  with_timeout.settle();
+  EXPECT_EQ(with_timeout.log_text(), "kill 2 start 2 ") << "no link changed, nobody fenced";
+  ASSERT_TRUE(with_timeout.node(2).protocol);
+  EXPECT_TRUE(with_timeout.node(2).protocol->is_member());
 }
 
-TEST_F(WatchTest, AWatchThatIsStartedAgainLearnsWhoHasLeftMeanwhile) {
-  WatchBus patient(3, 1, {});
-  for (const uint32_t node : {1U, 2U, 3U}) patient.start(node);
-  patient.settle();
-  patient.kill_watch(1);
-  patient.leave(3);
-  patient.log.clear();
-  patient.start(1);
-  patient.settle();
-  EXPECT_EQ(patient.log_text(), "start 1 2-3 1-3 ");
+TEST_F(MembershipTest, RestartedWatchLearnsWhichNodesLeft) {
+  SimulatedCluster with_timeout(3, 1, {});
+  for (const uint32_t node : {1U, 2U, 3U}) with_timeout.start(node);
+  with_timeout.settle();
+  with_timeout.kill_watch(1);
+  with_timeout.leave(3);
+  with_timeout.log.clear();
+  with_timeout.start(1);
+  with_timeout.settle();
+  EXPECT_EQ(with_timeout.log_text(), "start 1 2-3 1-3 ");
 }
 
-TEST_F(WatchTest, AHelloProvesThatAFormerLifeIsOver) {
+TEST_F(MembershipTest, JoinRequestEndsThePreviousIncarnation) {
   start_all();
-  bus.fencing_works = false;
-  bus.crash(2);
-  for (int i = 0; i < 50; ++i) bus.step();
-  bus.power_on(2);
-  bus.settle();
-  EXPECT_LT(position(bus, "1-2"), position(bus, "1+2"));
-  EXPECT_TRUE(bus.node(2).uses());
+  cluster.fencing_works = false;
+  cluster.crash(2);
+  for (int i = 0; i < 50; ++i) cluster.step();
+  cluster.power_on(2);
+  cluster.settle();
+  EXPECT_LT(position(cluster, "1-2"), position(cluster, "1+2"));
+  EXPECT_TRUE(cluster.node(2).uses_volume());
 }
 
-TEST_F(WatchTest, AFencingOfAFormerLifeEndsNoLaterOne) {
+TEST_F(MembershipTest, LateFenceResultDoesNotRemoveANewIncarnation) {
   start_all();
-  bus.crash(2);
-  for (int i = 0; i < 3; ++i) bus.step();  // asked for
-  bus.fencing_works = false;
-  bus.power_on(2);
-  for (int i = 0; i < 200; ++i) bus.step();
-  ASSERT_TRUE(bus.node(2).uses());
-  bus.node(1).core->fence_ended(2, 2, true, {});  // the answer comes at last
-  bus.settle();
-  EXPECT_TRUE(bus.node(1).links.test(2));
+  cluster.crash(2);
+  for (int i = 0; i < 3; ++i) cluster.step();  // asked for
+  cluster.fencing_works = false;
+  cluster.power_on(2);
+  for (int i = 0; i < 200; ++i) cluster.step();
+  ASSERT_TRUE(cluster.node(2).uses_volume());
+  cluster.node(1).protocol->on_fence_result(2, 2, true, {});  // the answer comes at last
+  cluster.settle();
+  EXPECT_TRUE(cluster.node(1).links.test(2));
 }
 
 // Nodes 1 to 3 keep one volume, 1 and 2 another: each is a bus.
-TEST(WatchVolumes, WhoKeepsOtherVolumesIsNeitherDoubtedNorFenced) {
-  WatchBus first(3, 1, {});
-  WatchBus second(3, 1, {});
+TEST(MembershipOfVolumes, NodeThatWatchesOtherVolumesIsNotFenced) {
+  SimulatedCluster first(3, 1, {});
+  SimulatedCluster second(3, 1, {});
   for (const uint32_t node : {1U, 2U, 3U}) first.start(node);
   for (const uint32_t node : {1U, 2U}) second.start(node);
-  second.start_elsewhere(3);
+  second.start_for_other_volumes(3);
   first.settle();
   second.settle();
   for (const uint32_t node : {1U, 2U}) {
@@ -206,106 +206,107 @@ TEST(WatchVolumes, WhoKeepsOtherVolumesIsNeitherDoubtedNorFenced) {
     EXPECT_EQ(second.node(node).links, set_of({1, 2})) << second.log_text();
   }
   EXPECT_TRUE(second.node(3).alive) << second.log_text();
-  for (const WatchBus* bus : {&first, &second})
-    EXPECT_EQ(bus->log_text().find("!"), std::string::npos) << bus->log_text();
+  for (const SimulatedCluster* cluster : {&first, &second})
+    EXPECT_EQ(cluster->log_text().find("!"), std::string::npos) << cluster->log_text();
 }
 
-TEST(WatchVolumes, WhoHasLeftInOrderWhileTheOnlyOtherWatchWasAwayIsNotFenced) {
-  WatchBus bus(2, 1, {.lost = Milliseconds(10'000)});
-  for (const uint32_t node : {1U, 2U}) bus.start(node);
-  bus.settle();
-  ASSERT_EQ(bus.node(1).links, set_of({1, 2})) << bus.log_text();
-  bus.kill_watch(1);
-  bus.leave(2);
-  bus.start_elsewhere(2);
-  bus.log.clear();
-  bus.start(1);
-  bus.settle();
-  EXPECT_EQ(bus.log_text(), "start 1 1-2 ");
+TEST(MembershipOfVolumes, NodeThatLeftWhileTheOnlyOtherWatchWasDownIsNotFenced) {
+  SimulatedCluster cluster(2, 1, {.rejoin = Milliseconds(10'000)});
+  for (const uint32_t node : {1U, 2U}) cluster.start(node);
+  cluster.settle();
+  ASSERT_EQ(cluster.node(1).links, set_of({1, 2})) << cluster.log_text();
+  cluster.kill_watch(1);
+  cluster.leave(2);
+  cluster.start_for_other_volumes(2);
+  cluster.log.clear();
+  cluster.start(1);
+  cluster.settle();
+  EXPECT_EQ(cluster.log_text(), "start 1 1-2 ");
 }
 
-TEST(WatchVolumes, WhoHasNoWatchIsFencedBeforeTheFirstComesIn) {
-  WatchBus bus(2, 1);
-  bus.start(1);
-  bus.settle();
-  EXPECT_LT(position(bus, "dead 2"), position(bus, "1+1"));
+TEST(MembershipOfVolumes, NodeWithoutAWatchIsFencedBeforeTheFirstJoin) {
+  SimulatedCluster cluster(2, 1);
+  cluster.start(1);
+  cluster.settle();
+  EXPECT_LT(position(cluster, "dead 2"), position(cluster, "1+1"));
 }
 
-TEST(WatchVolumes, WhoIsAMemberStillIsFencedWhateverItsWatchKeepsNow) {
-  WatchBus bus(2, 1);
-  bus.start(2);
-  bus.node(2).links.set(2);
-  bus.kill_watch(2);
-  bus.start_elsewhere(2);
-  bus.start(1);
-  bus.settle();
-  EXPECT_LT(position(bus, "dead 2"), position(bus, "1+1"));
+TEST(MembershipOfVolumes, MemberIsFencedIfItsWatchNoLongerHandlesTheVolume) {
+  SimulatedCluster cluster(2, 1);
+  cluster.start(2);
+  cluster.node(2).links.set(2);
+  cluster.kill_watch(2);
+  cluster.start_for_other_volumes(2);
+  cluster.start(1);
+  cluster.settle();
+  EXPECT_LT(position(cluster, "dead 2"), position(cluster, "1+1"));
 }
 
-TEST(WatchAlone, NobodyComesInBeforeItsOwnHelloIsBack) {
-  WatchBus bus(1, 1);
-  bus.start(1);
-  bus.step();
-  EXPECT_FALSE(bus.node(1).uses())
+TEST(MembershipOfOneNode, JoinsOnlyAfterItsOwnJoinRequestIsDelivered) {
+  SimulatedCluster cluster(1, 1);
+  cluster.start(1);
+  cluster.step();
+  EXPECT_FALSE(cluster.node(1).uses_volume())
       << "somebody may have joined before the hello, and would take it for a later one";
-  bus.step();
-  EXPECT_TRUE(bus.node(1).uses());
+  cluster.step();
+  EXPECT_TRUE(cluster.node(1).uses_volume());
 }
 
 // Anything in any order, and at the end everybody who runs is a member everywhere, and nobody else.
-TEST(WatchRandom, NobodyIsCalledDeadWhoLivesAndAllIsWellInTheEnd) {
+TEST(MembershipRandom, NeverUnlinksALiveMemberAndConverges) {
   for (uint32_t seed = 1; seed <= 150; ++seed) {
     constexpr uint32_t kNodes = 4;
-    WatchBus bus(kNodes, seed, {.lost = Milliseconds(seed % 2 == 0 ? 0 : 300), .startup = Milliseconds(500)});
-    bus.busy_at_times = seed % 3 == 0;
+    SimulatedCluster cluster(kNodes, seed,
+                             {.rejoin = Milliseconds(seed % 2 == 0 ? 0 : 300), .startup = Milliseconds(500)});
+    cluster.sometimes_busy = seed % 3 == 0;
     for (int round = 0; round < 120; ++round) {
-      const uint32_t number = 1 + static_cast<uint32_t>(bus.random() % kNodes);
-      WatchBus::Node& node = bus.node(number);
-      const auto chance = bus.random() % 10;
+      const uint32_t number = 1 + static_cast<uint32_t>(cluster.random() % kNodes);
+      SimulatedCluster::Node& node = cluster.node(number);
+      const auto chance = cluster.random() % 10;
       if (!node.alive) {
         if (chance < 6) {
-          bus.power_on(number);
+          cluster.power_on(number);
         } else if (chance == 6) {
-          bus.node(number).alive = true;
-          bus.start_elsewhere(number);
+          cluster.node(number).alive = true;
+          cluster.start_for_other_volumes(number);
         }
-      } else if (!node.reached) {
+      } else if (!node.reachable) {
         // until it is fenced
-      } else if (!node.core) {
+      } else if (!node.protocol) {
         if (chance < 2) {
-          bus.start_elsewhere(number);
+          cluster.start_for_other_volumes(number);
         } else {
-          bus.start(number);
+          cluster.start(number);
         }
       } else if (chance == 0) {
-        bus.crash(number);
+        cluster.crash(number);
       } else if (chance == 1) {
-        bus.isolate(number);
+        cluster.isolate(number);
       } else if (chance == 2) {
-        bus.leave(number);
+        cluster.leave(number);
       } else if (chance == 3) {
-        bus.kill_watch(number);
+        cluster.kill_watch(number);
       } else if (chance == 4) {
-        bus.node(number).recovering.set(1 + bus.random() % kNodes);
+        cluster.node(number).recovering.set(1 + cluster.random() % kNodes);
       }
-      for (auto steps = bus.random() % 12; steps > 0; --steps) bus.step();
+      for (auto steps = cluster.random() % 12; steps > 0; --steps) cluster.step();
       if (testing::Test::HasFailure()) FAIL() << "seed " << seed;
     }
     for (int round = 0; round < 20; ++round) {
-      bus.settle();
+      cluster.settle();
       for (uint32_t number = 1; number <= kNodes; ++number)
-        if (!bus.node(number).alive) {
-          bus.power_on(number);
-        } else if (bus.node(number).reached && !bus.node(number).core) {
-          bus.start(number);
-        } else if (!bus.node(number).reached && !bus.anybody_misses(number)) {
-          bus.start(number);  // heard again
+        if (!cluster.node(number).alive) {
+          cluster.power_on(number);
+        } else if (cluster.node(number).reachable && !cluster.node(number).protocol) {
+          cluster.start(number);
+        } else if (!cluster.node(number).reachable && !cluster.is_linked_by_others(number)) {
+          cluster.start(number);  // heard again
         }
     }
-    bus.settle();
+    cluster.settle();
     for (uint32_t number = 1; number <= kNodes; ++number)
-      ASSERT_EQ(bus.node(number).links, set_of({1, 2, 3, 4}))
-          << "node " << number << ", seed " << seed << ": " << bus.log_text();
+      ASSERT_EQ(cluster.node(number).links, set_of({1, 2, 3, 4}))
+          << "node " << number << ", seed " << seed << ": " << cluster.log_text();
   }
 }
 

@@ -6,13 +6,14 @@ namespace o2member {
 namespace {
 
 /// `otherwise`: its default; none: it is required, and no two resources have the same.
-std::string parameter(const std::string& name, const std::string& type, const char* otherwise,
-                      const std::string& brief, const std::string& text) {
-  const std::string needed = otherwise == nullptr ? "1" : "0";
-  return "<parameter name=\"" + name + "\" unique=\"" + needed + "\" required=\"" + needed +
-         "\">\n<longdesc lang=\"en\">" + text + "</longdesc>\n<shortdesc lang=\"en\">" + brief +
-         "</shortdesc>\n<content type=\"" + type +
-         (otherwise == nullptr ? "" : std::string("\" default=\"") + otherwise) + "\"/>\n</parameter>\n";
+std::string parameter(const std::string& name, const std::string& type, const char* default_value,
+                      const std::string& short_description, const std::string& long_description) {
+  const std::string required = default_value == nullptr ? "1" : "0";
+  return "<parameter name=\"" + name + "\" unique=\"" + required + "\" required=\"" + required +
+         "\">\n<longdesc lang=\"en\">" + long_description + "</longdesc>\n<shortdesc lang=\"en\">" +
+         short_description + "</shortdesc>\n<content type=\"" + type +
+         (default_value == nullptr ? "" : std::string("\" default=\"") + default_value) +
+         "\"/>\n</parameter>\n";
 }
 
 }  // namespace

@@ -12,19 +12,20 @@ namespace o2member {
 
 namespace {
 
-constexpr int kWrongUse = 1;  // exit status of mount(8), also for who is not root
+constexpr int kUsageError = 1;  // exit status of mount(8), also for who is not root
 constexpr int kFailed = 32;
 
 /// By option, the values that it was given.
 using Options = std::map<int, std::vector<std::string>>;
 constexpr int kOperands = 1;  // as getopt(3) has them
 
-std::optional<Options> options_in(std::vector<std::string> words, const char* letters, size_t operands) {
-  words.insert(words.begin(), "o2member");
-  std::vector<char*> argv = argv_of(words);
+std::optional<Options> parse_options(std::vector<std::string> arguments, const char* optstring,
+                                     size_t operands) {
+  arguments.insert(arguments.begin(), "o2member");
+  std::vector<char*> argv = to_argv(arguments);
   Options options;
   ::optind = 0;
-  for (int letter = 0; (letter = ::getopt(static_cast<int>(words.size()), argv.data(), letters)) != -1;)
+  for (int letter = 0; (letter = ::getopt(static_cast<int>(arguments.size()), argv.data(), optstring)) != -1;)
     options[letter].emplace_back(::optarg != nullptr ? ::optarg : "");
   options[kOperands].insert(options[kOperands].end(), argv.begin() + ::optind, argv.end() - 1);
   if (options.contains('?') || options.contains(':') || options[kOperands].size() != operands)
@@ -32,15 +33,15 @@ std::optional<Options> options_in(std::vector<std::string> words, const char* le
   return options;
 }
 
-int guarded(const std::string& called, const char* usage, bool understood,
-            const std::function<int(Hand&)>& act) {
-  if (!understood) {
-    std::fprintf(stderr, "usage: %s %s (o2member --help)\n", called.c_str(), usage);
-    return kWrongUse;
+int run_helper(const std::string& program, const char* usage, bool arguments_valid,
+               const std::function<int(MountHelper&)>& action) {
+  if (!arguments_valid) {
+    std::fprintf(stderr, "usage: %s %s (o2member --help)\n", program.c_str(), usage);
+    return kUsageError;
   }
   if (::geteuid() != 0) {
-    std::fprintf(stderr, "%s: only root may do that\n", called.c_str());
-    return kWrongUse;
+    std::fprintf(stderr, "%s: only root may do that\n", program.c_str());
+    return kUsageError;
   }
   // What is asked of Pacemaker holds its configuration, which is for nobody else to read.
   ::umask(077);
@@ -48,51 +49,51 @@ int guarded(const std::string& called, const char* usage, bool understood,
   const char* path = std::getenv("PATH");
   ::setenv("PATH", ((path == nullptr ? std::string("/bin") : path) + ":/usr/sbin:/usr/bin:/sbin").c_str(), 1);
   try {
-    Hand hand(system_host());
-    return act(hand);
+    MountHelper helper(system_host());
+    return action(helper);
   } catch (const Failure& failure) {
-    std::fprintf(stderr, "%s: %s\n", called.c_str(), failure.what());
+    std::fprintf(stderr, "%s: %s\n", program.c_str(), failure.what());
     return kFailed;
   }
 }
 
 }  // namespace
 
-std::optional<MountRequest> mount_request(const std::vector<std::string>& arguments) {
-  auto given = options_in(arguments, "-:sfnvN:o:t:", 2);
-  if (!given) return std::nullopt;
-  return MountRequest{.device = given->at(kOperands)[0],
-                      .directory = given->at(kOperands)[1],
-                      .options = split(joined((*given)['o'], ","), ","),
-                      .fake = given->contains('f'),
-                      .verbose = given->contains('v'),
-                      .other_namespace = given->contains('N')};
+std::optional<MountRequest> parse_mount_request(const std::vector<std::string>& arguments) {
+  auto parsed = parse_options(arguments, "-:sfnvN:o:t:", 2);
+  if (!parsed) return std::nullopt;
+  return MountRequest{.device = parsed->at(kOperands)[0],
+                      .directory = parsed->at(kOperands)[1],
+                      .options = split(joined((*parsed)['o'], ","), ","),
+                      .fake = parsed->contains('f'),
+                      .verbose = parsed->contains('v'),
+                      .other_namespace = parsed->contains('N')};
 }
 
-std::optional<UmountRequest> umount_request(const std::vector<std::string>& arguments) {
-  const auto given = options_in(arguments, "-:flnrvN:t:", 1);
-  if (!given) return std::nullopt;
-  return UmountRequest{.target = given->at(kOperands)[0],
-                       .force = given->contains('f'),
-                       .lazy = given->contains('l'),
-                       .read_only = given->contains('r'),
-                       .verbose = given->contains('v'),
-                       .other_namespace = given->contains('N')};
+std::optional<UmountRequest> parse_umount_request(const std::vector<std::string>& arguments) {
+  const auto parsed = parse_options(arguments, "-:flnrvN:t:", 1);
+  if (!parsed) return std::nullopt;
+  return UmountRequest{.target = parsed->at(kOperands)[0],
+                       .force = parsed->contains('f'),
+                       .lazy = parsed->contains('l'),
+                       .read_only = parsed->contains('r'),
+                       .verbose = parsed->contains('v'),
+                       .other_namespace = parsed->contains('N')};
 }
 
-int mount_command(const std::string& called, const std::vector<std::string>& arguments) {
-  const auto request = mount_request(arguments);
-  return guarded(called, "DEVICE DIRECTORY [-sfnv] [-N NAMESPACE] [-o OPTIONS] [-t TYPE]",
-                 request.has_value(), [&](Hand& hand) {
-                   hand.mount(*request);
-                   return 0;
-                 });
+int mount_command(const std::string& program, const std::vector<std::string>& arguments) {
+  const auto request = parse_mount_request(arguments);
+  return run_helper(program, "DEVICE DIRECTORY [-sfnv] [-N NAMESPACE] [-o OPTIONS] [-t TYPE]",
+                    request.has_value(), [&](MountHelper& helper) {
+                      helper.mount(*request);
+                      return 0;
+                    });
 }
 
-int umount_command(const std::string& called, const std::vector<std::string>& arguments) {
-  const auto request = umount_request(arguments);
-  return guarded(called, "DIRECTORY [-flnrv] [-N NAMESPACE] [-t TYPE]", request.has_value(),
-                 [&](Hand& hand) { return hand.umount(*request); });
+int umount_command(const std::string& program, const std::vector<std::string>& arguments) {
+  const auto request = parse_umount_request(arguments);
+  return run_helper(program, "DIRECTORY [-flnrv] [-N NAMESPACE] [-t TYPE]", request.has_value(),
+                    [&](MountHelper& helper) { return helper.umount(*request); });
 }
 
 }  // namespace o2member

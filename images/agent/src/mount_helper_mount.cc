@@ -11,34 +11,34 @@ namespace {
 constexpr const char* kEverywhere = "everywhere";
 /// How often to look at the mounts, and at Pacemaker: crm_mon takes seconds of a busy node's time, which what
 /// is waited for needs more.
-constexpr Milliseconds kGlance{200};
-constexpr Milliseconds kLook{2000};
+constexpr Milliseconds kMountPollInterval{200};
+constexpr Milliseconds kPacemakerPollInterval{2000};
 
 /// Those that say something about the mount itself; mount(8) passes on a few that only concern itself.
-Names telling(const std::vector<std::string>& options) {
-  static const Names kNothing = {"rw",   "defaults", "_netdev", "nofail", "auto",      "noauto",
+Names significant_options(const std::vector<std::string>& options) {
+  static const Names kIgnored = {"rw",   "defaults", "_netdev", "nofail", "auto",      "noauto",
                                  "user", "users",    "owner",   "group",  kEverywhere, ""};
-  Names telling;
+  Names significant;
   for (const std::string& option : options)
-    if (!kNothing.contains(option) && !option.starts_with("x-")) telling.insert(option);
-  return telling;
+    if (!kIgnored.contains(option) && !option.starts_with("x-")) significant.insert(option);
+  return significant;
 }
 
 /// As udev names the link below /dev/disk/by-uuid.
-std::string dashed(const std::string& uuid) {
-  return lowered(uuid).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
+std::string format_udev_uuid(const std::string& uuid) {
+  return to_lower(uuid).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
 }
 
 // What keeps a new clone from starting anywhere until its constraint is there.
-std::string held_back(const ManagedVolume& volume) {
-  const std::string id = volume.held_back_by();
+std::string start_block_xml(const ManagedVolume& volume) {
+  const std::string id = volume.start_block_id();
   return "<meta_attributes id=\"" + id + "\"><nvpair id=\"" + id +
          "-stopped\" name=\"target-role\" value=\"Stopped\"/></meta_attributes>";
 }
 
 }  // namespace
 
-void Hand::mount(const MountRequest& request) {
+void MountHelper::mount(const MountRequest& request) {
   if (request.other_namespace) fail("Pacemaker mounts in its own mount namespace, not in another");
   if (std::ranges::count(request.options, "remount") > 0)
     fail("a volume of the cluster manager's is not remounted by it; mount -i -o remount is for that");
@@ -49,58 +49,59 @@ void Hand::mount(const MountRequest& request) {
   volume->check(request.device, "");
   const std::string directory = host_.real_path(request.directory);
   if (!host_.is_directory(directory)) fail("mount point " + request.directory + " does not exist");
-  if (mounted(directory, *number)) fail(request.device + " is mounted on " + directory + " already");
+  if (is_mounted(directory, *number)) fail(request.device + " is mounted on " + directory + " already");
 
   const std::string node =
       require_node("mount -t ocfs2 " + request.device + " " + directory + " mounts without it");
   const auto guard = lock(directory);
-  auto managed = find(*number, *volume);
-  if (managed) agree(*managed, request, directory);
+  auto managed = find_resource(*number, *volume);
+  if (managed) check_matches_resource(*managed, request, directory);
   if (request.fake) return;
-  if (managed && managed->held_back) open(*managed);
+  if (managed && managed->start_blocked) enable_resource(*managed);
   if (!managed) {
-    if (request.verbose) host_.say("no resource mounts " + request.device + " yet: one is made");
-    managed = make(request, directory, *volume);
+    if (request.verbose) host_.log("no resource mounts " + request.device + " yet: one is made");
+    managed = create_resource(request, directory, *volume);
   }
-  if (std::ranges::count(request.options, kEverywhere) > 0) crm_.remove(managed->only_where_asked());
-  if (request.verbose) host_.say("asks Pacemaker for " + managed->id + " on " + node);
+  if (std::ranges::count(request.options, kEverywhere) > 0) crm_.remove(managed->opt_in_constraint());
+  if (request.verbose) host_.log("asks Pacemaker for " + managed->id + " on " + node);
   wait_mounted(*managed, node, directory, *number);
 }
 
-std::string Hand::require_node(const std::string& instead) {
+std::string MountHelper::require_node(const std::string& alternative) {
   const auto node = crm_.own_node();
-  if (!node) fail("Pacemaker, which would have to do it, does not run here; " + instead);
+  if (!node) fail("Pacemaker, which would have to do it, does not run here; " + alternative);
   return *node;
 }
 
-Lock Hand::lock(const std::string& directory) {
-  auto guard = host_.lock("hand" + StateFile::key(directory), kPatience);
+Lock MountHelper::lock(const std::string& directory) {
+  auto guard = host_.lock("hand" + StateFile::key(directory), kPacemakerTimeout);
   if (!guard) fail("another mount or umount of " + directory + " does not end");
   return guard;
 }
 
-bool Hand::mounted(const std::string& directory, dev_t number) {
-  const MountOf which{.device = {}, .number = number_text(number)};
+bool MountHelper::is_mounted(const std::string& directory, dev_t number) {
+  const VolumeDevice volume_dev{.device = {}, .number = format_device_number(number)};
   return std::ranges::any_of(read_mounts(host_), [&](const Mount& mount) {
-    return mount.point == directory && which.matches(mount);
+    return mount.point == directory && volume_dev.matches(mount);
   });
 }
 
-std::optional<ManagedVolume> Hand::find(dev_t number, const Volume& volume) {
+std::optional<ManagedVolume> MountHelper::find_resource(dev_t number, const Volume& volume) {
   for (const ManagedVolume& managed : crm_.volumes()) {
-    const auto its = host_.block_device(managed.device);
-    if (its ? *its == number || uuid_on(host_, managed.device) == volume.uuid
-            : managed.id == "volume-" + volume.uuid)
+    const auto managed_number = host_.block_device(managed.device);
+    if (managed_number ? *managed_number == number || read_uuid(host_, managed.device) == volume.uuid
+                       : managed.id == "volume-" + volume.uuid)
       return managed;
   }
   return std::nullopt;
 }
 
-void Hand::agree(const ManagedVolume& managed, const MountRequest& request, const std::string& directory) {
+void MountHelper::check_matches_resource(const ManagedVolume& managed, const MountRequest& request,
+                                         const std::string& directory) {
   if (host_.real_path(managed.directory) != directory)
     fail(managed.id + " mounts " + request.device + " on " + managed.directory + ", not on " + directory);
-  const Names wanted = telling(request.options);
-  const Names options = telling(split(managed.options, ", "));
+  const Names wanted = significant_options(request.options);
+  const Names options = significant_options(split(managed.options, ", "));
   if (!wanted.empty() && wanted != options)
     fail(managed.id + " mounts " + request.device + " with the options " +
          (options.empty() ? "that are the default" : joined(options, ",")) + ", not with " +
@@ -111,19 +112,21 @@ void Hand::agree(const ManagedVolume& managed, const MountRequest& request, cons
 }
 
 // mount(8) has followed links to the device's own name, which may be another on another node.
-std::string Hand::name_everywhere(const std::string& device, const Volume& volume) {
+std::string MountHelper::stable_device_name(const std::string& device, const Volume& volume) {
   const auto number = host_.block_device(device);
-  const auto same = [&](const std::string& path) { return host_.block_device(path) == number; };
+  const auto is_same_device = [&](const std::string& path) { return host_.block_device(path) == number; };
   // By a worldwide name of the disk first: udev gives the link by UUID to a snapshot that appears later.
-  const auto ids = host_.names_in("/dev/disk/by-id");
+  const auto ids = host_.list_or_empty("/dev/disk/by-id");
   for (const char* kind : {"dm-uuid-", "wwn-", "nvme-eui.", "scsi-3"})
     for (const std::string& name : ids)
-      if (name.starts_with(kind) && same("/dev/disk/by-id/" + name)) return "/dev/disk/by-id/" + name;
-  if (std::string path = "/dev/disk/by-uuid/" + dashed(volume.uuid); same(path)) return path;
+      if (name.starts_with(kind) && is_same_device("/dev/disk/by-id/" + name))
+        return "/dev/disk/by-id/" + name;
+  if (std::string path = "/dev/disk/by-uuid/" + format_udev_uuid(volume.uuid); is_same_device(path))
+    return path;
   for (const char* directory : {"/dev/disk/by-id", "/dev/mapper", "/dev"})
-    for (const std::string& name : host_.names_in(directory))
+    for (const std::string& name : host_.list_or_empty(directory))
       if (std::string path = std::string(directory) + "/" + name;
-          host_.link_target(path).has_value() && same(path))
+          host_.link_target(path).has_value() && is_same_device(path))
         return path;
   return device;
 }
@@ -131,7 +134,8 @@ std::string Hand::name_everywhere(const std::string& device, const Volume& volum
 // Of nodes that do this at the same time one makes the clone, and the others find it. It is held back until
 // the constraint is there, which cannot come first: it has to name something that exists. Whoever comes
 // next completes what was left half done.
-ManagedVolume Hand::make(const MountRequest& request, const std::string& directory, const Volume& volume) {
+ManagedVolume MountHelper::create_resource(const MountRequest& request, const std::string& directory,
+                                           const Volume& volume) {
   std::optional<std::string> text;
   std::string file;
   for (const char* path : kTemplates)
@@ -139,9 +143,9 @@ ManagedVolume Hand::make(const MountRequest& request, const std::string& directo
   if (!text) fail(std::string("there is no template ") + kTemplates[1] + " to make a resource from");
   ManagedVolume managed{.id = "volume-" + volume.uuid,
                         .primitive = {},
-                        .device = name_everywhere(request.device, volume),
+                        .device = stable_device_name(request.device, volume),
                         .directory = directory,
-                        .options = joined(telling(request.options), ","),
+                        .options = joined(significant_options(request.options), ","),
                         .cloned = true};
   const std::pair<const char*, std::string> values[] = {{"@ID@", managed.id},
                                                         {"@DEVICE@", managed.device},
@@ -160,59 +164,62 @@ ManagedVolume Hand::make(const MountRequest& request, const std::string& directo
   for (const ManagedVolume& other : crm_.volumes())
     if (other.directory == directory && other.id != managed.id)
       fail(directory + " is where " + other.id + " mounts " + other.device);
-  text->insert(text->find('>', start) + 1, held_back(managed));
+  text->insert(text->find('>', start) + 1, start_block_xml(managed));
   crm_.create("resources", text->substr(start));
-  open(managed);
+  enable_resource(managed);
 
   // Another node may have made it, from what was asked for there.
-  for (const ManagedVolume& there : crm_.volumes())
-    if (there.id == managed.id) {
-      agree(there, request, directory);
-      return there;
+  for (const ManagedVolume& configured : crm_.volumes())
+    if (configured.id == managed.id) {
+      check_matches_resource(configured, request, directory);
+      return configured;
     }
   fail("Pacemaker has taken " + managed.id + ", and does not have it");
 }
 
-void Hand::open(const ManagedVolume& volume) {
-  crm_.create("constraints", volume.only_where_asked());
-  crm_.remove(held_back(volume));
+void MountHelper::enable_resource(const ManagedVolume& volume) {
+  crm_.create("constraints", volume.opt_in_constraint());
+  crm_.remove(start_block_xml(volume));
 }
 
-void Hand::wait_mounted(const ManagedVolume& volume, const std::string& node, const std::string& directory,
-                        dev_t number) {
-  const CrmView before = crm_.view(volume.primitive, node);
-  if (!before.hindrance.empty()) fail(before.hindrance + ": " + volume.id + " cannot be started here");
+void MountHelper::wait_mounted(const ManagedVolume& volume, const std::string& node,
+                               const std::string& directory, dev_t number) {
+  const CrmStatus before = crm_.query_status(volume.primitive, node);
+  if (!before.blocker.empty()) fail(before.blocker + ": " + volume.id + " cannot be started here");
   if (!before.failures.empty()) crm_.cleanup(volume.primitive, node);
-  const std::string wished = crm_.attribute(node, volume.wish());
-  crm_.set_attribute(node, volume.wish(), "mounted");
+  const std::string previous_request = crm_.attribute(node, volume.request_attribute());
+  crm_.set_attribute(node, volume.request_attribute(), "mounted");
 
   const auto give_up = [&](const std::string& text) {
-    crm_.set_attribute(node, volume.wish(), wished == "mounted" ? "" : wished);
+    crm_.set_attribute(node, volume.request_attribute(),
+                       previous_request == "mounted" ? "" : previous_request);
     fail(text);
   };
-  const auto look = [&](bool late) {
-    CrmView view;
+  const auto poll_pacemaker = [&](bool timed_out) {
+    CrmStatus status;
     try {
-      view = crm_.view(volume.primitive, node, before);
+      status = crm_.query_status(volume.primitive, node, before);
     } catch (const Failure& failure) {
-      view.hindrance = failure.what();  // it may tell at the next look
+      status.blocker = failure.what();  // it may tell at the next look
     }
-    for (const FailedAction& action : view.failures)
+    for (const FailedAction& action : status.failures)
       give_up(volume.id + " could not be started on " + node + ": " + action.reason);
-    if (late)
-      give_up(volume.id + " is not mounted after " + std::to_string(kPatience.count() / 1000) + " s; " +
-              (view.hindrance.empty() ? "crm_mon, and crm_simulate -L -s, tell what Pacemaker waits for"
-                                      : view.hindrance));
+    if (timed_out)
+      give_up(volume.id + " is not mounted after " + std::to_string(kPacemakerTimeout.count() / 1000) +
+              " s; " +
+              (status.blocker.empty() ? "crm_mon, and crm_simulate -L -s, tell what Pacemaker waits for"
+                                      : status.blocker));
   };
-  wait([&] { return mounted(directory, number); }, look);
+  wait_until([&] { return is_mounted(directory, number); }, poll_pacemaker);
 }
 
-void Hand::wait(const std::function<bool()>& done, const std::function<void(bool late)>& look) {
-  const auto end = host_.now() + kPatience;
-  for (auto next = host_.now() + kLook; !done(); host_.pause(kGlance)) {
+void MountHelper::wait_until(const std::function<bool()>& done,
+                             const std::function<void(bool timed_out)>& poll_pacemaker) {
+  const auto deadline = host_.now() + kPacemakerTimeout;
+  for (auto next = host_.now() + kPacemakerPollInterval; !done(); host_.pause(kMountPollInterval)) {
     if (host_.now() < next) continue;
-    look(host_.now() >= end);
-    next = host_.now() + kLook;
+    poll_pacemaker(host_.now() >= deadline);
+    next = host_.now() + kPacemakerPollInterval;
   }
 }
 

@@ -6,40 +6,40 @@
 namespace o2member {
 namespace {
 
-using HandMount = HandTest;
+using MountHelperMount = MountHelperTest;
 
-TEST_F(HandMount, AKnownVolumeStartsHere) {
+TEST_F(MountHelperMount, StartsAnExistingResourceOnThisNode) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt/");
-  mounts_when_asked();
+  simulate_agent();
   EXPECT_EQ(mount(), "");
   EXPECT_EQ(crm.attributes, (std::map<std::string, std::string>{{"o2member-vol-clone", "mounted"}}));
   EXPECT_EQ(crm.constraints, "") << "an administrator's clone runs where he says";
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount -"))) << "the agent mounts, nobody else";
 }
 
-TEST_F(HandMount, AnUnknownVolumeGetsAResourceThatRunsOnlyHere) {
-  mounts_when_asked();
-  std::string when_asked;
+TEST_F(MountHelperMount, CreatesAResourceThatRunsOnlyOnThisNode) {
+  simulate_agent();
+  std::string cib_at_request;
   const auto mounts = crm.on_attribute;
   crm.on_attribute = [&](const std::string& name, const std::string& value) {
-    when_asked = crm.cib();
+    cib_at_request = crm.cib();
     mounts(name, value);
   };
   EXPECT_EQ(mount(), "");
-  const auto volumes = managed_volumes(Xml(when_asked));
-  ASSERT_EQ(volumes.size(), 1U) << when_asked;
+  const auto volumes = managed_volumes(Xml(cib_at_request));
+  ASSERT_EQ(volumes.size(), 1U) << cib_at_request;
   EXPECT_EQ(volumes[0].id, id);
   EXPECT_EQ(volumes[0].device, "/dev/shared0") << "the disk's own name may be another on another node";
   EXPECT_EQ(volumes[0].directory, "/mnt");
   EXPECT_EQ(volumes[0].options, "");
-  EXPECT_TRUE(volumes[0].placed);
-  EXPECT_THAT(when_asked, Not(HasSubstr("target-role"))) << "it was held back for good";
+  EXPECT_TRUE(volumes[0].has_constraint);
+  EXPECT_THAT(cib_at_request, Not(HasSubstr("target-role"))) << "it was held back for good";
   EXPECT_THAT(crm.constraints, HasSubstr("operation=\"not_defined\""));
   EXPECT_EQ(crm.attributes["o2member-" + id], "mounted");
 }
 
-TEST_F(HandMount, EverywhereLeavesNoConstraint) {
-  mounts_when_asked();
+TEST_F(MountHelperMount, EverywhereOptionRemovesTheConstraint) {
+  simulate_agent();
   EXPECT_EQ(mount({.device = "/dev/sda", .directory = "/mnt", .options = {"rw", "everywhere"}}), "");
   EXPECT_EQ(crm.constraints, "") << "it runs on all nodes, also after a boot";
   const std::string made = crm.resources;
@@ -47,8 +47,8 @@ TEST_F(HandMount, EverywhereLeavesNoConstraint) {
   EXPECT_THAT(made, Not(HasSubstr("target-role")));
 }
 
-TEST_F(HandMount, IsHeldBackUntilItsConstraintIsThere) {
-  mounts_when_asked();
+TEST_F(MountHelperMount, NewResourceIsStoppedUntilItsConstraintExists) {
+  simulate_agent();
   const auto pacemaker = host.on_run;
   host.on_run = [&](const Argv& argv) {
     const auto answer = pacemaker(argv);
@@ -60,8 +60,8 @@ TEST_F(HandMount, IsHeldBackUntilItsConstraintIsThere) {
   EXPECT_EQ(mount(), "");
 }
 
-TEST_F(HandMount, WhoeverComesSecondFindsWhatTheFirstHasMade) {
-  mounts_when_asked();
+TEST_F(MountHelperMount, UsesAResourceThatAnotherNodeCreatedConcurrently) {
+  simulate_agent();
   const auto pacemaker = host.on_run;
   std::string first;
   host.on_run = [&](const Argv& argv) {
@@ -77,8 +77,8 @@ TEST_F(HandMount, WhoeverComesSecondFindsWhatTheFirstHasMade) {
   EXPECT_THAT(crm.resources, Not(HasSubstr("target-role")));
 }
 
-TEST_F(HandMount, WhatTheFirstHasLeftHalfDoneIsCompleted) {
-  mounts_when_asked();
+TEST_F(MountHelperMount, CompletesAHalfCreatedResource) {
+  simulate_agent();
   EXPECT_EQ(mount(), "");
   const std::string made = crm.resources;
   stop_as_agent();
@@ -91,8 +91,8 @@ TEST_F(HandMount, WhatTheFirstHasLeftHalfDoneIsCompleted) {
   EXPECT_THAT(crm.constraints, HasSubstr("not_defined"));
 }
 
-TEST_F(HandMount, TheAdministratorsTemplateGoesFirst) {
-  mounts_when_asked();
+TEST_F(MountHelperMount, PrefersTheTemplateInEtc) {
+  simulate_agent();
   host.files["/etc/o2member/volume.xml"] = clone_xml("@ID@", "@DEVICE@", "@DIRECTORY@");
   EXPECT_THAT(mount(), HasSubstr("/etc/o2member/volume.xml does not hold one clone with the id @ID@"));
   EXPECT_EQ(crm.resources, "");
@@ -103,14 +103,14 @@ TEST_F(HandMount, TheAdministratorsTemplateGoesFirst) {
   EXPECT_THAT(crm.resources, HasSubstr("<meta_attributes id=\"" + id + "-meta\"/>"));
 }
 
-TEST_F(HandMount, OptionsGoIntoTheResource) {
-  mounts_when_asked();
+TEST_F(MountHelperMount, CopiesMountOptionsIntoTheResource) {
+  simulate_agent();
   EXPECT_EQ(
       mount({.device = "/dev/sda", .directory = "/mnt", .options = {"rw", "noatime", "x-a", "_netdev"}}), "");
   EXPECT_EQ(managed_volumes(Xml(crm.cib())).at(0).options, "noatime");
 }
 
-TEST_F(HandMount, WhatDisagreesWithTheResourceIsRefused) {
+TEST_F(MountHelperMount, RefusesDirectoryOrOptionsThatDifferFromTheResource) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/srv", "noatime");
   EXPECT_EQ(mount(), "vol-clone mounts /dev/sda on /srv, not on /mnt");
   host.add_directory("/srv");
@@ -119,26 +119,26 @@ TEST_F(HandMount, WhatDisagreesWithTheResourceIsRefused) {
   EXPECT_TRUE(crm.attributes.empty());
 }
 
-TEST_F(HandMount, ADirectoryOfAnotherVolumeIsRefused) {
+TEST_F(MountHelperMount, ADirectoryOfAnotherVolumeIsRefused) {
   crm.resources = clone_xml("other", "/dev/shared1", "/mnt");
   EXPECT_EQ(mount(), "/mnt is where other-clone mounts /dev/shared1");
   EXPECT_THAT(crm.resources, Not(HasSubstr(kUuid)));
 }
 
-TEST_F(HandMount, TheSameVolumeOverAnotherPathIsKnownByItsUuid) {
+TEST_F(MountHelperMount, RecognizesAnotherPathToTheVolumeByUuid) {
   host.add_disk("/dev/path2", makedev(8, 16));
   crm.resources = clone_xml("vol", "/dev/path2", "/srv");
   EXPECT_EQ(mount(), "vol-clone mounts /dev/sda on /srv, not on /mnt");
 }
 
-TEST_F(HandMount, AnInstanceThatIsNoCloneIsNotMovedAbout) {
+TEST_F(MountHelperMount, RefusesAResourceThatIsNotAClone) {
   const std::string clone = clone_xml("vol", "/dev/shared0", "/mnt");
   const size_t begin = clone.find("<primitive");
   crm.resources = clone.substr(begin, clone.find("</clone>") - begin);
   EXPECT_THAT(mount(), StartsWith("vol is no clone"));
 }
 
-TEST_F(HandMount, AFailedStartIsToldAndTakenBack) {
+TEST_F(MountHelperMount, ReportsAFailedStartAndWithdrawsTheRequest) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
   crm.attributes["o2member-vol-clone"] = "unmounted";
   crm.on_attribute = [&](const std::string&, const std::string& value) {
@@ -148,7 +148,7 @@ TEST_F(HandMount, AFailedStartIsToldAndTakenBack) {
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "unmounted");
 }
 
-TEST_F(HandMount, AnOlderFailureIsCleanedUpAndIsNoAnswer) {
+TEST_F(MountHelperMount, CleansUpAndIgnoresAnOlderFailure) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
   crm.fail("vol_start", "long ago");
   crm.fail("volume2_start", "of another resource");
@@ -158,30 +158,30 @@ TEST_F(HandMount, AnOlderFailureIsCleanedUpAndIsNoAnswer) {
       mount_as_agent();
   };
   host.intercept([](const Argv& argv) {
-    return argv[0] == "crm_resource" ? FakeHost::Answer({0, ""}) : std::nullopt;
+    return argv[0] == "crm_resource" ? FakeHost::MaybeResult({0, ""}) : std::nullopt;
   });
   EXPECT_EQ(mount(), "");
   EXPECT_THAT(host.calls_text(), HasSubstr("crm_resource --cleanup --resource vol --node node1"));
 }
 
-TEST_F(HandMount, GivesUpInTheEnd) {
+TEST_F(MountHelperMount, TimesOutAndWithdrawsTheRequest) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
   EXPECT_THAT(mount(), HasSubstr("is not mounted after 600 s"));
   EXPECT_TRUE(crm.attributes.empty()) << "or it would be mounted whenever that becomes possible";
 }
 
-TEST_F(HandMount, ALookThatFailsIsNoAnswer) {
+TEST_F(MountHelperMount, KeepsWaitingAfterAFailedStatusQuery) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
-  host.intercept([&, looks = 0](const Argv& argv) mutable {
-    const bool fails = argv[0] == "crm_mon" && ++looks == 2;
-    if (looks > 2) mount_as_agent();
-    return fails ? FakeHost::Answer({102, "Connection refused"}) : std::nullopt;
+  host.intercept([&, polls = 0](const Argv& argv) mutable {
+    const bool fails = argv[0] == "crm_mon" && ++polls == 2;
+    if (polls > 2) mount_as_agent();
+    return fails ? FakeHost::MaybeResult({102, "Connection refused"}) : std::nullopt;
   });
   EXPECT_EQ(mount(), "");
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "mounted");
 }
 
-TEST_F(HandMount, WhatHindersPacemakerIsSaidAtOnce) {
+TEST_F(MountHelperMount, FailsImmediatelyIfPacemakerCannotStartResources) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
   crm.quorum = "false";
   EXPECT_THAT(mount(), StartsWith("there is no quorum: "));
@@ -193,14 +193,14 @@ TEST_F(HandMount, WhatHindersPacemakerIsSaidAtOnce) {
   EXPECT_TRUE(crm.attributes.empty());
 }
 
-TEST_F(HandMount, WithoutPacemakerItSaysHowToDoWithout) {
+TEST_F(MountHelperMount, SuggestsADirectMountWithoutPacemaker) {
   crm.running = false;
   EXPECT_EQ(
       mount(),
       "Pacemaker, which would have to do it, does not run here; mount -t ocfs2 /dev/sda /mnt mounts without it");
 }
 
-TEST_F(HandMount, WhatIsNoSharedVolumeIsRefusedBeforePacemakerIsAsked) {
+TEST_F(MountHelperMount, RefusesInvalidRequestsBeforeQueryingPacemaker) {
   EXPECT_EQ(mount({.device = "/dev/none", .directory = "/mnt", .options = {}}),
             "/dev/none is no block device on this machine");
   host.superblocks["/dev/sda"] = std::string(512, '\0');
@@ -217,14 +217,14 @@ TEST_F(HandMount, WhatIsNoSharedVolumeIsRefusedBeforePacemakerIsAsked) {
   EXPECT_EQ(crm.resources + host.calls_text(), "");
 }
 
-TEST_F(HandMount, AFakeMountChangesNothing) {
+TEST_F(MountHelperMount, AFakeMountChangesNothing) {
   EXPECT_EQ(mount({.device = "/dev/sda", .directory = "/mnt", .options = {}, .fake = true}), "");
   EXPECT_EQ(crm.resources + crm.constraints, "");
   EXPECT_TRUE(crm.attributes.empty());
 }
 
-TEST_F(HandTest, AResourceNamesItsDiskAndNotItsUuid) {
-  mounts_when_asked();
+TEST_F(MountHelperTest, PrefersTheWwnPathOverTheUuidPath) {
+  simulate_agent();
   host.add_directory("/dev/disk/by-id");
   for (const std::string name : {"by-uuid/01234567-89ab-cdef-0123-456789abcdef", "by-id/dm-name-mpatha",
                                  "by-id/scsi-0QEMU", "by-id/wwn-0x6"}) {

@@ -6,7 +6,7 @@
 
 namespace o2member {
 
-int Hand::umount(const UmountRequest& request) {
+int MountHelper::umount(const UmountRequest& request) {
   const auto mount = find_mount(request.target);
   const auto directory = mount ? managed_directory(*mount) : std::nullopt;
   if (!directory) return unmount_only(request);
@@ -17,41 +17,42 @@ int Hand::umount(const UmountRequest& request) {
   if (request.other_namespace) fail("Pacemaker unmounts in its own mount namespace, not in another");
   const std::string node = require_node(bypass + " unmounts, and leaves this node a member of the volume");
   const auto guard = lock(*directory);
-  const auto leaving = host_.lock(StateFile::leave_key(*directory), kPatience);
+  const auto umount_lock = host_.lock(StateFile::umount_lock_name(*directory), kPacemakerTimeout);
   const auto all = crm_.volumes();
   const auto found = std::ranges::find(all, *directory, &ManagedVolume::directory);
   if (found == all.end()) {
-    host_.say("no resource of Pacemaker's has " + *directory + " any more: it is only unmounted");
+    host_.log("no resource of Pacemaker's has " + *directory + " any more: it is only unmounted");
     return unmount_only(request);
   }
   if (!found->cloned)
     fail(found->id + " is no clone, and would be started on another node: crm_resource --ban, or " + bypass);
 
-  const CrmView before = crm_.view(found->primitive, node);
-  if (!before.hindrance.empty())
-    fail(before.hindrance + ": " + found->id + " cannot be stopped here; " + bypass + " unmounts without it");
+  const CrmStatus before = crm_.query_status(found->primitive, node);
+  if (!before.blocker.empty())
+    fail(before.blocker + ": " + found->id + " cannot be stopped here; " + bypass + " unmounts without it");
   if (!request.force) {
     refuse_if_used(*found, *mount, node);
-    if (const std::string trouble = disk_trouble(host_, *mount); !trouble.empty())
-      fail(trouble + ": bring it back, or have this node fenced by `stonith_admin --reboot " + node + "`");
+    if (const std::string error = disk_error(host_, *mount); !error.empty())
+      fail(error + ": bring it back, or have this node fenced by `stonith_admin --reboot " + node + "`");
   }
-  const bool made = !found->placed && crm_.create("constraints", found->not_where_unmounted());
+  const bool constraint_created =
+      !found->has_constraint && crm_.create("constraints", found->opt_out_constraint());
   // Asked whether it is in use, the kernel alone has the answer, and gives it by unmounting: a stop that
   // found the volume in use would fail, and this node be fenced for it.
   if (!request.force) {
     const CommandResult result = host_.run({"umount", "-i", mount->point});
     if (result.status != 0) {
-      if (made) crm_.remove(found->not_where_unmounted());
+      if (constraint_created) crm_.remove(found->opt_out_constraint());
       fail(trimmed(result.output));
     }
   }
-  if (request.verbose) host_.say("asks Pacemaker to stop " + found->id + " on " + node);
-  crm_.set_attribute(node, found->wish(), "unmounted");
-  wait_left(*found, node, *mount, before);
+  if (request.verbose) host_.log("asks Pacemaker to stop " + found->id + " on " + node);
+  crm_.set_attribute(node, found->request_attribute(), "unmounted");
+  wait_stopped(*found, node, *mount, before);
   return 0;
 }
 
-std::optional<Mount> Hand::find_mount(const std::string& target) {
+std::optional<Mount> MountHelper::find_mount(const std::string& target) {
   const std::vector<Mount> mounts = read_mounts(host_);
   const auto top = [&](const auto& wanted) -> std::optional<Mount> {
     const auto at = std::find_if(mounts.rbegin(), mounts.rend(), wanted);
@@ -60,13 +61,14 @@ std::optional<Mount> Hand::find_mount(const std::string& target) {
   // As it is first: to look behind a name can take as long as the volume stands still.
   if (auto mount = top([&](const Mount& m) { return m.point == target; })) return mount;
   if (const auto number = host_.block_device(target))
-    return top(
-        [&, text = number_text(*number)](const Mount& m) { return m.fstype == "ocfs2" && m.device == text; });
+    return top([&, text = format_device_number(*number)](const Mount& m) {
+      return m.fstype == "ocfs2" && m.device == text;
+    });
   return top([&, real = host_.real_path(target)](const Mount& m) { return m.point == real; });
 }
 
 // The agent notes the volume of each directory that it mounts.
-std::optional<std::string> Hand::managed_directory(const Mount& mount) {
+std::optional<std::string> MountHelper::managed_directory(const Mount& mount) {
   if (mount.fstype != "ocfs2") return std::nullopt;
   if (const auto state = StateFile::read(host_, mount.point); state && state->number == mount.device)
     return mount.point;
@@ -77,7 +79,7 @@ std::optional<std::string> Hand::managed_directory(const Mount& mount) {
   return std::nullopt;
 }
 
-int Hand::unmount_only(const UmountRequest& request) {
+int MountHelper::unmount_only(const UmountRequest& request) {
   std::vector<std::string> argv = {"umount", "-i"};
   if (request.force) argv.emplace_back("-f");
   if (request.lazy) argv.emplace_back("-l");
@@ -85,41 +87,43 @@ int Hand::unmount_only(const UmountRequest& request) {
   if (request.verbose) argv.emplace_back("-v");
   argv.push_back(request.target);
   const CommandResult result = host_.run(argv);
-  if (!trimmed(result.output).empty()) host_.say(trimmed(result.output));
+  if (!trimmed(result.output).empty()) host_.log(trimmed(result.output));
   return result.status;
 }
 
-void Hand::refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& node) {
+void MountHelper::refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& node) {
   const std::string force = ": umount -f takes these down too";
   Names others;
-  for (const Mount& other : to_unmount(read_mounts(host_), {.device = mount.source, .number = mount.device}))
+  for (const Mount& other :
+       unmount_order(read_mounts(host_), {.device = mount.source, .number = mount.device}))
     if (other.point != mount.point || other.fstype != "ocfs2") others.insert(other.point);
   if (!others.empty()) fail(mount.point + " is in use by what is mounted at " + joined(others, ", ") + force);
   Names clients;
   for (const Export& exported : exports_within(host_, mount.point)) clients.insert(exported.client);
   if (!clients.empty()) fail(mount.point + " is exported to " + joined(clients, ", ") + force);
-  const Names dependent = crm_.stopped_with(volume.id, node);
+  const Names dependent = crm_.dependent_resources(volume.id, node);
   if (!dependent.empty()) fail(mount.point + " is needed here by " + joined(dependent, ", ") + force);
 }
 
-void Hand::wait_left(const ManagedVolume& volume, const std::string& node, const Mount& mount,
-                     const CrmView& before) {
-  const auto left = [&] {
+void MountHelper::wait_stopped(const ManagedVolume& volume, const std::string& node, const Mount& mount,
+                               const CrmStatus& before) {
+  const auto is_stopped = [&] {
     return !StateFile::read(host_, volume.directory) &&
-           to_unmount(read_mounts(host_), {.device = mount.source, .number = mount.device}).empty();
+           unmount_order(read_mounts(host_), {.device = mount.source, .number = mount.device}).empty();
   };
-  wait(left, [&](bool late) {
-    const CrmView view = crm_.view(volume.primitive, node, before);
-    for (const FailedAction& action : view.failures)
+  wait_until(is_stopped, [&](bool timed_out) {
+    const CrmStatus status = crm_.query_status(volume.primitive, node, before);
+    for (const FailedAction& action : status.failures)
       if (action.task == "stop")
         fail(volume.id + " could not be stopped on " + node +
              ", which may be fenced for it: " + action.reason);
-    if (late)
-      fail(volume.id + " is not stopped after " + std::to_string(kPatience.count() / 1000) + " s; " +
-           (view.hindrance.empty() ? "crm_mon tells what Pacemaker waits for" : view.hindrance));
+    if (timed_out)
+      fail(volume.id + " is not stopped after " + std::to_string(kPacemakerTimeout.count() / 1000) + " s; " +
+           (status.blocker.empty() ? "crm_mon tells what Pacemaker waits for" : status.blocker));
   });
   // Between the umount and the stop the agent's monitor may have missed the mount.
-  if (!crm_.view(volume.primitive, node, before).failures.empty()) crm_.cleanup(volume.primitive, node);
+  if (!crm_.query_status(volume.primitive, node, before).failures.empty())
+    crm_.cleanup(volume.primitive, node);
 }
 
 }  // namespace o2member

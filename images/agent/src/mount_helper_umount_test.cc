@@ -5,11 +5,11 @@ namespace o2member {
 namespace {
 
 /// A clone of an administrator's that runs here.
-class HandUmount : public HandTest {
+class MountHelperUmount : public MountHelperTest {
  protected:
-  HandUmount() {
+  MountHelperUmount() {
     crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
-    mounts_when_asked();
+    simulate_agent();
     mount_as_agent();
   }
   void expect_untouched() {
@@ -19,25 +19,25 @@ class HandUmount : public HandTest {
   }
 };
 
-TEST_F(HandUmount, StopsItHere) {
+TEST_F(MountHelperUmount, StopsTheResourceOnThisNode) {
   EXPECT_EQ(umount(), "");
   EXPECT_EQ(status, 0);
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "unmounted");
   EXPECT_THAT(crm.constraints, HasSubstr("operation=\"eq\" value=\"unmounted\""));
 }
 
-TEST_F(HandUmount, AMonitorCanTellThatItIsUnderWay) {
+TEST_F(MountHelperUmount, HoldsTheLockThatMonitorChecks) {
   const auto stops = crm.on_attribute;
   crm.on_attribute = [&](const std::string& name, const std::string& value) {
     EXPECT_FALSE(host.mounted("/mnt"));
-    EXPECT_TRUE(host.held.contains(StateFile::leave_key("/mnt")));
+    EXPECT_TRUE(host.held_locks.contains(StateFile::umount_lock_name("/mnt")));
     stops(name, value);
   };
   EXPECT_EQ(umount(), "");
-  EXPECT_TRUE(host.held.empty());
+  EXPECT_TRUE(host.held_locks.empty());
 }
 
-TEST_F(HandUmount, TheConstraintIsThereBeforeItIsNeededAndOnlyOnce) {
+TEST_F(MountHelperUmount, CreatesTheConstraintOnceBeforeSettingTheAttribute) {
   const auto stops = crm.on_attribute;
   crm.on_attribute = [&](const std::string& name, const std::string& value) {
     EXPECT_NE(crm.constraints, "");
@@ -50,7 +50,7 @@ TEST_F(HandUmount, TheConstraintIsThereBeforeItIsNeededAndOnlyOnce) {
   EXPECT_EQ(crm.constraints, constraints);
 }
 
-TEST_F(HandUmount, OneInUseIsRefusedByTheKernelBeforePacemakerIsAsked) {
+TEST_F(MountHelperUmount, BusyVolumeFailsBeforeTheStopIsRequested) {
   host.busy = {"/mnt"};
   EXPECT_EQ(umount(), "umount: /mnt: target is busy.");
   EXPECT_TRUE(host.mounted("/mnt"));
@@ -58,13 +58,13 @@ TEST_F(HandUmount, OneInUseIsRefusedByTheKernelBeforePacemakerIsAsked) {
   EXPECT_EQ(crm.constraints, "") << "and nothing has changed";
 }
 
-TEST_F(HandUmount, NothingIsUnmountedWithoutItsDisk) {
-  host.hangs = true;
+TEST_F(MountHelperUmount, RefusesWhileTheDiskHangs) {
+  host.disk_hangs = true;
   EXPECT_THAT(umount(), HasSubstr("does not answer: bring it back, or have this node fenced"));
   expect_untouched();
 }
 
-TEST_F(HandUmount, WhatLiesOnTopIsForTheForcedOneOnly) {
+TEST_F(MountHelperUmount, SubmountsRequireForce) {
   host.mounts.push_back({"0:50", "/mnt/a", "tmpfs", "tmpfs", "rw"});
   EXPECT_EQ(umount(), "/mnt is in use by what is mounted at /mnt/a: umount -f takes these down too");
   expect_untouched();
@@ -73,14 +73,14 @@ TEST_F(HandUmount, WhatLiesOnTopIsForTheForcedOneOnly) {
   EXPECT_THAT(host.calls_text(), Not(HasSubstr("umount"))) << "all of it is the agent's to unmount";
 }
 
-TEST_F(HandUmount, WhatIsExportedIsForTheForcedOneOnly) {
+TEST_F(MountHelperUmount, NfsExportsRequireForce) {
   host.files["/var/lib/nfs/etab"] = "/mnt/a\tclient.example(rw)\n/mntx\t*(ro)\n";
   EXPECT_EQ(umount(), "/mnt is exported to client.example: umount -f takes these down too");
   expect_untouched();
   EXPECT_EQ(umount({.target = "/mnt", .force = true}), "");
 }
 
-TEST_F(HandUmount, ResourcesThatNeedItAreForTheForcedOneOnly) {
+TEST_F(MountHelperUmount, DependentResourcesRequireForce) {
   crm.simulated =
       "<rsc_action action=\"stop\" resource=\"vol:0\" node=\"node1\"/>"
       "<rsc_action action=\"stop\" resource=\"web\" node=\"node1\"/>"
@@ -89,15 +89,15 @@ TEST_F(HandUmount, ResourcesThatNeedItAreForTheForcedOneOnly) {
       "<rsc_action action=\"start\" resource=\"comes\" node=\"node1\"/>"
       "<rsc_action resource=\"late\" op=\"stop\" node=\"node1\"/>";
   EXPECT_EQ(umount(), "/mnt is needed here by db, web: umount -f takes these down too");
-  EXPECT_THAT(crm.asked, HasSubstr("rsc=\"vol-clone\" node=\"node1\" score=\"-INFINITY\""));
-  EXPECT_TRUE(Xml(crm.asked));
+  EXPECT_THAT(crm.simulated_cib, HasSubstr("rsc=\"vol-clone\" node=\"node1\" score=\"-INFINITY\""));
+  EXPECT_TRUE(Xml(crm.simulated_cib));
   EXPECT_FALSE(host.files.contains("/run/o2member/vol-clone.question"));
   expect_untouched();
   EXPECT_EQ(umount({.target = "/mnt", .force = true}), "");
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "unmounted");
 }
 
-TEST_F(HandUmount, WaitsUntilTheAgentHasLeft) {
+TEST_F(MountHelperUmount, WaitsUntilTheAgentHasStopped) {
   crm.on_attribute = nullptr;
   int pauses = 0;
   host.on_pause = [&] {
@@ -107,7 +107,7 @@ TEST_F(HandUmount, WaitsUntilTheAgentHasLeft) {
   EXPECT_EQ(pauses, 30);
 }
 
-TEST_F(HandUmount, AStopThatFailsIsTold) {
+TEST_F(MountHelperUmount, ReportsAFailedStop) {
   crm.on_attribute = [&](const std::string&, const std::string&) {
     crm.fail("vol_monitor", "missed it", 1);
     crm.fail("vol_stop", "stop: it hangs", 2);
@@ -115,7 +115,7 @@ TEST_F(HandUmount, AStopThatFailsIsTold) {
   EXPECT_EQ(umount(), "vol-clone could not be stopped on node1, which may be fenced for it: stop: it hangs");
 }
 
-TEST_F(HandUmount, AMonitorThatMissedTheMountLeavesNoTrace) {
+TEST_F(MountHelperUmount, CleansUpAMonitorFailureCausedByTheUmount) {
   const auto stops = crm.on_attribute;
   crm.on_attribute = [&](const std::string& name, const std::string& value) {
     crm.fail("vol_monitor", "not running");
@@ -125,8 +125,8 @@ TEST_F(HandUmount, AMonitorThatMissedTheMountLeavesNoTrace) {
   EXPECT_THAT(crm.failures, IsEmpty());
 }
 
-TEST_F(HandUmount, WhatPacemakerDoesNotMountIsJustUnmounted) {
-  host.mount_now("/srv", "/dev/shared0");
+TEST_F(MountHelperUmount, UnmountsAnUnmanagedVolumeDirectly) {
+  host.add_mount("/srv", "/dev/shared0");
   EXPECT_EQ(umount({.target = "/srv"}), "");
   EXPECT_EQ(status, 0);
   EXPECT_FALSE(host.mounted("/srv"));
@@ -134,20 +134,20 @@ TEST_F(HandUmount, WhatPacemakerDoesNotMountIsJustUnmounted) {
   EXPECT_EQ(status, 127);
   EXPECT_THAT(host.calls_text(), testing::EndsWith("umount /srv, umount -i -l -r /none"));
   crm.running = false;
-  host.mount_now("/srv", "/dev/shared0");
+  host.add_mount("/srv", "/dev/shared0");
   EXPECT_EQ(umount({.target = "/srv"}), "");
   EXPECT_EQ(status, 0);
   expect_untouched();
 }
 
-TEST_F(HandUmount, WhatNoResourceHasAnyMoreIsJustUnmounted) {
+TEST_F(MountHelperUmount, UnmountsDirectlyIfTheResourceWasDeleted) {
   crm.resources = "";
   EXPECT_EQ(umount(), "");
   EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_THAT(host.said_text(), HasSubstr("no resource of Pacemaker's has /mnt any more"));
+  EXPECT_THAT(host.log_text(), HasSubstr("no resource of Pacemaker's has /mnt any more"));
 }
 
-TEST_F(HandUmount, WithoutPacemakerItSaysHowToDoWithout) {
+TEST_F(MountHelperUmount, SuggestsADirectUmountWithoutPacemaker) {
   crm.running = false;
   EXPECT_EQ(
       umount(),
@@ -155,52 +155,53 @@ TEST_F(HandUmount, WithoutPacemakerItSaysHowToDoWithout) {
   expect_untouched();
 }
 
-TEST_F(HandUmount, WhatHindersPacemakerIsSaidAtOnce) {
+TEST_F(MountHelperUmount, FailsImmediatelyIfPacemakerCannotStopResources) {
   crm.quorum = "false";
   EXPECT_THAT(umount(), StartsWith("there is no quorum: vol-clone cannot be stopped here; umount -i /mnt"));
   expect_untouched();
 }
 
-TEST_F(HandUmount, ALazyOneIsRefused) {
+TEST_F(MountHelperUmount, RefusesLazyUmount) {
   EXPECT_THAT(umount({.target = "/mnt", .lazy = true}), HasSubstr("no -l"));
   expect_untouched();
 }
 
-TEST_F(HandUmount, TheDeviceStandsForItsDirectory) {
+TEST_F(MountHelperUmount, AcceptsTheDeviceAsTarget) {
   EXPECT_EQ(umount({.target = "/dev/sda"}), "");
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "unmounted");
 }
 
 // As mount(8) and umount(8) 2.38 call their helpers.
-TEST(MountArguments, AreReadAsMountWritesThem) {
-  const auto request = mount_request({"/dev/sda", "/mnt", "-v", "-o", "rw,noatime"});
+TEST(MountArguments, ParsesArgumentsPassedByMount) {
+  const auto request = parse_mount_request({"/dev/sda", "/mnt", "-v", "-o", "rw,noatime"});
   ASSERT_TRUE(request);
   EXPECT_EQ(request->device, "/dev/sda");
   EXPECT_EQ(request->directory, "/mnt");
   EXPECT_THAT(request->options, ElementsAre("rw", "noatime"));
   EXPECT_TRUE(request->verbose);
   EXPECT_FALSE(request->fake);
-  const auto other = mount_request({"-fn", "-oro", "--", "/dev/sda", "/mnt"});
+  const auto other = parse_mount_request({"-fn", "-oro", "--", "/dev/sda", "/mnt"});
   ASSERT_TRUE(other);
   EXPECT_TRUE(other->fake);
   EXPECT_THAT(other->options, ElementsAre("ro"));
-  EXPECT_TRUE(mount_request({"/dev/sda", "/mnt", "-N", "7", "-t", "o2member.x", "-s"})->other_namespace);
+  EXPECT_TRUE(
+      parse_mount_request({"/dev/sda", "/mnt", "-N", "7", "-t", "o2member.x", "-s"})->other_namespace);
 }
 
-TEST(MountArguments, WrongOnesAreNone) {
-  EXPECT_FALSE(mount_request({"/dev/sda"}));
-  EXPECT_FALSE(mount_request({"/dev/sda", "/mnt", "/srv"}));
-  EXPECT_FALSE(mount_request({"/dev/sda", "/mnt", "-o"}));
-  EXPECT_FALSE(mount_request({"/dev/sda", "/mnt", "-q"}));
+TEST(MountArguments, RejectsInvalidArguments) {
+  EXPECT_FALSE(parse_mount_request({"/dev/sda"}));
+  EXPECT_FALSE(parse_mount_request({"/dev/sda", "/mnt", "/srv"}));
+  EXPECT_FALSE(parse_mount_request({"/dev/sda", "/mnt", "-o"}));
+  EXPECT_FALSE(parse_mount_request({"/dev/sda", "/mnt", "-q"}));
 }
 
-TEST(UmountArguments, AreReadAsUmountWritesThem) {
-  const auto request = umount_request({"/mnt", "-n", "-l", "-f", "-v", "-r"});
+TEST(UmountArguments, ParsesArgumentsPassedByUmount) {
+  const auto request = parse_umount_request({"/mnt", "-n", "-l", "-f", "-v", "-r"});
   ASSERT_TRUE(request);
   EXPECT_EQ(request->target, "/mnt");
   EXPECT_TRUE(request->force && request->lazy && request->verbose && request->read_only);
-  EXPECT_FALSE(umount_request({"-f"}));
-  EXPECT_FALSE(umount_request({"/mnt", "-o", "x"}));
+  EXPECT_FALSE(parse_umount_request({"-f"}));
+  EXPECT_FALSE(parse_umount_request({"/mnt", "-o", "x"}));
 }
 
 }  // namespace

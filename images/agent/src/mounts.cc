@@ -11,7 +11,7 @@ namespace o2member {
 namespace {
 
 // A partition of a loop device has the file in the directory above its own.
-std::string backing_of(Host& host, const std::string& device) {
+std::string backing_file(Host& host, const std::string& device) {
   const std::string directory = "/sys/dev/block/" + device;
   for (const char* attribute : {"/loop/backing_file", "/../loop/backing_file"})
     if (const auto file = host.read(directory + attribute)) return file->substr(0, file->rfind('\n'));
@@ -24,7 +24,7 @@ std::vector<Mount> read_mounts(Host& host, const std::string& process) {
   const auto text = host.read(process + "/mountinfo");
   if (!text) fail(process + "/mountinfo cannot be read: is /proc mounted?");
   std::vector<Mount> mounts;
-  for (const auto& words : rows_of(*text, 6)) {
+  for (const auto& words : split_rows(*text, 6)) {
     const auto dash = std::ranges::find(words, "-");
     if (words.end() - dash < 4) continue;
     mounts.push_back({.device = words[2],
@@ -32,34 +32,34 @@ std::vector<Mount> read_mounts(Host& host, const std::string& process) {
                       .fstype = dash[1],
                       .source = unescaped(dash[2]),
                       .super_options = dash[3],
-                      .backing = backing_of(host, words[2])});
+                      .backing = backing_file(host, words[2])});
   }
   return mounts;
 }
 
-bool MountOf::matches(const Mount& mount) const {
+bool VolumeDevice::matches(const Mount& mount) const {
   if (mount.fstype != "ocfs2") return false;
   return number.empty() ? mount.source == device : mount.device == number;
 }
 
-std::string number_text(dev_t number) {
+std::string format_device_number(dev_t number) {
   return std::to_string(major(number)) + ":" + std::to_string(minor(number));
 }
 
-std::vector<Mount> to_unmount(const std::vector<Mount>& mounts, const MountOf& which) {
+std::vector<Mount> unmount_order(const std::vector<Mount>& mounts, const VolumeDevice& volume_dev) {
   std::vector<size_t> chosen;
   std::vector<long> layers(
       mounts.size());  // 0: the volume and what lies on top, 1: what is made of a file there…
   for (size_t i = 0; i < mounts.size(); ++i) {
     const Mount& mount = mounts[i];
-    bool take = which.matches(mount);
+    bool selected = volume_dev.matches(mount);
     for (const size_t j : chosen) {
-      const bool made_of = !mount.backing.empty() && is_within(mount.backing, mounts[j].point);
-      if (!made_of && !is_within(mount.point, mounts[j].point)) continue;
-      take = true;
-      layers[i] = std::max(layers[i], layers[j] + (made_of ? 1 : 0));
+      const bool is_backed_by = !mount.backing.empty() && is_within(mount.backing, mounts[j].point);
+      if (!is_backed_by && !is_within(mount.point, mounts[j].point)) continue;
+      selected = true;
+      layers[i] = std::max(layers[i], layers[j] + (is_backed_by ? 1 : 0));
     }
-    if (take) chosen.push_back(i);
+    if (selected) chosen.push_back(i);
   }
   // What is made of another's file first; then the deeper; of one place, what was mounted last.
   std::ranges::sort(chosen, std::greater{}, [&](size_t i) {
@@ -72,26 +72,26 @@ std::vector<Mount> to_unmount(const std::vector<Mount>& mounts, const MountOf& w
 
 std::vector<Export> exports_within(Host& host, const std::string& directory) {
   std::vector<Export> exports;
-  for (const auto& words : rows_of(host.text_of("/var/lib/nfs/etab"), 2))
+  for (const auto& words : split_rows(host.read_trimmed("/var/lib/nfs/etab"), 2))
     if (is_within(unescaped(words[0]), directory))
       exports.push_back({.path = unescaped(words[0]), .client = words[1].substr(0, words[1].find('('))});
   return exports;
 }
 
 std::optional<StateFile> StateFile::read(Host& host, const std::string& directory) {
-  const std::vector<std::string> words = words_of(host.text_of(path(directory)));
+  const std::vector<std::string> words = split_words(host.read_trimmed(path(directory)));
   if (words.size() < 2) return std::nullopt;
   return StateFile{.uuid = words[0], .number = words[1]};
 }
 
 int StateFile::write(Host& host, const std::string& directory) const {
-  host.make_directory(without_slash(kRun));
+  host.make_directory(strip_trailing_slash(kRunDir));
   return host.replace(path(directory), uuid + " " + number + "\n");
 }
 
 std::vector<std::string> StateFile::directories(Host& host) {
   std::vector<std::string> found;
-  for (const std::string& name : host.names_in(without_slash(kRun))) {
+  for (const std::string& name : host.list_or_empty(strip_trailing_slash(kRunDir))) {
     if (!name.ends_with(".state")) continue;
     std::string& directory = found.emplace_back();
     for (size_t i = 0; i < name.rfind('.'); ++i)

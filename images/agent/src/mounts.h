@@ -21,17 +21,17 @@ struct Mount {
 std::vector<Mount> read_mounts(Host& host, const std::string& process = "/proc/self");
 
 /// Which of the mounts are of the volume.
-struct MountOf {
+struct VolumeDevice {
   std::string device;  ///< as the resource names it
   std::string number;  ///< MAJOR:MINOR; empty when nobody knows any more
   bool matches(const Mount& mount) const;
 };
 
-std::string number_text(dev_t number);
+std::string format_device_number(dev_t number);
 
 /// What has to be unmounted for the volume to be in use nowhere, in the order in which that can be done:
 /// whatever is made of a file in it or lies on top first, then the volume's own mounts, the latest first.
-std::vector<Mount> to_unmount(const std::vector<Mount>& mounts, const MountOf& which);
+std::vector<Mount> unmount_order(const std::vector<Mount>& mounts, const VolumeDevice& volume_dev);
 
 /// A directory that the NFS server exports, and to whom (exports(5)).
 struct Export {
@@ -56,7 +56,7 @@ struct Holders {
   Names loops;                 ///< loop devices of its files
   Names elsewhere;             ///< its mounts in other mount namespaces, each with a process there
 
-  static Holders of(Host& host, const MountOf& which);
+  static Holders of(Host& host, const VolumeDevice& volume_dev);
   /// "bash (pid 12), /dev/loop0"; empty when there are none.
   std::string text() const;
 };
@@ -72,7 +72,7 @@ struct StateFile {
   int write(Host& host, const std::string& directory) const;
   static void remove(Host& host, const std::string& directory) { host.remove_file(path(directory)); }
   static std::string path(const std::string& directory, const char* kind = ".state") {
-    return kRun + key(directory) + kind;
+    return kRunDir + key(directory) + kind;
   }
   /// The directories of all there are, sorted.
   static std::vector<std::string> directories(Host& host);
@@ -81,7 +81,7 @@ struct StateFile {
     return replaced(replaced(directory, "%", "%%"), "/", "%-");
   }
   /// Name of the lock that a umount by hand of this directory holds.
-  static std::string leave_key(const std::string& directory) { return "leave" + key(directory); }
+  static std::string umount_lock_name(const std::string& directory) { return "leave" + key(directory); }
 };
 
 }  // namespace o2member

@@ -11,7 +11,7 @@ namespace o2member {
 
 namespace {
 
-class Cmap : Pinned {
+class Cmap : NonCopyable {
  public:
   Cmap() {
     const cs_error_t error = cmap_initialize(&handle_);
@@ -23,14 +23,14 @@ class Cmap : Pinned {
 
   std::string text(const std::string& key) const {
     char* value = nullptr;
-    if (!is_there(cmap_get_string(handle_, key.c_str(), &value), key)) return {};
+    if (!cmap_key_exists(cmap_get_string(handle_, key.c_str(), &value), key)) return {};
     const std::unique_ptr<char, void (*)(void*)> owner(value, std::free);
     return value;
   }
 
   std::optional<uint32_t> number(const std::string& key) const {
     uint32_t value = 0;
-    if (!is_there(cmap_get_uint32(handle_, key.c_str(), &value), key)) return std::nullopt;
+    if (!cmap_key_exists(cmap_get_uint32(handle_, key.c_str(), &value), key)) return std::nullopt;
     return value;
   }
 
@@ -46,7 +46,7 @@ bool is_address(const std::string& text) {
 
 }  // namespace
 
-bool is_there(int error, const std::string& key) {
+bool cmap_key_exists(int error, const std::string& key) {
   if (error == CS_OK) return true;
   if (error == CS_ERR_NOT_EXIST) return false;
   fail("corosync does not tell " + key + ": " + cs_strerror(static_cast<cs_error_t>(error)));
@@ -62,15 +62,15 @@ ClusterNodes corosync_nodes(int link) {
     const std::string node = "nodelist.node." + std::to_string(position) + ".";
     const auto id = cmap.number(node + "nodeid");
     if (!id) break;
-    ClusterNode one{.name = cmap.text(node + "name"),
-                    .id = *id,
-                    .address = cmap.text(node + "ring" + std::to_string(link) + "_addr")};
+    ClusterNode entry{.name = cmap.text(node + "name"),
+                      .id = *id,
+                      .address = cmap.text(node + "ring" + std::to_string(link) + "_addr")};
     // Pacemaker names a node in the same way: by its name, else by an address that is a name.
     const std::string first = cmap.text(node + "ring0_addr");
-    if (one.name.empty() && !is_address(first)) one.name = first;
-    one.joined = cmap.text("runtime.members." + std::to_string(*id) + ".status") == "joined";
+    if (entry.name.empty() && !is_address(first)) entry.name = first;
+    entry.joined = cmap.text("runtime.members." + std::to_string(*id) + ".status") == "joined";
     if (position == own) all.own = *id;
-    all.nodes.push_back(std::move(one));
+    all.nodes.push_back(std::move(entry));
   }
   return all;
 }
@@ -86,7 +86,7 @@ std::optional<Names> corosync_members() {
   }
 }
 
-std::string ipv4_of(const std::string& host) {
+std::string resolve_ipv4(const std::string& host) {
   addrinfo hints{};
   hints.ai_family = AF_INET;
   hints.ai_socktype = SOCK_STREAM;

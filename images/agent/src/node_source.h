@@ -27,13 +27,13 @@ ClusterNodes corosync_nodes(int link);
 
 /// Who is a member of corosync now; nothing when it does not answer.
 std::optional<Names> corosync_members();
-using AskMembers = std::function<std::optional<Names>()>;
+using GetMembers = std::function<std::optional<Names>()>;
 
 /// Whether a look at a key of cmap has found it; false where it does not exist. Throws Failure at any other
 /// answer, which says nothing of what there is. `error`: a cs_error_t.
-bool is_there(int error, const std::string& key);
+bool cmap_key_exists(int error, const std::string& key);
 
 /// First IPv4 address of a host name or of its text; empty if there is none.
-std::string ipv4_of(const std::string& host);
+std::string resolve_ipv4(const std::string& host);
 
 }  // namespace o2member

@@ -22,7 +22,7 @@ std::string only_cluster(const Names& clusters, const std::string& root) {
 }
 
 Names directories_in(Host& host, const std::string& path) {
-  Names names = host.names_in(path);
+  Names names = host.list_or_empty(path);
   std::erase_if(names, [&](const std::string& name) { return !host.is_directory(path + "/" + name); });
   return names;
 }
@@ -56,8 +56,8 @@ ClusterTree ClusterTree::find(Host& host, const std::string& root, const std::st
   for (const std::string& node : directories_in(host, tree.path() + "/node")) {
     const auto number = host.read(tree.node_path(node) + "/num");
     if (!number) continue;  // removed meanwhile
-    tree.nodes_[node] = number_of(trimmed(*number), kLastNode);
-    if (host.text_of(tree.node_path(node) + "/local") == "1") tree.own_ = node;
+    tree.nodes_[node] = parse_number(trimmed(*number), kMaxNodeNumber);
+    if (host.read_trimmed(tree.node_path(node) + "/local") == "1") tree.own_ = node;
   }
   if (tree.own_.empty())
     throw Failure(Ocf::installed,
@@ -77,7 +77,7 @@ std::optional<Region> Region::find(Host& host, const std::string& root, const st
 
 std::map<std::string, std::string, std::less<>> Region::links() const {
   std::map<std::string, std::string, std::less<>> links;
-  for (const std::string& name : host_.names_in(path()))
+  for (const std::string& name : host_.list_or_empty(path()))
     if (const auto target = host_.link_target(path() + "/" + name)) links[last_component(*target)] = name;
   return links;
 }
@@ -88,17 +88,17 @@ Names Region::members() const {
   return names;
 }
 
-Moments Region::alive_since() const {
-  constexpr long kLastMoment = 1L << 60;
-  Moments moments;
+Timestamps Region::alive_since() const {
+  constexpr long kMaxTimestamp = 1L << 60;
+  Timestamps timestamps;
   for (const std::string& node : members()) {
-    const long noted = number_of(host_.text_of(note_of(node)), kLastMoment);
-    if (noted >= 0) moments.emplace(node, Milliseconds(noted));
+    const long recorded = parse_number(host_.read_trimmed(link_time_path(node)), kMaxTimestamp);
+    if (recorded >= 0) timestamps.emplace(node, Milliseconds(recorded));
   }
-  return moments;
+  return timestamps;
 }
 
-void Region::make() {
+void Region::create() {
   const int error = host_.make_directory(path());
   if (error != 0 && error != EEXIST) fail("cannot make " + path() + ": " + errno_text(error));
 }
@@ -106,21 +106,21 @@ void Region::make() {
 void Region::join(const Names& others) {
   const int error = try_remove();
   if (error != ENOENT && error != ENOTEMPTY && error != 0) fail(path() + ": " + errno_text(error));
-  make();
+  create();
   // What an earlier try has left: this node must come last, and members that are not any more must not stay.
-  remove(tree_.own());
+  remove(tree_.local_node());
   for (const std::string& node : minus(members(), others)) remove(node);
   for (const std::string& node : minus(others, members()))
-    if (node != tree_.own()) add(node);
-  add(tree_.own());
+    if (node != tree_.local_node()) add(node);
+  add(tree_.local_node());
 }
 
 std::map<std::string, std::string, std::less<>> Region::take_over() {
-  auto now = links();
-  if (!now.contains(tree_.own()) && try_remove() == EBUSY)
+  auto existing = links();
+  if (!existing.contains(tree_.local_node()) && try_remove() == EBUSY)
     fail(path() + " is in use, and the link of this node is not to be seen in it");
-  make();
-  return now;
+  create();
+  return existing;
 }
 
 void Region::add(const std::string& node) {
@@ -132,8 +132,8 @@ void Region::add(const std::string& node) {
   if (error != 0) fail("the kernel refuses to link " + node + " into " + path() + ": " + errno_text(error));
   // Where this fails any fencing of the node counts.
   const auto since = std::chrono::duration_cast<Milliseconds>(since_.time_since_epoch());
-  host_.write(note_of(node), std::to_string(since.count()) + "\n");
-  host_.say("member of " + uuid_ + ": " + node);
+  host_.write(link_time_path(node), std::to_string(since.count()) + "\n");
+  host_.log("member of " + uuid_ + ": " + node);
 }
 
 void Region::remove(const std::string& node) {
@@ -142,8 +142,8 @@ void Region::remove(const std::string& node) {
   const int error = host_.remove_file(path() + "/" + all.at(node));
   if (error != 0 && error != ENOENT)
     fail("cannot remove the link of " + node + " in " + path() + ": " + errno_text(error));
-  host_.remove_file(note_of(node));
-  host_.say("no member of " + uuid_ + " any more: " + node);
+  host_.remove_file(link_time_path(node));
+  host_.log("no member of " + uuid_ + " any more: " + node);
 }
 
 void Region::leave() {
@@ -153,7 +153,7 @@ void Region::leave() {
     fail(path() + " is still in use, by another mount of the volume or of another mount " +
          "namespace, or a DLM domain: membership left as it is");
   if (error != ENOTEMPTY) fail("cannot remove " + path() + ": " + errno_text(error));
-  remove(tree_.own());
+  remove(tree_.local_node());
   for (const std::string& node : members()) remove(node);
   const int last = try_remove();
   if (last != 0 && last != ENOENT) fail("cannot remove " + path() + ": " + errno_text(last));
@@ -170,11 +170,11 @@ std::optional<std::string> fs_state(Host& host, const std::string& uuid) {
 bool in_recovery(Host& host, const std::string& uuid, long node) {
   // Recovery => Pid: 77  Nodes: 1 3
   if (const auto state = fs_state(host, uuid))
-    return std::ranges::any_of(rows_of(*state, 2), [&](const auto& words) {
+    return std::ranges::any_of(split_rows(*state, 2), [&](const auto& words) {
       return words[0] == "Recovery" &&
              std::count(std::ranges::find(words, "Nodes:"), words.end(), std::to_string(node)) > 0;
     });
-  if (host.text_of("/proc/2/comm") != "kthreadd")
+  if (host.read_trimmed("/proc/2/comm") != "kthreadd")
     fail(
         "whether a journal is being recovered cannot be seen, and until then nobody may come in: mount debugfs on /sys/kernel/debug, or run o2member where it sees the kernel's threads");
   // When memory is short the kernel keeps only the first 15 characters of a thread's name.

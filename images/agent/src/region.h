@@ -8,7 +8,7 @@
 namespace o2member {
 
 inline constexpr const char* kHeartbeatMode = "/sys/fs/o2cb/heartbeat_mode";
-inline constexpr long kLastNode = 254;  ///< the highest number of a node: O2NM_MAX_NODES - 1
+inline constexpr long kMaxNodeNumber = 254;  ///< the highest number of a node: O2NM_MAX_NODES - 1
 
 /// Throws `installed` where the kernel has none.
 std::string heartbeat_mode(Host& host);
@@ -33,7 +33,7 @@ class ClusterTree {
   const std::map<std::string, long, std::less<>>& nodes() const { return nodes_; }
   bool has(const std::string& node) const { return nodes_.contains(node); }
   /// The node that this machine is.
-  const std::string& own() const { return own_; }
+  const std::string& local_node() const { return own_; }
 
  private:
   std::string root_;
@@ -59,11 +59,11 @@ class Region {
   /// Throws where they cannot be read.
   std::map<std::string, std::string, std::less<>> links() const;
   Names members() const;
-  Names peers() const { return minus(members(), {tree_.own()}); }
-  bool has_own() const { return members().contains(tree_.own()); }
+  Names peers() const { return minus(members(), {tree_.local_node()}); }
+  bool has_local_node() const { return members().contains(tree_.local_node()); }
   /// Since when they are known to live, of those that a Region has linked: a fencing before that was of an
   /// earlier life.
-  Moments alive_since() const;
+  Timestamps alive_since() const;
 
   /// For a volume that is about to be mounted: the region with `others` and then this node as its members,
   /// and no others. Throws at the first link that cannot be made; leave() then takes back what was made.
@@ -83,7 +83,7 @@ class Region {
   /// Whether a mount or DLM domain of this machine depends on it. One that is empty is gone afterwards.
   bool in_use() { return try_remove() == EBUSY; }
   /// The same, but changes nothing.
-  bool is_mounted() { return has_own() && in_use(); }
+  bool is_mounted() { return has_local_node() && in_use(); }
 
  private:
   std::string path() const { return tree_.region_path(uuid_); }
@@ -92,8 +92,10 @@ class Region {
   int try_remove() const { return host_.remove_directory(path()); }
   /// In /run: the clock begins with the machine, and the links end with it. The link's own time is by a clock
   /// that may be set.
-  std::string note_of(const std::string& node) const { return kRun + uuid_ + "." + node + ".linked"; }
-  void make();
+  std::string link_time_path(const std::string& node) const {
+    return kRunDir + uuid_ + "." + node + ".linked";
+  }
+  void create();
 
   Host& host_;
   ClusterTree tree_;

@@ -15,8 +15,8 @@ class RegionTest : public testing::Test {
   const std::string path = std::string(kRoot) + "/lab/heartbeat/" + kUuid;
 };
 
-TEST_F(RegionTest, LinksThatCannotBeReadAreNotNone) {
-  host.link_now({"node1", "node2"});
+TEST_F(RegionTest, UnreadableLinksThrow) {
+  host.add_links({"node1", "node2"});
   for (const std::string& what : {path, path + "/node2"}) {
     host.unreadable = {{what, EMFILE}};
     EXPECT_THROW(region.links(), Failure) << what;
@@ -26,48 +26,48 @@ TEST_F(RegionTest, LinksThatCannotBeReadAreNotNone) {
   EXPECT_EQ(region.members(), (Names{"node1", "node2"}));
 }
 
-TEST_F(RegionTest, AWatchMakesItOrTakesItAsItIs) {
+TEST_F(RegionTest, TakeOverCreatesTheRegionOrKeepsItsLinks) {
   EXPECT_TRUE(region.take_over().empty());
   EXPECT_TRUE(host.region_exists());
-  host.link_now({"node1", "node2"});
+  host.add_links({"node1", "node2"});
   EXPECT_EQ(region.take_over().size(), 2U);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 
-TEST_F(RegionTest, NobodyTakesOverARegionInUseWithoutSeeingItsOwnLink) {
-  host.link_now({"node2"});
+TEST_F(RegionTest, TakeOverFailsIfTheRegionIsInUseWithoutTheLocalLink) {
+  host.add_links({"node2"});
   host.domains = {kUuid};
   EXPECT_THROW(region.take_over(), Failure);
   EXPECT_EQ(host.members(), Names{"node2"});
 }
 
-TEST_F(RegionTest, SinceWhenAMemberLivesIsNotedAsLongAsItIsOne) {
+TEST_F(RegionTest, RecordsTheLinkTimeUntilTheMemberIsRemoved) {
   const Clock::time_point begun{Milliseconds(5000)};
   Region later(host, tree, kUuid, begun);
-  host.link_now({"node3"});
+  host.add_links({"node3"});
   later.join({"node2", "node3"});
-  const Moments both = {{"node1", begun}, {"node2", begun}};
+  const Timestamps both = {{"node1", begun}, {"node2", begun}};
   EXPECT_EQ(region.alive_since(), both) << "who was linked by something else may have lived at any time";
   later.remove("node2");
-  host.link_now({"node2"});
+  host.add_links({"node2"});
   EXPECT_FALSE(region.alive_since().contains("node2"));
 }
 
-TEST_F(RegionTest, ANodeWhoseNumberCannotBeReadIsNotNone) {
+TEST_F(RegionTest, UnreadableNodeNumberThrows) {
   host.unreadable = {{std::string(kRoot) + "/lab/node/node2/num", ENOMEM}};
   EXPECT_THROW(ClusterTree::find(host, kRoot, "lab"), Failure);
 }
 
 using VolumeRead = RegionTest;
 
-TEST_F(VolumeRead, UuidIsCapitalHexadecimal) {
+TEST_F(VolumeRead, UuidIsUppercaseHexadecimal) {
   const auto volume = Volume::read(host, "/dev/shared0");
   ASSERT_TRUE(volume);
   EXPECT_EQ(volume->uuid, kUuid);
   EXPECT_EQ(volume->cluster, "lab");
 }
 
-TEST_F(VolumeRead, AnOldSuperblockOfAnotherBlockSizeIsNotTaken) {
+TEST_F(VolumeRead, IgnoresAnOldSuperblockOfAnotherBlockSize) {
   host.superblocks["/dev/shared0"] = Superblock{.block_bits = 9}.bytes();
   EXPECT_FALSE(Volume::read(host, "/dev/shared0"));
   host.superblocks["/dev/shared0"] = std::string(512, '\0');

@@ -12,9 +12,9 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr Milliseconds kBetweenReads{1000};
-constexpr Milliseconds kWriting{20'000};  // sbd gives a disk 3 s for each access, and makes several
-constexpr long kLongestWait = 24L * 3600;
+constexpr Milliseconds kPollInterval{1000};
+constexpr Milliseconds kWriteTimeout{20'000};  // sbd gives a disk 3 s for each access, and makes several
+constexpr long kMaxTimeoutSeconds = 24L * 3600;
 
 /// Of what `sbd list` prints; a fourth is the sender.
 enum Column { kNumber, kNode, kMessage, kColumns };
@@ -32,10 +32,11 @@ class Slots {
     long longest = 0;
     for (Slot& slot : slots_) {
       const CommandResult header = host_.run({"sbd", "-d", slot.disk, "dump"});
-      slot.said = trimmed(header.output);
-      for (const std::string& line : lines_of(header.status == 0 ? header.output : ""))
+      slot.output = trimmed(header.output);
+      for (const std::string& line : split_lines(header.status == 0 ? header.output : ""))
         if (line.starts_with("Timeout (" + name + ")"))
-          longest = std::max(longest, number_of(trimmed(line.substr(line.find(':') + 1)), kLongestWait));
+          longest =
+              std::max(longest, parse_number(trimmed(line.substr(line.find(':') + 1)), kMaxTimeoutSeconds));
     }
     return seconds(longest);
   }
@@ -48,48 +49,48 @@ class Slots {
     host_.run(argv);
   }
 
-  void look() {
+  void refresh() {
     for (Slot& slot : slots_) {
       const CommandResult list = host_.run({"sbd", "-d", slot.disk, "list"});
-      slot.said = trimmed(list.output);
+      slot.output = trimmed(list.output);
       slot.read = list.status == 0;
       if (!slot.read) continue;
       std::string message;
-      for (const auto& words : rows_of(list.output, kColumns))
-        if (lowered(words[kNode]) == lowered(node_) &&
+      for (const auto& words : split_rows(list.output, kColumns))
+        if (to_lower(words[kNode]) == to_lower(node_) &&
             (words[kMessage] == "reset" || words[kMessage] == "off"))
           message = joined(words);
       if (std::exchange(slot.message, message) != message) slot.since = host_.now();
     }
   }
   /// What they say now has been there for so long, as far as it was looked at.
-  bool hold_message(Milliseconds time = Milliseconds(0)) const {
-    return most([&](const Slot& slot) {
+  bool majority_holds_message(Milliseconds time = Milliseconds(0)) const {
+    return is_majority([&](const Slot& slot) {
       return slot.read && !slot.message.empty() && host_.now() - slot.since >= time;
     });
   }
-  bool are_clear() const {
-    return most([](const Slot& slot) { return slot.read && slot.message.empty(); });
+  bool majority_is_clear() const {
+    return is_majority([](const Slot& slot) { return slot.read && slot.message.empty(); });
   }
   std::string text() const {
     std::vector<std::string> all;
     for (const Slot& slot : slots_)
-      all.push_back(slot.disk + ": " + (slot.said.empty() ? "no slot" : slot.said));
+      all.push_back(slot.disk + ": " + (slot.output.empty() ? "no slot" : slot.output));
     return joined(all, "; ");
   }
 
  private:
   struct Slot {
     std::string disk;
-    std::string said;  ///< by sbd, the last time
+    std::string output;  ///< by sbd, the last time
     bool read;
     std::string message;
     Clock::time_point since;
   };
 
   /// A node outside the cluster reads more than half of the disks, or its watchdog resets it.
-  bool most(const std::function<bool(const Slot&)>& is) const {
-    return 2 * static_cast<size_t>(std::ranges::count_if(slots_, is)) > slots_.size();
+  bool is_majority(const std::function<bool(const Slot&)>& predicate) const {
+    return 2 * static_cast<size_t>(std::ranges::count_if(slots_, predicate)) > slots_.size();
   }
 
   Host& host_;
@@ -98,10 +99,10 @@ class Slots {
 };
 
 // The words of a variable in sbd's configuration file, unless `value` has some.
-std::vector<std::string> setting(Host& host, const std::string& name, std::string value = "") {
+std::vector<std::string> sbd_setting(Host& host, const std::string& name, std::string value = "") {
   for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
     if (!value.empty()) break;
-    for (const std::string& line : lines_of(host.text_of(path)))
+    for (const std::string& line : split_lines(host.read_trimmed(path)))
       if (const std::string text = trimmed(line); text.starts_with(name + "="))
         value = text.substr(text.find('=') + 1);
   }
@@ -110,12 +111,12 @@ std::vector<std::string> setting(Host& host, const std::string& name, std::strin
 
 // The name that sbd takes at its next start.
 std::string configured_name(Host& host) {
-  std::string name = host.text_of("/proc/sys/kernel/hostname");
-  const std::vector<std::string> options = setting(host, "SBD_OPTS");
+  std::string name = host.read_trimmed("/proc/sys/kernel/hostname");
+  const std::vector<std::string> options = sbd_setting(host, "SBD_OPTS");
   for (size_t i = 0; i < options.size(); ++i)
     if (options[i].starts_with("-n"))
       name = options[i] == "-n" && i + 1 < options.size() ? options[i + 1] : options[i].substr(2);
-  return lowered(name);
+  return to_lower(name);
 }
 
 // By disk, from the titles of sbd's processes: "sbd: watcher: DISK - slot: NUMBER - uuid: ...".
@@ -123,7 +124,7 @@ Environment slots_being_read(Host& host) {
   Environment slots;
   for (const Process& process : processes(host)) {
     if (process.name != "sbd") continue;
-    const auto words = words_of(host.text_of(process.path() + "/cmdline"));
+    const auto words = split_words(host.read_trimmed(process.path() + "/cmdline"));
     if (words.size() > 6 && words[1] == "watcher:" && words[4] == "slot:") slots[words[2]] = words[5];
   }
   return slots;
@@ -132,7 +133,7 @@ Environment slots_being_read(Host& host) {
 }  // namespace
 
 std::vector<std::string> sbd_disks(Host& host, const Environment& environment) {
-  return setting(host, "SBD_DEVICE", value_of(environment, "SBD_DEVICE"));
+  return sbd_setting(host, "SBD_DEVICE", value_of(environment, "SBD_DEVICE"));
 }
 
 void check_own_slot(Host& host, const std::string& own) {
@@ -140,9 +141,9 @@ void check_own_slot(Host& host, const std::string& own) {
   if (disks.empty()) return;
   const Environment read = slots_being_read(host);
   for (const std::string& disk : disks)
-    for (const auto& words : rows_of(host.run({"sbd", "-d", disk, "list"}).output, kColumns)) {
-      if (lowered(words[kNode]) != lowered(own)) continue;
-      if (read.contains(disk) ? read.at(disk) != words[kNumber] : configured_name(host) != lowered(own))
+    for (const auto& words : split_rows(host.run({"sbd", "-d", disk, "list"}).output, kColumns)) {
+      if (to_lower(words[kNode]) != to_lower(own)) continue;
+      if (read.contains(disk) ? read.at(disk) != words[kNumber] : configured_name(host) != to_lower(own))
         throw Failure(Ocf::args, "sbd here does not read the slot " + own + " of " + disk +
                                      ": set SBD_OPTS=\"-n " + own +
                                      "\" in /etc/default/sbd and restart corosync");
@@ -159,69 +160,70 @@ bool trusts_sbd_message(const std::string& command) {
   return sbd != std::string::npos && command.find(" message ", sbd) != std::string::npos;
 }
 
-Names nodes_of_sbd(Host& host, const std::vector<std::string>& disks) {
+Names sbd_nodes(Host& host, const std::vector<std::string>& disks) {
   Names nodes;
   for (const std::string& disk : disks) {
     const CommandResult list = host.run({"sbd", "-d", disk, "list"});
-    for (const auto& words : rows_of(list.status == 0 ? list.output : "", kColumns))
+    for (const auto& words : split_rows(list.status == 0 ? list.output : "", kColumns))
       nodes.insert(words[kNode]);
   }
   if (nodes.empty()) fail("sbd has no slot of any node on its disks");
   return nodes;
 }
 
-void end_by_sbd(Host& host, const std::vector<std::string>& disks, const std::string& node,
-                const std::string& message, Milliseconds limit, const std::string& member,
-                const AskMembers& members) {
+void fence_by_sbd(Host& host, const std::vector<std::string>& disks, const std::string& node,
+                  const std::string& message, Milliseconds timeout, const std::string& corosync_name,
+                  const GetMembers& members) {
   if (disks.empty())
     throw Failure(Ocf::configured, "sbd has no disk: SBD_DEVICE is not set in /etc/default/sbd");
-  const Clock::time_point begun = host.now();
+  const Clock::time_point start_time = host.now();
   Slots slots(host, disks, node);
-  const Milliseconds wait = slots.timeout("msgwait");
-  if (wait.count() == 0) fail("sbd tells no msgwait: " + slots.text());
-  if (wait + kWriting > limit)
-    throw Failure(Ocf::configured, "sbd needs " + std::to_string((wait + kWriting).count()) +
-                                       " ms to end a node, and has " + std::to_string(limit.count()));
+  const Milliseconds msgwait = slots.timeout("msgwait");
+  if (msgwait.count() == 0) fail("sbd tells no msgwait: " + slots.text());
+  if (msgwait + kWriteTimeout > timeout)
+    throw Failure(Ocf::configured, "sbd needs " + std::to_string((msgwait + kWriteTimeout).count()) +
+                                       " ms to end a node, and has " + std::to_string(timeout.count()));
   const Milliseconds watchdog = slots.timeout("watchdog");
 
   slots.send(message);
-  bool stood = false;  // the message, which was sent last
-  bool obeys = false;  // an sbd that was running when it was sent
-  Clock::time_point sent = host.now();
+  bool message_seen = false;     // the message, which was sent last
+  bool sbd_was_running = false;  // an sbd that was running when it was sent
+  Clock::time_point sent_at = host.now();
   // An sbd that has lost its disks reads no message, and feeds the watchdog for as long as its node is in the
   // cluster (sbd(8), "Pacemaker integration").
-  bool inside = host.read("/etc/corosync/corosync.conf").has_value();  // until corosync answers
-  bool told = false;
-  Clock::time_point last_inside = begun;
-  for (;; host.pause(kBetweenReads)) {
-    slots.look();
-    if (const auto all = members()) inside = names_of(lowered(joined(*all))).contains(lowered(member));
+  bool in_cluster = host.read("/etc/corosync/corosync.conf").has_value();  // until corosync answers
+  bool warned = false;
+  Clock::time_point last_in_cluster = start_time;
+  for (;; host.pause(kPollInterval)) {
+    slots.refresh();
+    if (const auto all = members())
+      in_cluster = split_names(to_lower(joined(*all))).contains(to_lower(corosync_name));
     const Clock::time_point now = host.now();
-    if (inside) last_inside = now;
-    if (slots.hold_message(wait) && now - last_inside >= wait) return;
-    if (slots.hold_message(wait) && inside && !std::exchange(told, true))
-      host.say(
+    if (in_cluster) last_in_cluster = now;
+    if (slots.majority_holds_message(msgwait) && now - last_in_cluster >= msgwait) return;
+    if (slots.majority_holds_message(msgwait) && in_cluster && !std::exchange(warned, true))
+      host.log(
           node +
           " has not obeyed sbd's message and is still in corosync: can it read sbd's disks? Switch it off");
-    if (!stood && now - sent >= kWriting)
+    if (!message_seen && now - sent_at >= kWriteTimeout)
       fail("the message to " + node + " is not on the disk: " + slots.text());
-    if (now - begun >= limit) fail("no proof of the end of " + node);
-    if (stood && slots.are_clear()) {
+    if (now - start_time >= timeout) fail("no proof of the end of " + node);
+    if (message_seen && slots.majority_is_clear()) {
       // sbd clears its slot when it starts: after a reset, but also when it was just started again, and then
       // it has missed the message. What it is sent now it cannot miss, so that the next start is another
       // life's.
-      if (obeys && now - sent >= watchdog) return;
+      if (sbd_was_running && now - sent_at >= watchdog) return;
       // A node that boots faster than its watchdog expires would be reset for ever.
-      host.say(
-          "sbd has started anew on " + node + " before msgwait was over: " +
-          (obeys ? "it is switched off now; set SBD_DELAY_START=yes there" : "the message is sent again"));
-      slots.send(obeys ? "off" : message);
-      sent = now;
-      obeys = true;
-      stood = false;
+      host.log("sbd has started anew on " + node + " before msgwait was over: " +
+               (sbd_was_running ? "it is switched off now; set SBD_DELAY_START=yes there"
+                                : "the message is sent again"));
+      slots.send(sbd_was_running ? "off" : message);
+      sent_at = now;
+      sbd_was_running = true;
+      message_seen = false;
       continue;
     }
-    stood = stood || slots.hold_message();
+    message_seen = message_seen || slots.majority_holds_message();
   }
 }
 

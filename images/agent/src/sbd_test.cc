@@ -6,7 +6,7 @@
 namespace o2member {
 namespace {
 
-constexpr seconds kWait{30};
+constexpr seconds kMsgwait{30};
 constexpr seconds kWatchdog{15};
 
 /// sbd's tools over disks in memory, and the sbd of node2, with msgwait 30 s and a watchdog of 15 s.
@@ -14,7 +14,7 @@ class Sbd : public testing::Test {
  protected:
   Sbd() {
     host.on_run = [this](const Argv& argv) { return run(argv); };
-    host.on_pause = [this] { node2(); };
+    host.on_pause = [this] { simulate_node2(); };
   }
 
   FakeHost host;
@@ -27,16 +27,16 @@ class Sbd : public testing::Test {
   bool running = true;  ///< sbd on node2
   /// Of the machine; nothing: it stays off.
   std::optional<seconds> boots_in;
-  int lives = 1;
+  int boots = 1;
   bool alive = true;
 
   /// What it fails with; empty: the reset is proven.
   std::string reset(Milliseconds limit = seconds(600)) {
     begun_ = host.now();
-    return failure_of(
-        [&] { end_by_sbd(host, disks, "node2", "reset", limit, "node2", [this] { return members; }); });
+    return error_of(
+        [&] { fence_by_sbd(host, disks, "node2", "reset", limit, "node2", [this] { return members; }); });
   }
-  seconds taken() { return std::chrono::duration_cast<seconds>(host.now() - begun_); }
+  seconds elapsed() { return std::chrono::duration_cast<seconds>(host.now() - begun_); }
   void start_sbd() {
     for (auto& [disk, message] : slots) message = "clear";
     running = true;
@@ -65,18 +65,18 @@ class Sbd : public testing::Test {
   }
 
   // Obeys at once, and comes back with an sbd that clears its slot.
-  void node2() {
-    const auto told = [&](const char* message) {
+  void simulate_node2() {
+    const auto has_message = [&](const char* message) {
       return std::ranges::any_of(slots, [&](const auto& slot) { return slot.second.starts_with(message); });
     };
-    if (alive && running && (told("reset") || told("off"))) {
+    if (alive && running && (has_message("reset") || has_message("off"))) {
       alive = false;
-      if (told("off")) boots_in.reset();
+      if (has_message("off")) boots_in.reset();
       died_ = host.now();
     }
     if (!alive && boots_in && host.now() - died_ >= *boots_in) {
       alive = true;
-      ++lives;
+      ++boots;
       start_sbd();
     }
     if (on_second) on_second();
@@ -86,26 +86,26 @@ class Sbd : public testing::Test {
   Clock::time_point died_{};
 };
 
-TEST_F(Sbd, AMessageThatStandsForMsgwaitIsTheProof) {
+TEST_F(Sbd, SucceedsIfTheMessageRemainsForMsgwait) {
   EXPECT_EQ(reset(), "");
   EXPECT_FALSE(alive);
-  EXPECT_GE(taken(), kWait);
-  EXPECT_LE(taken(), kWait + seconds(2));
+  EXPECT_GE(elapsed(), kMsgwait);
+  EXPECT_LE(elapsed(), kMsgwait + seconds(2));
   EXPECT_EQ(sent, 1);
 }
 
-TEST_F(Sbd, AMessageThatWasNotWrittenProvesNothing) {
+TEST_F(Sbd, FailsIfTheMessageWasNotWritten) {
   unwritable = {"/dev/sbd"};
   EXPECT_THAT(reset(), HasSubstr("the message to node2 is not on the disk"));
   EXPECT_TRUE(alive);
 }
 
-TEST_F(Sbd, AMessageThatCannotBeReadBackProvesNothing) {
+TEST_F(Sbd, FailsIfTheMessageCannotBeReadBack) {
   on_second = [&] { unreadable = {"/dev/sbd"}; };
   EXPECT_THAT(reset(seconds(100)), HasSubstr("no proof"));
 }
 
-TEST_F(Sbd, MoreThanHalfOfTheDisksMustHaveIt) {
+TEST_F(Sbd, RequiresTheMessageOnAMajorityOfDisks) {
   disks = {"/dev/a", "/dev/b", "/dev/c"};
   unwritable = {"/dev/a"};
   EXPECT_EQ(reset(), "");
@@ -115,7 +115,7 @@ TEST_F(Sbd, MoreThanHalfOfTheDisksMustHaveIt) {
   EXPECT_THAT(reset(), HasSubstr("not on the disk"));
 }
 
-TEST_F(Sbd, AnSbdThatWasJustStartedAgainHasMissedIt) {
+TEST_F(Sbd, ResendsTheMessageAfterSbdRestarts) {
   running = false;
   on_second = [&, at = 0]() mutable {
     if (++at == 3) start_sbd();
@@ -123,10 +123,10 @@ TEST_F(Sbd, AnSbdThatWasJustStartedAgainHasMissedIt) {
   EXPECT_EQ(reset(), "");
   EXPECT_EQ(sent, 2);
   EXPECT_FALSE(alive) << "the second message has ended it";
-  EXPECT_GE(taken(), kWait + seconds(2));
+  EXPECT_GE(elapsed(), kMsgwait + seconds(2));
 }
 
-TEST_F(Sbd, AnSbdThatIsStartedAgainAndAgainProvesNothing) {
+TEST_F(Sbd, FailsIfSbdKeepsRestarting) {
   running = false;
   on_second = [&, at = 0]() mutable {
     if (++at % 3 != 0) return;
@@ -141,7 +141,7 @@ TEST_F(Sbd, ANodeThatBootsFasterThanMsgwaitIsResetTwiceAtMost) {
   boots_in = kWatchdog + seconds(5);
   EXPECT_EQ(reset(), "");
   EXPECT_EQ(sent, 2);
-  EXPECT_EQ(lives, 3);
+  EXPECT_EQ(boots, 3);
   EXPECT_TRUE(alive) << "and stays up";
 }
 
@@ -150,33 +150,33 @@ TEST_F(Sbd, ANodeThatBootsFasterThanItsWatchdogIsSwitchedOff) {
   EXPECT_EQ(reset(seconds(120)), "");
   EXPECT_EQ(sent, 3);
   EXPECT_FALSE(alive);
-  EXPECT_THAT(host.said_text(), HasSubstr("SBD_DELAY_START"));
+  EXPECT_THAT(host.log_text(), HasSubstr("SBD_DELAY_START"));
 }
 
-TEST_F(Sbd, ALimitThatIsTooShortIsNamedAtOnce) {
+TEST_F(Sbd, FailsImmediatelyIfTheTimeoutIsTooShort) {
   EXPECT_THAT(reset(seconds(40)), HasSubstr("sbd needs 50000 ms to end a node, and has 40000"));
   EXPECT_EQ(sent, 0);
 }
 
-TEST_F(Sbd, DisksComeFromItsOwnConfiguration) {
+TEST_F(Sbd, ReadsDisksFromTheSbdConfiguration) {
   EXPECT_TRUE(sbd_disks(host, {}).empty());
   host.files["/etc/default/sbd"] = "# SBD_DEVICE=\"/dev/old\"\nSBD_DEVICE=\"/dev/a; /dev/b\"\nSBD_OPTS=\n";
   EXPECT_EQ(sbd_disks(host, {}), (std::vector<std::string>{"/dev/a", "/dev/b"}));
   EXPECT_EQ(sbd_disks(host, {{"SBD_DEVICE", "/dev/c"}}), std::vector<std::string>{"/dev/c"});
 }
 
-TEST_F(Sbd, ItsOwnMessageCommandIsNoProof) {
+TEST_F(Sbd, DetectsCommandsThatRelyOnSbdMessage) {
   EXPECT_TRUE(trusts_sbd_message("sh -c \"sbd -d /dev/a message \\$0 reset\""));
   EXPECT_TRUE(trusts_sbd_message("/usr/sbin/sbd message node2 off"));
   EXPECT_FALSE(trusts_sbd_message("o2member sbd"));
   EXPECT_FALSE(trusts_sbd_message("/usr/local/sbin/power off"));
 }
 
-TEST_F(Sbd, AMessageProvesNothingWhileCorosyncHasTheNode) {
+TEST_F(Sbd, FailsWhileTheNodeIsACorosyncMember) {
   running = false;
   members = Names{"node1", "Node2"};
   EXPECT_THAT(reset(), HasSubstr("no proof"));
-  EXPECT_THAT(host.said_text(), HasSubstr("still in corosync"));
+  EXPECT_THAT(host.log_text(), HasSubstr("still in corosync"));
   on_second = [&] { members.reset(); };
   EXPECT_THAT(reset(), HasSubstr("no proof")) << "a corosync that stops answering has lost nobody";
 }
@@ -185,13 +185,13 @@ TEST_F(Sbd, MsgwaitCountsFromWhenCorosyncLosesTheNode) {
   running = false;
   members = Names{"node1", "node2"};
   on_second = [&] {
-    if (taken() > seconds(100)) members = Names{"node1"};
+    if (elapsed() > seconds(100)) members = Names{"node1"};
   };
   EXPECT_EQ(reset(), "");
-  EXPECT_EQ(taken(), seconds(100) + kWait);
+  EXPECT_EQ(elapsed(), seconds(100) + kMsgwait);
 }
 
-TEST_F(Sbd, ACorosyncThatNeverAnswersHasLostNobody) {
+TEST_F(Sbd, FailsIfCorosyncNeverResponds) {
   host.files["/etc/corosync/corosync.conf"] = "";
   members.reset();
   EXPECT_THAT(reset(), HasSubstr("no proof"));
@@ -201,12 +201,13 @@ class FenceAgent : public testing::Test {
  protected:
   FenceAgent() {
     host.files["/etc/default/sbd"] = "SBD_DEVICE=/dev/sbd\n";
-    host.answers["sbd -d /dev/sbd dump"] = {0, "Timeout (watchdog) : 5\nTimeout (msgwait)  : 10\n"};
-    host.answers["sh"] = {0, ""};
-    says("clear");
+    host.command_results["sbd -d /dev/sbd dump"] = {0, "Timeout (watchdog) : 5\nTimeout (msgwait)  : 10\n"};
+    host.command_results["sh"] = {0, ""};
+    set_slot("clear");
   }
-  void says(const std::string& message) {
-    host.answers["sbd -d /dev/sbd list"] = {0, "0\tnode1\tclear\t\n1\tnode2\t" + message + "\tnode1\n"};
+  void set_slot(const std::string& message) {
+    host.command_results["sbd -d /dev/sbd list"] = {0,
+                                                    "0\tnode1\tclear\t\n1\tnode2\t" + message + "\tnode1\n"};
   }
   int run(const std::string& options) {
     return fence_agent(host, options, output, [] { return Names{"node1"}; });
@@ -215,28 +216,28 @@ class FenceAgent : public testing::Test {
   std::string output;
 };
 
-TEST_F(FenceAgent, SucceedsWithTheProofAlone) {
+TEST_F(FenceAgent, SucceedsOnlyIfTheMessageIsReadBack) {
   EXPECT_EQ(run("action=reboot\nport=node2\n"), 1);
-  EXPECT_THAT(host.said_text(), HasSubstr("is not on the disk"));
-  says("reset");
-  EXPECT_EQ(run("action=reboot\nnodename=node2\nport=node2\n"), 0) << host.said_text();
+  EXPECT_THAT(host.log_text(), HasSubstr("is not on the disk"));
+  set_slot("reset");
+  EXPECT_EQ(run("action=reboot\nnodename=node2\nport=node2\n"), 0) << host.log_text();
   EXPECT_THAT(host.calls_text(), HasSubstr("-d /dev/sbd message node2 reset"));
-  says("off");
+  set_slot("off");
   EXPECT_EQ(run("nodename=node2\naction=off\n"), 0);
   EXPECT_THAT(host.calls_text(), HasSubstr("-d /dev/sbd message node2 off"));
 }
 
-TEST_F(FenceAgent, ListsWhoHasASlot) {
+TEST_F(FenceAgent, ListsNodesThatHaveASlot) {
   EXPECT_EQ(run("action=list\n"), 0);
   EXPECT_EQ(output, "node1\nnode2\n");
   EXPECT_EQ(run("action=monitor\n"), 0);
   EXPECT_EQ(run("action=monitor\ndevices=/dev/other\n"), 1) << "that cannot be read";
 }
 
-TEST_F(FenceAgent, RefusesWhatItCannotDo) {
+TEST_F(FenceAgent, RejectsUnsupportedActionAndMissingNode) {
   EXPECT_EQ(run("action=on\nport=node2\n"), 1);
   EXPECT_EQ(run("action=off\n"), 1);
-  EXPECT_THAT(host.said_text(), HasSubstr("off: which node?"));
+  EXPECT_THAT(host.log_text(), HasSubstr("off: which node?"));
 }
 
 }  // namespace

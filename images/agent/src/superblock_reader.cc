@@ -11,12 +11,12 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kReadAgain{2000};
-constexpr Milliseconds kReadLimit{60'000};
+constexpr Milliseconds kReadRetryInterval{2000};
+constexpr Milliseconds kReadTimeout{60'000};
 
 }  // namespace
 
-struct UnreadVolumes::Superblock {
+struct SuperblockReader::Superblock {
   char uuid[33];
   char cluster[17];
   bool local, other_stack, global_heartbeat;
@@ -31,64 +31,64 @@ struct UnreadVolumes::Superblock {
   Volume get() const { return {uuid, local, other_stack, global_heartbeat, cluster}; }
 };
 
-std::shared_ptr<UnreadVolumes::Superblock[]> UnreadVolumes::share(size_t count) {
+std::shared_ptr<SuperblockReader::Superblock[]> SuperblockReader::map_shared(size_t count) {
   const size_t size = std::max<size_t>(count, 1) * sizeof(Superblock);
   void* all = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (all == MAP_FAILED) fail("no shared memory: " + errno_text(errno));
   return {static_cast<Superblock*>(all), [size](Superblock* first) { ::munmap(first, size); }};
 }
 
-UnreadVolumes::UnreadVolumes(const std::vector<std::string>& volumes, const Read& read)
-    : superblocks_(share(volumes.size())),
+SuperblockReader::SuperblockReader(const std::vector<std::string>& volumes, const Read& read)
+    : superblocks_(map_shared(volumes.size())),
       // By number: a name may be longer than the helper takes.
-      helper_(
+      runner_(
           [volumes, read, all = superblocks_.get()](const char* at) {
             const size_t number = std::strtoul(at, nullptr, 10);
             const auto volume = read(volumes[number]);
             if (volume) all[number].set(*volume);
             return volume ? 0 : 1;
           },
-          kReadLimit) {
+          kReadTimeout) {
   for (const std::string& name : volumes) devices_.push_back({.name = name});
 }
 
-bool UnreadVolumes::any() const {
+bool SuperblockReader::has_pending() const {
   return std::ranges::any_of(devices_,
                              [](const Device& device) { return device.state != Device::State::read; });
 }
 
-std::vector<UnreadVolumes::Found> UnreadVolumes::look(Clock::time_point now) {
+std::vector<SuperblockReader::Found> SuperblockReader::update(Clock::time_point now) {
   using State = Device::State;
   std::vector<Found> found;
-  Helper::Result result{};
-  while (helper_.next(result)) {
-    if (result.node >= devices_.size() || devices_[result.node].state != State::asked) continue;
+  JobRunner::Result result{};
+  while (runner_.next_result(result)) {
+    if (result.node >= devices_.size() || devices_[result.node].state != State::reading) continue;
     Device& device = devices_[result.node];
     device.state = result.success ? State::read : State::unread;
-    device.again_at = now + kReadAgain;
+    device.retry_at = now + kReadRetryInterval;
     if (result.success)
       found.push_back({device.name, superblocks_[result.node].get()});
-    else if (!std::exchange(device.said, true))
-      tell("o2member: no OCFS2 volume can be read from %s yet\n", device.name.c_str());
+    else if (!std::exchange(device.error_logged, true))
+      log_nonblocking("o2member: no OCFS2 volume can be read from %s yet\n", device.name.c_str());
   }
   for (size_t number = 0; number < devices_.size(); ++number) {
     Device& device = devices_[number];
-    if (device.state != State::unread || now < device.again_at) continue;
+    if (device.state != State::unread || now < device.retry_at) continue;
     if (device.name[0] != '/') {
       device.state = State::read;
       found.push_back({device.name, {.uuid = device.name, .cluster = ""}});
-    } else if (helper_.ask(static_cast<uint32_t>(number), 1, std::to_string(number).c_str())) {
-      device.state = State::asked;
+    } else if (runner_.submit(static_cast<uint32_t>(number), 1, std::to_string(number).c_str())) {
+      device.state = State::reading;
     }
   }
   return found;
 }
 
-void UnreadVolumes::again(const std::string& name, Clock::time_point now) {
+void SuperblockReader::retry(const std::string& name, Clock::time_point now) {
   for (Device& device : devices_)
     if (device.name == name && device.state == Device::State::read) {
       device.state = Device::State::unread;
-      device.again_at = now + kReadAgain;
+      device.retry_at = now + kReadRetryInterval;
     }
 }
 

@@ -10,19 +10,19 @@ namespace o2member {
 namespace {
 
 constexpr const char* kClusterStack = "/sys/fs/ocfs2/cluster_stack";
-constexpr Milliseconds kOthers{30'000};
+constexpr Milliseconds kLockTimeout{30'000};
 
 }  // namespace
 
 void check_nodes(const ClusterNodes& wanted) {
   std::string own;
   for (const ClusterNode& node : wanted.nodes) {
-    const std::string called = node.name.empty() ? "node " + std::to_string(node.id) : node.name;
+    const std::string label = node.name.empty() ? "node " + std::to_string(node.id) : node.name;
     if (node.name.empty() || node.name.find('/') != std::string::npos)
-      throw Failure(Ocf::configured, called + " needs a name: set nodelist.node.name in corosync.conf");
-    if (node.id > kLastNode)
+      throw Failure(Ocf::configured, label + " needs a name: set nodelist.node.name in corosync.conf");
+    if (node.id > kMaxNodeNumber)
       throw Failure(Ocf::configured,
-                    called + " has nodeid " + std::to_string(node.id) +
+                    label + " has nodeid " + std::to_string(node.id) +
                         ", and OCFS2's numbers end at 254: set nodelist.node.nodeid in corosync.conf");
     if (node.id == wanted.own) own = node.name;
   }
@@ -31,14 +31,14 @@ void check_nodes(const ClusterNodes& wanted) {
     throw Failure(Ocf::configured, "the cluster has no name: set totem.cluster_name in corosync.conf");
 }
 
-void Sync::run(const ClusterNodes& wanted) {
+void ConfigfsSync::run(const ClusterNodes& wanted) {
   check_nodes(wanted);
   // Before the lock: a resolver may take long, and others start meanwhile.
   std::vector<std::string> addresses;
   for (const ClusterNode& node : wanted.nodes) addresses.push_back(resolve_(node.address));
   // Volumes start side by side when a machine boots: each would take the node that another has half made for
   // one that is out of step.
-  const auto guard = host_.lock("sync", kOthers);
+  const auto guard = host_.lock("sync", kLockTimeout);
   if (!guard) fail("another o2member is filling configfs and does not end");
   prepare_kernel();
   cluster_path_ = options_.configfs + "/" + (options_.cluster.empty() ? wanted.cluster : options_.cluster);
@@ -52,18 +52,18 @@ void Sync::run(const ClusterNodes& wanted) {
   Names names;
   for (const ClusterNode& node : wanted.nodes) names.insert(node.name);
   // First who has left: a number may go from one name to another.
-  for (const std::string& name : host_.names_in(cluster_path_ + "/node"))
-    if (!names.contains(name) && remove(name) != 0)
-      host_.say(name + " is no node of corosync's any more; it is kept until no volume is mounted here");
+  for (const std::string& name : host_.list_or_empty(cluster_path_ + "/node"))
+    if (!names.contains(name) && remove_node(name) != 0)
+      host_.log(name + " is no node of corosync's any more; it is kept until no volume is mounted here");
   std::string failed;
   for (size_t i = 0; i < wanted.nodes.size(); ++i) {
     const ClusterNode& node = wanted.nodes[i];
-    if (!bring(node, addresses[i], node.id == wanted.own)) failed += " " + node.name;
+    if (!sync_node(node, addresses[i], node.id == wanted.own)) failed += " " + node.name;
   }
   if (!failed.empty()) fail("not in step with corosync:" + failed);
 }
 
-void Sync::prepare_kernel() {
+void ConfigfsSync::prepare_kernel() {
   if (!host_.is_directory(options_.configfs)) {
     host_.run(
         {"modprobe", "-a", "ocfs2_nodemanager", "ocfs2_dlm", "ocfs2_stackglue", "ocfs2_stack_o2cb", "ocfs2"});
@@ -74,17 +74,18 @@ void Sync::prepare_kernel() {
                     "no " + options_.configfs + ": can ocfs2_nodemanager be loaded, is configfs mounted?");
   }
   const std::string stack = trimmed(host_.read(kClusterStack).value_or("o2cb"));
-  if (stack != "o2cb" && !set(kClusterStack, "o2cb"))
+  if (stack != "o2cb" && !write_attribute(kClusterStack, "o2cb"))
     fail(std::string(kClusterStack) + " is " + stack + " and cannot be made o2cb");
-  if (const std::string mode = heartbeat_mode(host_); mode != "user" && !set(kHeartbeatMode, "user"))
+  if (const std::string mode = heartbeat_mode(host_);
+      mode != "user" && !write_attribute(kHeartbeatMode, "user"))
     throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + mode +
                                       " and cannot be changed while there is a cluster: " +
                                       joined(clusters_below(host_, options_.configfs)));
 }
 
-bool Sync::bring(const ClusterNode& node, const std::string& address, bool own) {
+bool ConfigfsSync::sync_node(const ClusterNode& node, const std::string& address, bool is_local) {
   if (address.empty()) {
-    host_.say(
+    host_.log(
         node.name + ": " +
         (node.address.empty()
              ? "no address on link " + std::to_string(options_.link)
@@ -93,46 +94,50 @@ bool Sync::bring(const ClusterNode& node, const std::string& address, bool own) 
     return false;
   }
   const std::string path = node_path(node.name);
-  if (!host_.is_directory(path)) return make(node, address, own);
-  const std::string number = host_.text_of(path + "/num");
-  const std::string has = host_.text_of(path + "/ipv4_address") + ":" + host_.text_of(path + "/ipv4_port");
+  if (!host_.is_directory(path)) return create_node(node, address, is_local);
+  const std::string number = host_.read_trimmed(path + "/num");
+  const std::string current =
+      host_.read_trimmed(path + "/ipv4_address") + ":" + host_.read_trimmed(path + "/ipv4_port");
   const std::string wanted = address + ":" + std::to_string(options_.port);
-  if (number == std::to_string(node.id) && has == wanted)
-    return host_.text_of(path + "/local") == (own ? "1" : "0") || set(path + "/local", own ? "1" : "0");
+  if (number == std::to_string(node.id) && current == wanted)
+    return host_.read_trimmed(path + "/local") == (is_local ? "1" : "0") ||
+           write_attribute(path + "/local", is_local ? "1" : "0");
   // Made by somebody else, or changed in corosync.
-  const int error = remove(node.name);
-  if (error == 0) return make(node, address, own);
-  host_.say(node.name + " has number " + number + " and address " + has + ", and corosync says " +
+  const int error = remove_node(node.name);
+  if (error == 0) return create_node(node, address, is_local);
+  host_.log(node.name + " has number " + number + " and address " + current + ", and corosync says " +
             std::to_string(node.id) + " and " + wanted +
             "; it can be changed when no volume is mounted here: " + errno_text(error));
   return false;
 }
 
-bool Sync::make(const ClusterNode& node, const std::string& address, bool own) {
+bool ConfigfsSync::create_node(const ClusterNode& node, const std::string& address, bool is_local) {
   const std::string path = node_path(node.name);
   const int error = host_.make_directory(path);
   if (error != 0) {
-    host_.say("cannot make " + path + ": " + errno_text(error));
+    host_.log("cannot make " + path + ": " + errno_text(error));
     return false;
   }
   // The kernel takes a number only with an address, and begins to listen with local.
-  if (set(path + "/ipv4_port", std::to_string(options_.port)) && set(path + "/ipv4_address", address) &&
-      set(path + "/num", std::to_string(node.id)) && (!own || set(path + "/local", "1")))
+  if (write_attribute(path + "/ipv4_port", std::to_string(options_.port)) &&
+      write_attribute(path + "/ipv4_address", address) &&
+      write_attribute(path + "/num", std::to_string(node.id)) &&
+      (!is_local || write_attribute(path + "/local", "1")))
     return true;
   host_.remove_directory(path);
   return false;
 }
 
-int Sync::remove(const std::string& name) {
+int ConfigfsSync::remove_node(const std::string& name) {
   return regions_of(host_, cluster_path_).empty() ? host_.remove_directory(node_path(name)) : EBUSY;
 }
 
-bool Sync::set(const std::string& path, const std::string& value) {
+bool ConfigfsSync::write_attribute(const std::string& path, const std::string& value) {
   const int error = host_.write(path, value);
   // Some stores drop what they do not like without a word.
-  const bool kept = error == 0 && host_.text_of(path) == value;
-  if (!kept) host_.say(path + " does not take " + value + (error == 0 ? "" : ": " + errno_text(error)));
-  return kept;
+  const bool stored = error == 0 && host_.read_trimmed(path) == value;
+  if (!stored) host_.log(path + " does not take " + value + (error == 0 ? "" : ": " + errno_text(error)));
+  return stored;
 }
 
 }  // namespace o2member

@@ -13,10 +13,10 @@ void check_nodes(const ClusterNodes& wanted);
 /// number is its id there, and so the same on every node and for ever. What is in use is never changed: a
 /// node that has left the list stays as long as there is any region, so that its number goes to no other node
 /// meanwhile.
-class Sync {
+class ConfigfsSync {
  public:
   using Resolve = std::function<std::string(const std::string&)>;
-  Sync(Host& host, SyncOptions options, Resolve resolve = ipv4_of)
+  ConfigfsSync(Host& host, SyncOptions options, Resolve resolve = resolve_ipv4)
       : host_(host), options_(std::move(options)), resolve_(std::move(resolve)) {}
 
   /// One at a time on this machine. Throws Failure with what could not be done; what could has been done
@@ -27,12 +27,12 @@ class Sync {
   void prepare_kernel();
   /// False, and said why, when the node could not be brought into step. `address` is that of its address, or
   /// empty.
-  bool bring(const ClusterNode& node, const std::string& address, bool own);
-  bool make(const ClusterNode& node, const std::string& address, bool own);
+  bool sync_node(const ClusterNode& node, const std::string& address, bool is_local);
+  bool create_node(const ClusterNode& node, const std::string& address, bool is_local);
   /// 0 or an errno: possible only where nobody can have it in use.
-  int remove(const std::string& name);
+  int remove_node(const std::string& name);
   std::string node_path(const std::string& name) const { return cluster_path_ + "/node/" + name; }
-  bool set(const std::string& path, const std::string& value);
+  bool write_attribute(const std::string& path, const std::string& value);
 
   Host& host_;
   SyncOptions options_;

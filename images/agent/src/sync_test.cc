@@ -17,7 +17,7 @@ class SyncTest : public testing::Test {
   std::string sync() {
     host.calls.clear();
     const auto resolve = [](const std::string& name) { return name == "b.example" ? "10.77.0.2" : name; };
-    return failure_of([&] { Sync(host, options, resolve).run(wanted); });
+    return error_of([&] { ConfigfsSync(host, options, resolve).run(wanted); });
   }
   std::string node(const std::string& name) {
     const std::string dir = std::string(kRoot) + "/lab/node/" + name;
@@ -27,40 +27,40 @@ class SyncTest : public testing::Test {
       text += trimmed(*host.read(dir + "/" + attribute)) + " ";
     return text;
   }
-  void TearDown() override { EXPECT_THAT(host.strays, IsEmpty()); }
+  void TearDown() override { EXPECT_THAT(host.unexpected_changes, IsEmpty()); }
 };
 
-TEST_F(SyncTest, WhatIsInStepIsLeftAlone) {
+TEST_F(SyncTest, ChangesNothingIfAlreadyInSync) {
   EXPECT_EQ(sync(), "");
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(SyncTest, OneAtATimeFillsConfigfs) {
-  host.locks = {"sync"};
+TEST_F(SyncTest, TakesTheLockButNotWhileResolvingNames) {
+  host.locks_taken = {"sync"};
   wanted.nodes.push_back({"c", 7, "10.77.0.7"});
   EXPECT_THAT(sync(), HasSubstr("another o2member"));
   EXPECT_EQ(host.calls_text(), "");
-  host.locks.clear();
-  std::multiset<std::string> held = {"?"};
-  Sync(host, options, [&](const std::string& name) {
-    held = host.held;
+  host.locks_taken.clear();
+  std::multiset<std::string> held_locks = {"?"};
+  ConfigfsSync(host, options, [&](const std::string& name) {
+    held_locks = host.held_locks;
     return name == "b.example" ? "10.77.0.2" : name;
   }).run(wanted);
-  EXPECT_TRUE(held.empty()) << "a resolver may hang, and others start meanwhile";
-  EXPECT_TRUE(host.held.empty());
+  EXPECT_TRUE(held_locks.empty()) << "a resolver may hang, and others start meanwhile";
+  EXPECT_TRUE(host.held_locks.empty());
 }
 
-TEST_F(SyncTest, ANewClusterIsFilled) {
+TEST_F(SyncTest, CreatesANewClusterWithItsNodes) {
   FakeHost bare{Names{}, "a"};
   bare.forget_cluster("lab");
   bare.files["/sys/fs/o2cb/heartbeat_mode"] = "disk\n";
-  Sync(bare, options, [](const std::string&) { return "10.77.0.9"; }).run(wanted);
+  ConfigfsSync(bare, options, [](const std::string&) { return "10.77.0.9"; }).run(wanted);
   EXPECT_EQ(
       bare.calls_text(),
       "set o2cb/heartbeat_mode user, mkdir lab, mkdir a, set a/ipv4_port 7777, set a/ipv4_address 10.77.0.9, set a/num 1, set a/local 1, mkdir b, set b/ipv4_port 7777, set b/ipv4_address 10.77.0.9, set b/num 2");
 }
 
-TEST_F(SyncTest, ANodeThatIsAddedGetsItsOwnNumber) {
+TEST_F(SyncTest, AddedNodeGetsItsNodeidAsNumber) {
   wanted.nodes.push_back({"c", 7, "10.77.0.7"});
   options.port = 7777;
   EXPECT_EQ(sync(), "");
@@ -68,8 +68,8 @@ TEST_F(SyncTest, ANodeThatIsAddedGetsItsOwnNumber) {
   EXPECT_EQ(node("b"), "2 10.77.0.2 7777 0 ");
 }
 
-TEST_F(SyncTest, WhoHasLeftIsKeptWhileThereIsARegion) {
-  host.link_now({"a"});
+TEST_F(SyncTest, KeepsARemovedNodeWhileARegionExists) {
+  host.add_links({"a"});
   wanted.nodes.pop_back();
   EXPECT_EQ(sync(), "");
   EXPECT_EQ(node("b"), "2 10.77.0.2 7777 0 ");
@@ -83,30 +83,30 @@ TEST_F(SyncTest, WhoHasLeftIsKeptWhileThereIsARegion) {
   EXPECT_EQ(node("c"), "2 10.77.0.3 7777 0 ");
 }
 
-TEST_F(SyncTest, NumbersAndAddressesDoNotChangeUnderAVolume) {
-  host.link_now({"a"});
+TEST_F(SyncTest, KeepsNumberAndAddressWhileARegionExists) {
+  host.add_links({"a"});
   wanted.nodes[1] = {"b", 5, "10.77.0.5"};
   EXPECT_THAT(sync(), HasSubstr("not in step with corosync: b"));
-  EXPECT_THAT(host.said_text(),
+  EXPECT_THAT(host.log_text(),
               HasSubstr("b has number 2 and address 10.77.0.2:7777, and corosync says 5 and 10.77.0.5"));
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(SyncTest, TheyChangeWhereNothingIsMounted) {
+TEST_F(SyncTest, UpdatesNumberAndAddressIfNoRegionExists) {
   wanted.nodes[1] = {"b", 5, "10.77.0.5"};
   EXPECT_EQ(sync(), "");
   EXPECT_EQ(node("b"), "5 10.77.0.5 7777 0 ");
 }
 
-TEST_F(SyncTest, OneNodeThatFailsKeepsNoOtherBack) {
+TEST_F(SyncTest, OneFailedNodeDoesNotBlockOthers) {
   wanted.nodes = {{"a", 1, "10.77.0.1"}, {"b", 2, "10.77.0.2"}, {"c", 3, ""}, {"d", 4, "10.77.0.4"}};
-  host.refuse = {{"set d/num 4", EIO}};
+  host.injected_errors = {{"set d/num 4", EIO}};
   EXPECT_EQ(sync(), "not in step with corosync: c d");
-  EXPECT_THAT(host.said_text(), HasSubstr("c: no address on link 0"));
+  EXPECT_THAT(host.log_text(), HasSubstr("c: no address on link 0"));
   EXPECT_EQ(node("d"), "none") << "half a node is none";
 }
 
-TEST_F(SyncTest, WhatCannotBeIsRefusedBeforeAnythingChanges) {
+TEST_F(SyncTest, RejectsAnInvalidNodeListBeforeAnyChange) {
   wanted.nodes.push_back({"c", 255, "10.77.0.3"});
   EXPECT_THAT(sync(), HasSubstr("nodeid 255"));
   wanted.nodes[2] = {"", 3, "10.77.0.3"};
@@ -120,7 +120,7 @@ TEST_F(SyncTest, WhatCannotBeIsRefusedBeforeAnythingChanges) {
   EXPECT_EQ(host.calls_text(), "");
 }
 
-TEST_F(SyncTest, AClusterOfAnotherNameIsSeen) {
+TEST_F(SyncTest, ReportsAnExistingClusterWithAnotherName) {
   wanted.cluster = "other";
   EXPECT_THAT(sync(), HasSubstr("ENOSPC"));
   EXPECT_THAT(sync(), HasSubstr("there is: lab"));
@@ -128,17 +128,17 @@ TEST_F(SyncTest, AClusterOfAnotherNameIsSeen) {
   EXPECT_EQ(sync(), "");
 }
 
-TEST_F(SyncTest, DiskHeartbeatInUseIsNotTouched) {
+TEST_F(SyncTest, FailsIfDiskHeartbeatIsInUse) {
   host.files["/sys/fs/o2cb/heartbeat_mode"] = "disk\n";
   EXPECT_THAT(sync(), HasSubstr("is disk and cannot be changed"));
 }
 
-TEST_F(SyncTest, TheModulesAreLoadedWhereTheyAreMissing) {
+TEST_F(SyncTest, LoadsMissingModules) {
   FakeHost bare{Names{}, "a"};
   bare.forget_cluster("lab");
   bare.forget_directory(kRoot);
-  bare.answers["mount"] = {32, ""};
-  EXPECT_THROW(Sync(bare, options).run(wanted), Failure);
+  bare.command_results["mount"] = {32, ""};
+  EXPECT_THROW(ConfigfsSync(bare, options).run(wanted), Failure);
   EXPECT_EQ(
       bare.calls_text(),
       "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2, mount -t configfs none /sys/kernel/config");
@@ -146,27 +146,27 @@ TEST_F(SyncTest, TheModulesAreLoadedWhereTheyAreMissing) {
 
 using SyncAtStart = AgentTest;
 
-TEST_F(SyncAtStart, BringsANewNodeInBeforeItIsLinked) {
+TEST_F(SyncAtStart, CreatesANewNodeBeforeLinkingIt) {
   int synced = 0;
   const auto add = [&] {
     ++synced;
     host.add_cluster("lab", {"node1", "node2", "node3", "node10", "node4"}, "node1");
   };
-  lists("node4", "node1", " ");
-  EXPECT_EQ(Agent(host, manager, environment, add).run("start"), Ocf::success) << host.said_text();
+  set_notify_lists("node4", "node1", " ");
+  EXPECT_EQ(Agent(host, manager, environment, add).run("start"), Ocf::success) << host.log_text();
   EXPECT_EQ(host.members(), (Names{"node1", "node4"}));
   for (const std::string action : {"monitor", "stop"}) Agent(host, manager, environment, add).run(action);
   EXPECT_EQ(synced, 1) << "only where somebody may come in";
 }
 
-TEST_F(SyncAtStart, AFailureOfItIsSaidAndWhatIsThereIsUsed) {
+TEST_F(SyncAtStart, LogsAFailureAndUsesTheExistingTree) {
   const auto fail = [] { throw Failure(Ocf::generic, "corosync does not answer"); };
-  lists("node2", "node1", " ");
+  set_notify_lists("node2", "node1", " ");
   EXPECT_EQ(Agent(host, manager, environment, fail).run("start"), Ocf::success);
-  EXPECT_THAT(host.said_text(), HasSubstr("corosync does not answer"));
-  meta("notify_type", "pre");
-  meta("notify_operation", "start");
-  lists("node1 node2", "node3", " ");
+  EXPECT_THAT(host.log_text(), HasSubstr("corosync does not answer"));
+  set_meta("notify_type", "pre");
+  set_meta("notify_operation", "start");
+  set_notify_lists("node1 node2", "node3", " ");
   EXPECT_EQ(Agent(host, manager, environment, fail).run("notify"), Ocf::success);
   EXPECT_EQ(host.members(), (Names{"node1", "node2", "node3"}));
 }

@@ -24,11 +24,11 @@ namespace o2member {
 
 namespace {
 
-constexpr timeval kAnswerLimit{3, 0};  // for a TCP connection
-constexpr size_t kSector = 4096;       // the largest that disks have
-constexpr Milliseconds kReader{1000};
+constexpr timeval kConnectTimeout{3, 0};  // for a TCP connection
+constexpr size_t kSector = 4096;          // the largest that disks have
+constexpr Milliseconds kLogWriteTimeout{1000};
 
-class Fd : public Pinned {
+class Fd : public NonCopyable {
  public:
   explicit Fd(int fd) : fd_(fd) {}
   ~Fd() override { reset(); }
@@ -42,36 +42,36 @@ class Fd : public Pinned {
   int fd_;
 };
 
-int status_of(int raw) {
+int exit_code(int raw) {
   return WIFSIGNALED(raw) ? 128 + WTERMSIG(raw) : WEXITSTATUS(raw);
 }
 
-int result_of(int call) {
+int errno_of(int call) {
   return call == 0 ? 0 : errno;
 }
 
 /// Lost when nobody reads it within `patience`: what is told must not hold back what is done.
-void to_stderr(const char* text, size_t size, Milliseconds patience) {
+void to_stderr(const char* text, size_t size, Milliseconds timeout) {
   pollfd ready{2, POLLOUT, 0};
-  if (::poll(&ready, 1, static_cast<int>(patience.count())) != 1) return;
+  if (::poll(&ready, 1, static_cast<int>(timeout.count())) != 1) return;
   // Nobody is left to tell when this fails.
   [[maybe_unused]] const ssize_t written = ::write(2, text, size);
 }
 
 class SystemHost : public Host {
  public:
-  int make_directory(const std::string& path) override { return result_of(::mkdir(path.c_str(), 0755)); }
-  int remove_directory(const std::string& path) override { return result_of(::rmdir(path.c_str())); }
+  int make_directory(const std::string& path) override { return errno_of(::mkdir(path.c_str(), 0755)); }
+  int remove_directory(const std::string& path) override { return errno_of(::rmdir(path.c_str())); }
   int make_link(const std::string& target, const std::string& path) override {
-    return result_of(::symlink(target.c_str(), path.c_str()));
+    return errno_of(::symlink(target.c_str(), path.c_str()));
   }
-  int remove_file(const std::string& path) override { return result_of(::unlink(path.c_str())); }
+  int remove_file(const std::string& path) override { return errno_of(::unlink(path.c_str())); }
 
   std::optional<std::string> link_target(const std::string& path) override {
     std::string target(4096, '\0');
     const ssize_t size = ::readlink(path.c_str(), target.data(), target.size());
     if (size < 0 && errno == EINVAL) return std::nullopt;  // no link
-    if (size < 0) return nothing(path);
+    if (size < 0) return absent_or_throw(path);
     target.resize(static_cast<size_t>(size));
     return target;
   }
@@ -79,50 +79,51 @@ class SystemHost : public Host {
   int write(const std::string& path, const std::string& text) override { return write_whole(path, text, 0); }
 
   int replace(const std::string& path, const std::string& text) override {
-    const std::string fresh = path + ".new";
-    int error = write_whole(fresh, text, O_SYNC);
-    if (error == 0) error = result_of(::rename(fresh.c_str(), path.c_str()));
-    if (error != 0) ::unlink(fresh.c_str());
+    const std::string temporary = path + ".new";
+    int error = write_whole(temporary, text, O_SYNC);
+    if (error == 0) error = errno_of(::rename(temporary.c_str(), path.c_str()));
+    if (error != 0) ::unlink(temporary.c_str());
     return error;
   }
 
   std::optional<std::string> read(const std::string& path) override {
     const Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     std::string text;
-    return fd && drain(fd.get(), text) ? std::optional(std::move(text)) : nothing(path);
+    return fd && drain(fd.get(), text) ? std::optional(std::move(text)) : absent_or_throw(path);
   }
 
-  std::optional<std::string> read_at(const std::string& path, long offset, size_t size, From from) override {
+  std::optional<std::string> read_at(const std::string& path, long offset, size_t size,
+                                     ReadFrom from) override {
     // The page cache may have what was there before another node wrote; not every file can be read past it.
-    int raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (from == From::disk ? O_DIRECT : 0));
+    int raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (from == ReadFrom::disk ? O_DIRECT : 0));
     if (raw < 0 && errno == EINVAL) raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     const Fd fd(raw);
     if (!fd) return std::nullopt;
     const long begin = offset - offset % static_cast<long>(kSector);
     const auto skip = static_cast<size_t>(offset - begin);
-    const size_t whole = (skip + size + kSector - 1) / kSector * kSector;
+    const size_t aligned_size = (skip + size + kSector - 1) / kSector * kSector;
     const std::unique_ptr<char, decltype(&std::free)> data(
-        static_cast<char*>(std::aligned_alloc(kSector, whole)), &std::free);
-    if (!data || ::pread(fd.get(), data.get(), whole, begin) < static_cast<ssize_t>(skip + size))
+        static_cast<char*>(std::aligned_alloc(kSector, aligned_size)), &std::free);
+    if (!data || ::pread(fd.get(), data.get(), aligned_size, begin) < static_cast<ssize_t>(skip + size))
       return std::nullopt;
     return std::string(data.get() + skip, size);
   }
 
   // In a process of its own, which may hang for ever and so must hold no pipe or lock of the caller's.
-  bool disk_answers(const std::string& path, Milliseconds limit) override {
+  bool disk_responds(const std::string& path, Milliseconds timeout) override {
     const pid_t pid = ::fork();
     if (pid < 0) fail("no process to read " + path + ": " + errno_text(errno));
     if (pid == 0) {
       ::close_range(0, ~0U, 0);
-      ::_exit(read_at(path, 0, kSector, From::disk) ? 0 : 1);
+      ::_exit(read_at(path, 0, kSector, ReadFrom::disk) ? 0 : 1);
     }
     int raw = 0;
-    for (const auto end = now() + limit; ::waitpid(pid, &raw, WNOHANG) == 0; pause(Milliseconds(10)))
-      if (now() >= end) {
+    for (const auto deadline = now() + timeout; ::waitpid(pid, &raw, WNOHANG) == 0; pause(Milliseconds(10)))
+      if (now() >= deadline) {
         ::kill(pid, SIGKILL);
         return false;
       }
-    return status_of(raw) == 0;
+    return exit_code(raw) == 0;
   }
 
   void signal(pid_t pid, int number) override {
@@ -138,7 +139,7 @@ class SystemHost : public Host {
   bool is_directory(const std::string& path) override {
     struct stat status {};
     if (::stat(path.c_str(), &status) == 0) return S_ISDIR(status.st_mode);
-    nothing(path);
+    absent_or_throw(path);
     return false;
   }
 
@@ -148,7 +149,7 @@ class SystemHost : public Host {
     for (std::filesystem::directory_iterator at(path, error), end; !error && at != end; at.increment(error))
       names.insert(at->path().filename());
     errno = error.value();
-    return error ? nothing(path) : std::optional(names);
+    return error ? absent_or_throw(path) : std::optional(names);
   }
 
   std::optional<dev_t> block_device(const std::string& path) override {
@@ -158,7 +159,8 @@ class SystemHost : public Host {
   }
 
   using Host::run;
-  CommandResult run(const std::vector<std::string>& argv, const std::function<void()>& meanwhile) override {
+  CommandResult run(const std::vector<std::string>& argv,
+                    const std::function<void()>& while_waiting) override {
     int ends[2];
     if (::pipe2(ends, O_CLOEXEC) != 0) return {126, errno_text(errno)};
     Fd from(ends[0]);
@@ -169,46 +171,46 @@ class SystemHost : public Host {
     posix_spawn_file_actions_adddup2(&actions, into.get(), 1);
     posix_spawn_file_actions_adddup2(&actions, into.get(), 2);
     pid_t pid = -1;
-    const int error = ::posix_spawnp(&pid, argv[0].c_str(), &actions, nullptr, argv_of(argv).data(), environ);
+    const int error = ::posix_spawnp(&pid, argv[0].c_str(), &actions, nullptr, to_argv(argv).data(), environ);
     posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return {kNoProgram, argv[0] + ": " + errno_text(error)};
+    if (error != 0) return {kCommandNotFound, argv[0] + ": " + errno_text(error)};
     into.reset();
-    return collect(pid, from.get(), meanwhile);
+    return collect(pid, from.get(), while_waiting);
   }
 
-  Lock lock(const std::string& name, Milliseconds limit) override {
-    const int made = result_of(::mkdir(kRun.c_str(), 0755));
+  Lock lock(const std::string& name, Milliseconds timeout) override {
+    const int made = errno_of(::mkdir(kRunDir.c_str(), 0755));
     auto fd =
-        std::make_unique<Fd>(::open((kRun + name + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-    if (!*fd) throw no_lock(name, errno == ENOENT ? made : errno);
-    for (const auto end = now() + limit; ::flock(fd->get(), LOCK_EX | LOCK_NB) != 0;) {
-      if (errno != EWOULDBLOCK) throw no_lock(name, errno);
-      if (now() >= end) return nullptr;
+        std::make_unique<Fd>(::open((kRunDir + name + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    if (!*fd) throw lock_failure(name, errno == ENOENT ? made : errno);
+    for (const auto deadline = now() + timeout; ::flock(fd->get(), LOCK_EX | LOCK_NB) != 0;) {
+      if (errno != EWOULDBLOCK) throw lock_failure(name, errno);
+      if (now() >= deadline) return nullptr;
       pause(Milliseconds(50));
     }
     return fd;
   }
 
   Clock::time_point now() override { return Clock::now(); }
-  std::time_t date() override { return std::time(nullptr); }
+  std::time_t wall_time() override { return std::time(nullptr); }
   void pause(Milliseconds time) override { std::this_thread::sleep_for(time); }
 
-  void say(const std::string& text) override { line("o2member: " + text); }
-  void reason(const std::string& text) override { line("ocf-exit-reason:" + text); }
+  void log(const std::string& text) override { write_line("o2member: " + text); }
+  void log_exit_reason(const std::string& text) override { write_line("ocf-exit-reason:" + text); }
 
  private:
-  static void line(const std::string& text) {
+  static void write_line(const std::string& text) {
     const std::string whole = text + "\n";
-    to_stderr(whole.data(), whole.size(), kReader);
+    to_stderr(whole.data(), whole.size(), kLogWriteTimeout);
   }
 
-  static Failure no_lock(const std::string& name, int error) {
+  static Failure lock_failure(const std::string& name, int error) {
     return {error == EACCES || error == EPERM ? Ocf::permission : Ocf::generic,
-            kRun + name + ".lock cannot be locked: " + errno_text(error)};
+            kRunDir + name + ".lock cannot be locked: " + errno_text(error)};
   }
 
   /// What is not there is nothing; what cannot be looked at may be anything.
-  static std::nullopt_t nothing(const std::string& path) {
+  static std::nullopt_t absent_or_throw(const std::string& path) {
     for (const int absent : {ENOENT, ENOTDIR, ENODEV, ENXIO, ESRCH})
       if (errno == absent) return std::nullopt;
     fail(path + " cannot be read: " + errno_text(errno));
@@ -231,9 +233,9 @@ class SystemHost : public Host {
   }
 
   // Ends with the program: what it leaves in the background may hold the pipe for as long as it likes.
-  static CommandResult collect(pid_t pid, int from, const std::function<void()>& meanwhile) {
+  static CommandResult collect(pid_t pid, int from, const std::function<void()>& while_waiting) {
     ::fcntl(from, F_SETFL, O_NONBLOCK);
-    for (std::string output;; meanwhile()) {
+    for (std::string output;; while_waiting()) {
       pollfd ready{from, POLLIN, 0};
       ::poll(&ready, 1, 20);
       // A closed pipe is always ready.
@@ -242,7 +244,7 @@ class SystemHost : public Host {
       const pid_t ended = ::waitpid(pid, &raw, closed ? 0 : WNOHANG);
       if (ended < 0 && errno != EINTR) return {126, output + errno_text(errno)};
       drain(from, output);
-      if (ended == pid) return {status_of(raw), output};
+      if (ended == pid) return {exit_code(raw), output};
     }
   }
 };
@@ -254,7 +256,7 @@ std::string errno_text(int error) {
   return std::string(name == nullptr ? "?" : name) + " (" + ::strerror(error) + ")";
 }
 
-void tell(const char* format, ...) {
+void log_nonblocking(const char* format, ...) {
   char line[256];
   va_list values;
   va_start(values, format);
@@ -264,12 +266,12 @@ void tell(const char* format, ...) {
   to_stderr(line, std::min(static_cast<size_t>(size), sizeof line - 1), Milliseconds(0));
 }
 
-bool Host::tries(const std::function<void()>& work, const std::string& preface) {
+bool Host::try_or_log(const std::function<void()>& work, const std::string& prefix) {
   try {
     work();
     return true;
   } catch (const Failure& failure) {
-    say(preface + failure.what());
+    log(prefix + failure.what());
     return false;
   }
 }
@@ -279,26 +281,26 @@ Host& system_host() {
   return host;
 }
 
-std::vector<char*> argv_of(const std::vector<std::string>& words) {
+std::vector<char*> to_argv(const std::vector<std::string>& words) {
   std::vector<char*> argv(words.size() + 1);
   std::ranges::transform(words, argv.begin(),
                          [](const auto& word) { return const_cast<char*>(word.c_str()); });
   return argv;
 }
 
-std::string unreachable(const std::string& address, int port) {
+std::string connect_error(const std::string& address, int port) {
   sockaddr_in to{
       .sin_family = AF_INET, .sin_port = htons(static_cast<uint16_t>(port)), .sin_addr = {}, .sin_zero = {}};
   if (::inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return "no IPv4 address";
   const Fd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!fd) return errno_text(errno);
-  ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &kAnswerLimit, sizeof kAnswerLimit);
-  const int error = result_of(::connect(fd.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to));
+  ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &kConnectTimeout, sizeof kConnectTimeout);
+  const int error = errno_of(::connect(fd.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to));
   // Nothing listens there before the node has had its first volume.
   return error == 0 || error == ECONNREFUSED ? "" : errno_text(error == EINPROGRESS ? ETIMEDOUT : error);
 }
 
-bool tell_ready(const std::string& socket) {
+bool notify_ready(const std::string& socket) {
   if (socket.empty()) return true;
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   errno = ENAMETOOLONG;

@@ -22,7 +22,7 @@ class SystemHostTest : public DirectoryTest {
   Host* const host_ = &system_host();
 };
 
-TEST_F(SystemHostTest, WhatIsNotThereIsNothing) {
+TEST_F(SystemHostTest, MissingPathReturnsNoValue) {
   EXPECT_FALSE(host_->list(dir_ + "/none"));
   EXPECT_FALSE(host_->read(dir_ + "/none"));
   EXPECT_FALSE(host_->link_target(dir_ + "/none"));
@@ -31,15 +31,15 @@ TEST_F(SystemHostTest, WhatIsNotThereIsNothing) {
   EXPECT_TRUE(host_->list(dir_)->empty());
 }
 
-TEST_F(SystemHostTest, PartOfAFileIsAllOfThatPartOrNothing) {
+TEST_F(SystemHostTest, ReadAtReturnsTheFullRangeOrNoValue) {
   ASSERT_EQ(host_->write(dir_ + "/file", std::string(2048, 'a') + std::string(512, 'b') + "c"), 0);
-  EXPECT_EQ(host_->read_at(dir_ + "/file", 2048, 512, Host::From::disk), std::string(512, 'b'));
-  EXPECT_EQ(host_->read_at(dir_ + "/file", 2560, 1, Host::From::disk), "c");
-  EXPECT_FALSE(host_->read_at(dir_ + "/file", 2560, 512, Host::From::disk));
-  EXPECT_FALSE(host_->read_at(dir_ + "/none", 0, 512, Host::From::disk));
+  EXPECT_EQ(host_->read_at(dir_ + "/file", 2048, 512, Host::ReadFrom::disk), std::string(512, 'b'));
+  EXPECT_EQ(host_->read_at(dir_ + "/file", 2560, 1, Host::ReadFrom::disk), "c");
+  EXPECT_FALSE(host_->read_at(dir_ + "/file", 2560, 512, Host::ReadFrom::disk));
+  EXPECT_FALSE(host_->read_at(dir_ + "/none", 0, 512, Host::ReadFrom::disk));
 }
 
-TEST_F(SystemHostTest, WhatCannotBeLookedAtIsNotNothing) {
+TEST_F(SystemHostTest, UnreadablePathThrows) {
   ASSERT_EQ(host_->write(dir_ + "/file", "text"), 0);
   EXPECT_THROW(host_->read(dir_), Failure) << "a directory";
   without_descriptors([&] { EXPECT_THROW(host_->list(dir_), Failure) << "EMFILE"; });
@@ -48,12 +48,12 @@ TEST_F(SystemHostTest, WhatCannotBeLookedAtIsNotNothing) {
   EXPECT_THROW(host_->is_directory(dir_ + "/" + std::string(300, 'n')), Failure) << "ENAMETOOLONG";
 }
 
-TEST_F(SystemHostTest, ALockThatCannotBeOpenedIsNotHeldBySomebodyElse) {
+TEST_F(SystemHostTest, LockThrowsIfTheLockFileCannotBeOpened) {
   // Not by the fixture: UBSan needs a descriptor for its first look at a class.
   without_descriptors([] { EXPECT_THROW(system_host().lock("test", Milliseconds(0)), Failure); });
 }
 
-TEST_F(SystemHostTest, SomethingElseCanBeDoneWhileAProgramRuns) {
+TEST_F(SystemHostTest, RunCallsTheCallbackWhileTheProgramRuns) {
   const std::string end = dir_ + "/end";
   const std::string wait = "until [ -e " + end + " ]; do sleep 0.01; done; echo done";
   const CommandResult result = host_->run({"sh", "-c", wait}, [&] { host_->run({"touch", end}); });
@@ -61,7 +61,7 @@ TEST_F(SystemHostTest, SomethingElseCanBeDoneWhileAProgramRuns) {
   EXPECT_EQ(result.output, "done\n");
 }
 
-TEST_F(SystemHostTest, WhatNobodyReadsHoldsNothingBack) {
+TEST_F(SystemHostTest, LoggingDoesNotBlockOnAFullPipe) {
   int ends[2];
   ASSERT_EQ(::pipe2(ends, O_NONBLOCK), 0);
   while (::write(ends[1], dir_.data(), 1) == 1) {
@@ -70,14 +70,14 @@ TEST_F(SystemHostTest, WhatNobodyReadsHoldsNothingBack) {
   const int before = ::dup(2);
   ::dup2(ends[1], 2);
   ::alarm(60);  // else this would never end
-  tell("nobody reads this\n");
-  host_->say("nor this");
+  log_nonblocking("nobody reads this\n");
+  host_->log("nor this");
   ::alarm(0);
   ::dup2(before, 2);
   for (const int fd : {before, ends[0], ends[1]}) ::close(fd);
 }
 
-TEST_F(SystemHostTest, AFileIsReplacedWholeOrNotAtAll) {
+TEST_F(SystemHostTest, ReplaceIsAtomic) {
   const std::string path = dir_ + "/file";
   ASSERT_EQ(host_->replace(path, "first"), 0);
   ASSERT_EQ(host_->replace(path, "second"), 0);
@@ -87,7 +87,7 @@ TEST_F(SystemHostTest, AFileIsReplacedWholeOrNotAtAll) {
   EXPECT_EQ(host_->read(path), "second");
 }
 
-TEST(ServiceManagerTest, HearsOnceThatTheServiceIsReady) {
+TEST(ServiceManagerTest, SendsReadyOnce) {
   const std::string name = "@o2member-test-" + std::to_string(::getpid());
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -97,7 +97,7 @@ TEST(ServiceManagerTest, HearsOnceThatTheServiceIsReady) {
   ASSERT_EQ(::bind(fd, reinterpret_cast<const sockaddr*>(&address),
                    static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size())),
             0);
-  EXPECT_TRUE(tell_ready(name));
+  EXPECT_TRUE(notify_ready(name));
   char heard[64];
   const ssize_t length = ::recv(fd, heard, sizeof heard, 0);
   EXPECT_EQ(std::string(heard, length > 0 ? static_cast<size_t>(length) : 0), "READY=1");
@@ -105,11 +105,11 @@ TEST(ServiceManagerTest, HearsOnceThatTheServiceIsReady) {
   ::close(fd);
 }
 
-TEST(ServiceManagerTest, WhereThereIsNoneNobodyIsTold) {
-  EXPECT_TRUE(tell_ready(""));
-  EXPECT_FALSE(tell_ready("/run/o2member-test-nobody"));
+TEST(ServiceManagerTest, HandlesEmptyMissingAndOverlongSocketNames) {
+  EXPECT_TRUE(notify_ready(""));
+  EXPECT_FALSE(notify_ready("/run/o2member-test-nobody"));
   EXPECT_EQ(errno, ENOENT);
-  EXPECT_FALSE(tell_ready("/" + std::string(200, 'x')));
+  EXPECT_FALSE(notify_ready("/" + std::string(200, 'x')));
 }
 
 }  // namespace

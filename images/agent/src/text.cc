@@ -18,16 +18,16 @@ std::vector<std::string> split(std::string_view text, std::string_view separator
   return parts;
 }
 
-std::vector<std::string> words_of(std::string_view text) {
+std::vector<std::string> split_words(std::string_view text) {
   return split(text, " \t\r\n");
 }
 
-Names names_of(std::string_view text) {
-  const std::vector<std::string> words = words_of(text);
+Names split_names(std::string_view text) {
+  const std::vector<std::string> words = split_words(text);
   return {words.begin(), words.end()};
 }
 
-std::vector<std::string> lines_of(std::string_view text) {
+std::vector<std::string> split_lines(std::string_view text) {
   return split(text, "\n");
 }
 
@@ -37,10 +37,10 @@ std::string trimmed(std::string_view text) {
   return std::string(text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1));
 }
 
-std::vector<std::vector<std::string>> rows_of(std::string_view text, size_t columns) {
+std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t columns) {
   std::vector<std::vector<std::string>> rows;
-  for (const std::string& line : lines_of(text))
-    if (auto words = words_of(line); words.size() >= columns) rows.push_back(std::move(words));
+  for (const std::string& line : split_lines(text))
+    if (auto words = split_words(line); words.size() >= columns) rows.push_back(std::move(words));
   return rows;
 }
 
@@ -55,16 +55,16 @@ Names minus(Names all, const Names& without) {
   return all;
 }
 
-std::string value_of(const Environment& environment, const std::string& name, const std::string& otherwise) {
+std::string value_of(const Environment& environment, const std::string& name, const std::string& fallback) {
   const auto found = environment.find(name);
-  return found == environment.end() || found->second.empty() ? otherwise : found->second;
+  return found == environment.end() || found->second.empty() ? fallback : found->second;
 }
 
 std::string last_component(const std::string& path) {
   return path.substr(path.find_last_of('/') + 1);
 }
 
-std::string without_slash(std::string path) {
+std::string strip_trailing_slash(std::string path) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   return path;
 }
@@ -83,14 +83,13 @@ bool is_within(std::string_view path, std::string_view directory) {
   return path.starts_with(directory) && (path.size() == directory.size() || path[directory.size()] == '/');
 }
 
-long number_of(std::string_view text, long limit) {
+long parse_number(std::string_view text, long max) {
   long value = -1;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() && value >= 0 && value <= limit ? value
-                                                                                                  : -1;
+  return error == std::errc() && end == text.data() + text.size() && value >= 0 && value <= max ? value : -1;
 }
 
-std::string lowered(std::string text) {
+std::string to_lower(std::string text) {
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return text;
 }

@@ -18,14 +18,14 @@ using Environment = std::map<std::string, std::string, std::less<>>;
 /// Without empty parts.
 std::vector<std::string> split(std::string_view text, std::string_view separators);
 /// Words separated by blanks, tabs, newlines.
-std::vector<std::string> words_of(std::string_view text);
-Names names_of(std::string_view text);
-std::vector<std::string> lines_of(std::string_view text);
+std::vector<std::string> split_words(std::string_view text);
+Names split_names(std::string_view text);
+std::vector<std::string> split_lines(std::string_view text);
 /// The words of each line that has at least `columns` of them.
-std::vector<std::vector<std::string>> rows_of(std::string_view text, size_t columns);
+std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t columns);
 /// Without blanks and newlines at both ends.
 std::string trimmed(std::string_view text);
-std::string lowered(std::string text);
+std::string to_lower(std::string text);
 std::string replaced(std::string text, std::string_view what, std::string_view by);
 template <typename Parts>
 std::string joined(const Parts& parts, std::string_view separator = " ") {
@@ -37,15 +37,15 @@ std::string joined(const Parts& parts, std::string_view separator = " ") {
 Names minus(Names all, const Names& without);
 /// Value, or `otherwise` where the variable is not set or empty.
 std::string value_of(const Environment& environment, const std::string& name,
-                     const std::string& otherwise = "");
+                     const std::string& fallback = "");
 std::string last_component(const std::string& path);
 /// A path without slashes at its end.
-std::string without_slash(std::string path);
+std::string strip_trailing_slash(std::string path);
 /// With \ooo replaced by the byte, as /proc/self/mountinfo and NFS's etab write blanks (proc(5)).
 std::string unescaped(std::string_view text);
 /// Whether `path` is `directory` or below it; both absolute, without a slash at the end.
 bool is_within(std::string_view path, std::string_view directory);
 /// Decimal number from 0 to `limit`; -1 for anything else.
-long number_of(std::string_view text, long limit);
+long parse_number(std::string_view text, long max);
 
 }  // namespace o2member

@@ -7,10 +7,10 @@
 namespace o2member {
 namespace {
 
-TEST(Text, BlanksMakeNoNames) {
-  EXPECT_TRUE(names_of(" ").empty());
-  EXPECT_TRUE(names_of("").empty());
-  EXPECT_EQ(names_of(" b  a\tb\n"), (Names{"a", "b"}));
+TEST(Text, SplitNamesIgnoresWhitespace) {
+  EXPECT_TRUE(split_names(" ").empty());
+  EXPECT_TRUE(split_names("").empty());
+  EXPECT_EQ(split_names(" b  a\tb\n"), (Names{"a", "b"}));
 }
 
 TEST(Text, Unescaped) {
@@ -27,19 +27,19 @@ TEST(Text, IsWithin) {
 }
 
 TEST(Text, NumberOf) {
-  EXPECT_EQ(number_of("254", 254), 254);
-  EXPECT_EQ(number_of("255", 254), -1);
-  EXPECT_EQ(number_of("", 254), -1);
-  EXPECT_EQ(number_of("1x", 254), -1);
-  EXPECT_EQ(number_of("-1", 254), -1);
+  EXPECT_EQ(parse_number("254", 254), 254);
+  EXPECT_EQ(parse_number("255", 254), -1);
+  EXPECT_EQ(parse_number("", 254), -1);
+  EXPECT_EQ(parse_number("1x", 254), -1);
+  EXPECT_EQ(parse_number("-1", 254), -1);
 }
 
-TEST(Text, StateKeysAreTheirDirectoriesOwn) {
+TEST(Text, StateFileKeysAreUniquePerDirectory) {
   EXPECT_NE(StateFile::key("/a/b"), StateFile::key("/a%-b"));
   EXPECT_EQ(StateFile::key("/a/b").find('/'), std::string::npos);
 }
 
-TEST(Xml, IsReadWithWhatStandsAroundIt) {
+TEST(Xml, IgnoresTextAroundTheRootElement) {
   const Xml root(
       "warning: late\n<?xml version=\"1.0\"?>\n<!-- <no/> -->\n<a x=\"1 &lt;&amp;&quot;2\" y='\"'>text\n"
       "<b/><c><b z=\"3\"/></c></a> more");
@@ -53,7 +53,7 @@ TEST(Xml, IsReadWithWhatStandsAroundIt) {
   EXPECT_EQ(root.all(".//b").size(), 2U);
 }
 
-TEST(Xml, WhatIsNotWholeIsNothing) {
+TEST(Xml, MalformedInputGivesAnEmptyElement) {
   for (const char* text : {"", "no XML", "<", "<a", "<a>", "<a x>", "<a x=>", "<a x=\"1>", "<a><b></a>",
                            "<a></b>", "<!-- <a/>", "<a></a"})
     EXPECT_FALSE(Xml(text)) << text;
@@ -62,7 +62,7 @@ TEST(Xml, WhatIsNotWholeIsNothing) {
   EXPECT_FALSE(Xml(deep));
 }
 
-TEST(Xml, EscapedComesBackAsItWas) {
+TEST(Xml, EscapedTextRoundTrips) {
   const std::string text = "a<b & \"c\" 'd'>";
   EXPECT_EQ(Xml("<x y=\"" + xml_escaped(text) + "\"/>").get("@y"), text);
 }

@@ -11,14 +11,14 @@ namespace o2member {
 
 namespace {
 
-constexpr size_t kSize = 512;   // the superblock fits the smallest block
-constexpr long kBlock = 2;      // OCFS2_SUPER_BLOCK_BLKNO
-constexpr size_t kBody = 0xc0;  // id2 in struct ocfs2_dinode
-constexpr size_t kIncompat = kBody + 0x20;
-constexpr size_t kBlockSizeBits = kBody + 0x38;
-constexpr size_t kUuid = kBody + 0x90;
+constexpr size_t kReadSize = 512;           // the superblock fits the smallest block
+constexpr long kSuperblockBlock = 2;        // OCFS2_SUPER_BLOCK_BLKNO
+constexpr size_t kSuperblockOffset = 0xc0;  // id2 in struct ocfs2_dinode
+constexpr size_t kIncompat = kSuperblockOffset + 0x20;
+constexpr size_t kBlockSizeBits = kSuperblockOffset + 0x38;
+constexpr size_t kUuid = kSuperblockOffset + 0x90;
 constexpr size_t kUuidSize = 16;
-constexpr size_t kStack = kBody + 0xa0;
+constexpr size_t kStack = kSuperblockOffset + 0xa0;
 constexpr size_t kStackFlags = kStack + 4;
 constexpr size_t kClusterName = kStack + 8;
 constexpr size_t kClusterNameSize = 16;
@@ -48,25 +48,25 @@ Volume parse(const std::string& data) {
 }
 
 // The same for all paths to one disk; empty for a part of another device: multipath, RAID.
-std::string identity_of(Host& host, dev_t number) {
-  const std::string own = "/sys/dev/block/" + number_text(number);
-  const auto partition = host.read(own + "/partition");
-  const std::string disk = partition ? own + "/.." : own;
-  for (const std::string& path : {own, disk})
-    if (!host.names_in(path + "/holders").empty()) return {};
+std::string disk_identity(Host& host, dev_t number) {
+  const std::string sysfs_path = "/sys/dev/block/" + format_device_number(number);
+  const auto partition = host.read(sysfs_path + "/partition");
+  const std::string disk = partition ? sysfs_path + "/.." : sysfs_path;
+  for (const std::string& path : {sysfs_path, disk})
+    if (!host.list_or_empty(path + "/holders").empty()) return {};
   for (const char* attribute : {"/wwid", "/device/wwid"}) try {
       if (const auto id = host.read(disk + attribute)) return *id + partition.value_or("");
     } catch (const Failure&) {
       break;  // EINVAL: the disk has none
     }
-  return own;
+  return sysfs_path;
 }
 
 }  // namespace
 
-std::optional<Volume> Volume::read(Host& host, const std::string& device, Host::From from) {
+std::optional<Volume> Volume::read(Host& host, const std::string& device, Host::ReadFrom from) {
   for (long bits = 9; bits <= 12; ++bits) {
-    const auto data = host.read_at(device, kBlock << bits, kSize, from);
+    const auto data = host.read_at(device, kSuperblockBlock << bits, kReadSize, from);
     // An old superblock of another block size may be left at another place: this one must be of its place.
     if (data && data->compare(0, 6, "OCFSV2") == 0 &&
         le32_at(*data, kBlockSizeBits) == static_cast<uint32_t>(bits))
@@ -92,11 +92,11 @@ void Volume::check(const std::string& device, const std::string& cluster_name) c
 // debugfs.ocfs2 reads past the cache, and ends with 0 whatever happens.
 std::optional<std::set<long>> slot_holders(Host& host, const std::string& device) {
   const CommandResult result = host.run({"debugfs.ocfs2", "-R", "slotmap", device});
-  const std::vector<std::string> words = words_of(result.output);
+  const std::vector<std::string> words = split_words(result.output);
   if (result.status != 0 || words.size() < 2 || words.size() % 2 != 0 || words[0] != "Slot#")
     return std::nullopt;
   std::set<long> nodes;
-  for (size_t i = 3; i < words.size(); i += 2) nodes.insert(number_of(words[i], UINT32_MAX));
+  for (size_t i = 3; i < words.size(); i += 2) nodes.insert(parse_number(words[i], UINT32_MAX));
   if (nodes.contains(-1)) return std::nullopt;
   return nodes;
 }
@@ -104,25 +104,25 @@ std::optional<std::set<long>> slot_holders(Host& host, const std::string& device
 std::map<long, std::string> heartbeats(Host& host, const std::string& device) {
   enum Column { node = 1, sequence = 2, generation = 3 };
   std::map<long, std::string> beats;
-  for (const auto& words : rows_of(host.run({"debugfs.ocfs2", "-R", "hb", device}).output, generation + 1))
+  for (const auto& words : split_rows(host.run({"debugfs.ocfs2", "-R", "hb", device}).output, generation + 1))
     if (words[generation].find_first_not_of('0') != std::string::npos)
-      beats[number_of(words[node], UINT8_MAX)] = words[generation] + words[sequence];
+      beats[parse_number(words[node], UINT8_MAX)] = words[generation] + words[sequence];
   beats.erase(-1);  // the heading
   return beats;
 }
 
 std::vector<std::string> ocfs2_devices(Host& host) {
   const CommandResult listed = host.run({"blkid", "-c", "/dev/null", "-t", "TYPE=ocfs2", "-o", "device"});
-  return lines_of(listed.status == 0 ? listed.output : "");
+  return split_lines(listed.status == 0 ? listed.output : "");
 }
 
-void refuse_copies(Host& host, const std::string& uuid) {
+void check_uuid_is_unique(Host& host, const std::string& uuid) {
   Names disks;
   Names devices;
   for (const std::string& device : ocfs2_devices(host)) {
     const auto number = host.block_device(device);
-    if (!number || uuid_on(host, device) != uuid) continue;
-    const std::string disk = identity_of(host, *number);
+    if (!number || read_uuid(host, device) != uuid) continue;
+    const std::string disk = disk_identity(host, *number);
     if (!disk.empty() && disks.insert(disk).second) devices.insert(device);
   }
   if (devices.size() > 1)

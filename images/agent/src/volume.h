@@ -15,13 +15,14 @@ struct Volume {
 
   /// Read from the device itself, not from a tool's output. Nothing if there is no such volume.
   static std::optional<Volume> read(Host& host, const std::string& device,
-                                    Host::From from = Host::From::disk);
+                                    Host::ReadFrom from = Host::ReadFrom::disk);
   /// Throws unless several nodes of `cluster` can mount it by this agent. Empty `cluster`: any.
   void check(const std::string& device, const std::string& cluster_name) const;
 };
 
 /// Empty where the device holds no volume.
-inline std::string uuid_on(Host& host, const std::string& device, Host::From from = Host::From::disk) {
+inline std::string read_uuid(Host& host, const std::string& device,
+                             Host::ReadFrom from = Host::ReadFrom::disk) {
   return Volume::read(host, device, from).value_or(Volume{}).uuid;
 }
 
@@ -38,6 +39,6 @@ std::vector<std::string> ocfs2_devices(Host& host);
 
 /// Throws where several disks hold a volume of this UUID, as a disk and its snapshot do. Paths to one disk
 /// count once.
-void refuse_copies(Host& host, const std::string& uuid);
+void check_uuid_is_unique(Host& host, const std::string& uuid);
 
 }  // namespace o2member

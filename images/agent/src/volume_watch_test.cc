@@ -13,34 +13,34 @@ class VolumeWatchTest : public testing::Test {
       .cluster = "lab",
       .nodes = {{"node1", 1, "10.77.0.1"}, {"node2", 2, "10.77.0.2"}, {"far", 9, "far.example"}},
       .own = 1};
-  SharedFences fences{"test far ="};
-  WatchGroup watches{host, [](uint32_t, const Inquiry&) {}};
-  VolumeWatch watch{host,    fences,
-                    watches, ClusterTree::find(host, kRoot, "lab"),
-                    kUuid,   {.lost = Milliseconds(0), .startup = Milliseconds(0)}};
+  FenceRunner fences{"test far ="};
+  WatchGroup watch_group{host, [](uint32_t, const UsageQuery&) {}};
+  VolumeWatch watch{host,        fences,
+                    watch_group, ClusterTree::find(host, kRoot, "lab"),
+                    kUuid,       {.rejoin = Milliseconds(0), .startup = Milliseconds(0)}};
 };
 
-TEST_F(VolumeWatchTest, WhoIsNotMadeInConfigfsIsFencedByItsNameInCorosync) {
-  watch.prepare_names(nodes);
-  EXPECT_EQ(numbers_of(nodes).count(), 3U);
+TEST_F(VolumeWatchTest, FencesANodeMissingFromConfigfsByItsCorosyncName) {
+  watch.load_node_names(nodes);
+  EXPECT_EQ(configured_node_set(nodes).count(), 3U);
   EXPECT_TRUE(watch.fence(9, 1, {}));
   EXPECT_FALSE(watch.fence(7, 2, {})) << "nobody knows its name";
   EXPECT_FALSE(watch.link(9)) << "and it blocks whoever has to link it";
-  EXPECT_TRUE(watch.needs_names());
+  EXPECT_TRUE(watch.has_unknown_node());
 }
 
-TEST_F(VolumeWatchTest, AListThatCannotBeRightIsRefused) {
+TEST_F(VolumeWatchTest, RejectsAnInvalidNodeList) {
   nodes.own = 3;
-  EXPECT_THROW(watch.prepare_names(nodes), Failure);
+  EXPECT_THROW(watch.load_node_names(nodes), Failure);
   nodes.own = 1;
   nodes.nodes.push_back({"too-many", 255, ""});
-  EXPECT_THROW(watch.prepare_names(nodes), Failure);
+  EXPECT_THROW(watch.load_node_names(nodes), Failure);
   nodes.nodes.clear();
-  EXPECT_THROW(watch.prepare_names(nodes), Failure) << "nobody would be doubted";
+  EXPECT_THROW(watch.load_node_names(nodes), Failure) << "nobody would be doubted";
 }
 
-TEST_F(VolumeWatchTest, ARegionThatAFailedMountHasRemovedIsMadeAgain) {
-  watch.prepare_names(nodes);
+TEST_F(VolumeWatchTest, RecreatesARegionThatAFailedMountRemoved) {
+  watch.load_node_names(nodes);
   EXPECT_TRUE(watch.link(2));
   EXPECT_EQ(host.members(), Names{"node2"});
   EXPECT_FALSE(watch.link(2)) << "a link that is there already may be of an earlier life";
@@ -48,65 +48,65 @@ TEST_F(VolumeWatchTest, ARegionThatAFailedMountHasRemovedIsMadeAgain) {
 
 TEST_F(VolumeWatchTest, ARenamedNodeIsFencedByItsNewName) {
   nodes.nodes = {{"node1", 1, ""}, {"far", 2, ""}};
-  watch.prepare_names(nodes);
+  watch.load_node_names(nodes);
   ASSERT_TRUE(watch.fence(2, 1, {}));
   ASSERT_TRUE(is_readable_in_a_minute(fences.descriptor()));
-  SharedFences::Result result{};
-  EXPECT_TRUE(fences.next(result) && result.success);
+  FenceRunner::Result result{};
+  EXPECT_TRUE(fences.next_result(result) && result.success);
 }
 
-TEST_F(VolumeWatchTest, NobodyIsLinkedWhileAnotherVolumeHasItsOldLink) {
-  VolumeWatch second(host, fences, watches, ClusterTree::find(host, kRoot, "lab"), std::string(32, 'F'), {},
-                     [&](uint32_t node) { return watch.core().unconfirmed().test(node); });
-  second.prepare_names(nodes);
-  watch.core().begin(NodeSet(0b110), numbers_of(nodes), 1);
+TEST_F(VolumeWatchTest, DoesNotLinkANodeWhileAnotherVolumeHasItsOldLink) {
+  VolumeWatch second(host, fences, watch_group, ClusterTree::find(host, kRoot, "lab"), std::string(32, 'F'),
+                     {}, [&](uint32_t node) { return watch.protocol().unconfirmed().test(node); });
+  second.load_node_names(nodes);
+  watch.protocol().start(NodeSet(0b110), configured_node_set(nodes), 1);
   EXPECT_FALSE(second.link(2));
-  watch.core().begin(NodeSet(0b010), numbers_of(nodes), 1);
+  watch.protocol().start(NodeSet(0b010), configured_node_set(nodes), 1);
   EXPECT_TRUE(second.link(2));
   EXPECT_TRUE(second.link(1));
 }
 
-TEST(WatchPatience, FollowsTheTokenUnlessItIsGiven) {
+TEST(WatchTimeouts, RejoinTimeoutFollowsTheTokenTimeoutUnlessGiven) {
   WatchOptions options;
-  EXPECT_EQ(options.patience_with(Milliseconds(10'000)).lost.count(), 10'000);
-  EXPECT_EQ(options.patience_with(Milliseconds(1000)).lost.count(), 2000);
-  options.patience_given = true;
-  EXPECT_EQ(options.patience_with(Milliseconds(10'000)).lost.count(), 2000);
+  EXPECT_EQ(options.effective_timeouts(Milliseconds(10'000)).rejoin.count(), 10'000);
+  EXPECT_EQ(options.effective_timeouts(Milliseconds(1000)).rejoin.count(), 2000);
+  options.rejoin_timeout_given = true;
+  EXPECT_EQ(options.effective_timeouts(Milliseconds(10'000)).rejoin.count(), 2000);
 }
 
-TEST(ProcessGroupTest, CorosyncIsAskedAgainWhileItIsBusyAndNotForEver) {
+TEST(ProcessGroupTest, RetriesWhileCorosyncIsBusyUntilTheTimeout) {
   FakeHost host;
-  int asked = 0;
-  const auto third = [&] { return ++asked < 3 ? CS_ERR_TRY_AGAIN : CS_OK; };
-  EXPECT_EQ(insist(host, Milliseconds(1000), third), CS_OK);
-  EXPECT_EQ(asked, 3);
-  EXPECT_EQ(insist(host, Milliseconds(1000), [] { return CS_ERR_TRY_AGAIN; }), CS_ERR_TRY_AGAIN);
-  EXPECT_EQ(insist(host, Milliseconds(1000), [] { return CS_ERR_LIBRARY; }), CS_ERR_LIBRARY);
+  int calls = 0;
+  const auto succeeds_on_third_call = [&] { return ++calls < 3 ? CS_ERR_TRY_AGAIN : CS_OK; };
+  EXPECT_EQ(retry_while_busy(host, Milliseconds(1000), succeeds_on_third_call), CS_OK);
+  EXPECT_EQ(calls, 3);
+  EXPECT_EQ(retry_while_busy(host, Milliseconds(1000), [] { return CS_ERR_TRY_AGAIN; }), CS_ERR_TRY_AGAIN);
+  EXPECT_EQ(retry_while_busy(host, Milliseconds(1000), [] { return CS_ERR_LIBRARY; }), CS_ERR_LIBRARY);
 }
 
-TEST(WatchInquiry, SurvivesTheWire) {
-  const Inquiry sent{.type = Inquiry::Type::answer,
-                     .number = 0x1122334455667788,
-                     .uuid = "0123456789ABCDEF0123456789ABCDEF"};
-  const Inquiry::Bytes bytes = sent.encode();
-  Inquiry got;
-  ASSERT_TRUE(Inquiry::decode(bytes.data(), bytes.size(), got));
+TEST(UsageQueryTest, EncodingRoundTrips) {
+  const UsageQuery sent{.type = UsageQuery::Type::not_in_use,
+                        .id = 0x1122334455667788,
+                        .uuid = "0123456789ABCDEF0123456789ABCDEF"};
+  const UsageQuery::Bytes bytes = sent.encode();
+  UsageQuery got;
+  ASSERT_TRUE(UsageQuery::decode(bytes.data(), bytes.size(), got));
   EXPECT_EQ(got.type, sent.type);
-  EXPECT_EQ(got.number, sent.number);
+  EXPECT_EQ(got.id, sent.id);
   EXPECT_EQ(got.uuid, sent.uuid);
-  EXPECT_FALSE(Inquiry::decode(bytes.data(), bytes.size() - 1, got));
+  EXPECT_FALSE(UsageQuery::decode(bytes.data(), bytes.size() - 1, got));
   for (const size_t wrong : {0U, 4U, 13U}) {
-    Inquiry::Bytes other = bytes;
+    UsageQuery::Bytes other = bytes;
     other[wrong] = '/';
-    EXPECT_FALSE(Inquiry::decode(other.data(), other.size(), got)) << wrong;
+    EXPECT_FALSE(UsageQuery::decode(other.data(), other.size(), got)) << wrong;
   }
 }
 
-TEST(NodeSourceTest, OnlyAKeyThatDoesNotExistEndsTheList) {
-  EXPECT_TRUE(is_there(CS_OK, "nodelist.node.1.nodeid"));
-  EXPECT_FALSE(is_there(CS_ERR_NOT_EXIST, "nodelist.node.1.nodeid"));
+TEST(NodeSourceTest, OnlyAMissingKeyEndsTheNodeList) {
+  EXPECT_TRUE(cmap_key_exists(CS_OK, "nodelist.node.1.nodeid"));
+  EXPECT_FALSE(cmap_key_exists(CS_ERR_NOT_EXIST, "nodelist.node.1.nodeid"));
   for (const cs_error_t error : {CS_ERR_TRY_AGAIN, CS_ERR_LIBRARY, CS_ERR_NO_MEMORY, CS_ERR_TIMEOUT})
-    EXPECT_THROW(is_there(error, "nodelist.node.1.nodeid"), Failure) << error;
+    EXPECT_THROW(cmap_key_exists(error, "nodelist.node.1.nodeid"), Failure) << error;
 }
 
 }  // namespace

@@ -23,14 +23,14 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kConnectAgain{500};
-constexpr Milliseconds kNoHurry{5000};
-constexpr Milliseconds kSyncAgain{2000};
-constexpr Milliseconds kSyncLimit{120'000};
-constexpr Milliseconds kHealthLimit{30'000};
+constexpr Milliseconds kReconnectInterval{500};
+constexpr Milliseconds kIdleInterval{5000};
+constexpr Milliseconds kSyncInterval{2000};
+constexpr Milliseconds kSyncTimeout{120'000};
+constexpr Milliseconds kHealthCheckTimeout{30'000};
 
 /// Tells all volumes whether this part of the cluster may act.
-class Quorum : Pinned {
+class Quorum : NonCopyable {
  public:
   explicit Quorum(const std::vector<std::unique_ptr<VolumeWatch>>& volumes) : volumes_(volumes) {}
   ~Quorum() override {
@@ -74,7 +74,7 @@ class Quorum : Pinned {
  private:
   void set(bool quorate) {
     quorate_ = quorate;
-    for (const auto& volume : volumes_) volume->core().quorum(quorate, Clock::now());
+    for (const auto& volume : volumes_) volume->protocol().on_quorum_change(quorate, Clock::now());
   }
 
   const std::vector<std::unique_ptr<VolumeWatch>>& volumes_;
@@ -85,17 +85,17 @@ class Quorum : Pinned {
 
 // Beside the watch, as a resolver may hang. What is not in step is said; the others can be watched all the
 // same.
-int sync_round(Host& host, const WatchOptions& options) {
-  return host.tries([&] { Sync(host, options).run(corosync_nodes(options.link)); }) ? 0 : 1;
+int run_sync_job(Host& host, const WatchOptions& options) {
+  return host.try_or_log([&] { ConfigfsSync(host, options).run(corosync_nodes(options.link)); }) ? 0 : 1;
 }
 
-int health_round(Host& host, const WatchOptions& options) {
-  if (options.devices.empty()) return 0;  // what is mounted here is somebody else's
+int run_health_job(Host& host, const WatchOptions& options) {
+  if (options.volumes.empty()) return 0;  // what is mounted here is somebody else's
   try {
-    keep_healthy(host, ClusterTree::find(host, options.configfs, options.cluster), options.stall_timeout,
-                 corosync_members);
+    check_health_or_reset(host, ClusterTree::find(host, options.configfs, options.cluster),
+                          options.stall_timeout, corosync_members);
   } catch (const Failure& failure) {
-    if (failure.code() == Ocf::generic) host.say(failure.what());  // else there is no cluster yet
+    if (failure.code() == Ocf::generic) host.log(failure.what());  // else there is no cluster yet
   }
   return 0;
 }
@@ -104,12 +104,14 @@ class Watch {
  public:
   explicit Watch(const WatchOptions& options)
       : options_(options),
-        fences_(options.fence, options.fence_limit),
-        syncs_([this](const char*) { return sync_round(host_, options_); }, kSyncAgain, kSyncLimit),
-        unread_(options.devices, [this](const std::string& device) { return Volume::read(host_, device); }),
-        health_([this](const char*) { return health_round(host_, options_); }, kNoHurry, kHealthLimit,
-                options.stall_timeout),
-        watches_(host_, [this](uint32_t from, const Inquiry& inquiry) { told(from, inquiry); }) {}
+        fences_(options.fence, options.fence_timeout),
+        sync_job_([this](const char*) { return run_sync_job(host_, options_); }, kSyncInterval, kSyncTimeout),
+        superblocks_(options.volumes,
+                     [this](const std::string& device) { return Volume::read(host_, device); }),
+        health_job_([this](const char*) { return run_health_job(host_, options_); }, kIdleInterval,
+                    kHealthCheckTimeout, options.stall_timeout),
+        watch_group_(host_, [this](uint32_t from, const UsageQuery& query) { on_usage_query(from, query); }) {
+  }
 
   int run() {
     lock_ = host_.lock("watch", Milliseconds(0));
@@ -119,89 +121,92 @@ class Watch {
     for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&signals, signal);
     ::sigprocmask(SIG_BLOCK, &signals, nullptr);
     ::signal(SIGPIPE, SIG_IGN);
-    const int told = ::signalfd(-1, &signals, SFD_CLOEXEC);
+    const int signal_fd = ::signalfd(-1, &signals, SFD_CLOEXEC);
     // Memory stays where it is: the disk that it would be paged from may be the one that waits for this
     // process.
     ::mallopt(M_TRIM_THRESHOLD, -1);
     ::mallopt(M_MMAP_MAX, 0);
     if (::mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
-      host_.say("memory cannot be locked (" + errno_text(errno) + "): this watch may hang with a disk");
+      host_.log("memory cannot be locked (" + errno_text(errno) + "): this watch may hang with a disk");
     if (!set_oom_score("-1000"))
-      host_.say("the kernel may end this watch when memory is short: " + errno_text(errno));
-    while (!stopped_) turn(told);
-    ::close(told);
+      host_.log("the kernel may end this watch when memory is short: " + errno_text(errno));
+    while (!stopped_) run_once(signal_fd);
+    ::close(signal_fd);
     return leave_all();
   }
 
  private:
-  void turn(int signals) {
+  void run_once(int signals) {
     if (!connected_ && host_.now() >= connect_at_) connect();
-    std::vector<pollfd>& ready = ready_;  // kept, so that a turn allocates nothing
-    ready.assign({{signals, POLLIN, 0},
-                  {fences_.descriptor(), POLLIN, 0},
-                  {syncs_.descriptor(), POLLIN, 0},
-                  {unread_.descriptor(), POLLIN, 0},
-                  {quorum_.descriptor(), POLLIN, 0},
-                  {watches_.descriptor(), POLLIN, 0},
-                  {health_.descriptor(), POLLIN, 0}});
-    const size_t others = ready.size();
-    Milliseconds limit =
-        connected_ && !learns_ && !unread_.any() && found_.empty() ? kNoHurry : kConnectAgain;
+    std::vector<pollfd>& poll_fds = poll_fds_;  // kept, so that a turn allocates nothing
+    poll_fds.assign({{signals, POLLIN, 0},
+                     {fences_.descriptor(), POLLIN, 0},
+                     {sync_job_.descriptor(), POLLIN, 0},
+                     {superblocks_.descriptor(), POLLIN, 0},
+                     {quorum_.descriptor(), POLLIN, 0},
+                     {watch_group_.descriptor(), POLLIN, 0},
+                     {health_job_.descriptor(), POLLIN, 0}});
+    const size_t first_volume = poll_fds.size();
+    Milliseconds timeout = connected_ && !names_stale_ && !superblocks_.has_pending() && found_.empty()
+                               ? kIdleInterval
+                               : kReconnectInterval;
     for (const auto& volume : volumes_) {
-      ready.push_back({volume->descriptor(), POLLIN, 0});
-      if (connected_) limit = std::min(limit, volume->core().next_look());
+      poll_fds.push_back({volume->descriptor(), POLLIN, 0});
+      if (connected_) timeout = std::min(timeout, volume->protocol().tick_interval());
     }
-    ::poll(ready.data(), ready.size(), static_cast<int>(limit.count()));
-    if (ready[0].revents != 0) signalled(signals);
-    for (SharedFences::Result result{}; fences_.next(result);) {
-      for (const auto& volume : volumes_) volume->fence_ended(result);
-      tell("o2member: fencing of node number %u %s\n", result.node, result.success ? "succeeded" : "failed");
+    ::poll(poll_fds.data(), poll_fds.size(), static_cast<int>(timeout.count()));
+    if (poll_fds[0].revents != 0) handle_signal(signals);
+    for (FenceRunner::Result result{}; fences_.next_result(result);) {
+      for (const auto& volume : volumes_) volume->on_fence_result(result);
+      log_nonblocking("o2member: fencing of node number %u %s\n", result.node,
+                      result.success ? "succeeded" : "failed");
     }
-    health_.want();
-    health_.look(host_.now());
-    if (syncs_.look(host_.now())) in_step();
-    for (UnreadVolumes::Found& found : unread_.look(host_.now())) found_.push_back(std::move(found));
+    health_job_.request();
+    health_job_.update(host_.now());
+    if (sync_job_.update(host_.now())) on_sync_finished();
+    for (SuperblockReader::Found& found : superblocks_.update(host_.now()))
+      found_.push_back(std::move(found));
     if (!connected_) return;
-    bool there = ready[4].revents == 0 || quorum_.dispatch();
-    there = there && (ready[5].revents == 0 || watches_.dispatch());
-    for (size_t i = 0; i < volumes_.size() && there; ++i)
-      there = ready[others + i].revents == 0 || volumes_[i]->dispatch();
-    if (!there) {
-      host_.say("corosync is gone; membership stays as it is until it is back");
+    bool alive = poll_fds[4].revents == 0 || quorum_.dispatch();
+    alive = alive && (poll_fds[5].revents == 0 || watch_group_.dispatch());
+    for (size_t i = 0; i < volumes_.size() && alive; ++i)
+      alive = poll_fds[first_volume + i].revents == 0 || volumes_[i]->dispatch();
+    if (!alive) {
+      host_.log("corosync is gone; membership stays as it is until it is back");
       disconnect();
       return;
     }
-    for (const auto& volume : volumes_) volume->core().look(host_.now());
-    if (std::ranges::any_of(volumes_, [](const auto& volume) { return volume->needs_names(); }))
-      syncs_.want();
-    if (learns_) learn_names();
+    for (const auto& volume : volumes_) volume->protocol().tick(host_.now());
+    if (std::ranges::any_of(volumes_, [](const auto& volume) { return volume->has_unknown_node(); }))
+      sync_job_.request();
+    if (names_stale_) reload_names();
     if (!found_.empty()) add_volumes();
-    if (!ready_told_ && keeps_all()) {
-      ready_told_ = true;
+    if (!ready_notified_ && is_member_of_all_volumes()) {
+      ready_notified_ = true;
       const char* socket = std::getenv("NOTIFY_SOCKET");
-      if (!tell_ready(socket != nullptr ? socket : ""))
-        host_.say("the service manager cannot be told that all is ready: " + errno_text(errno));
+      if (!notify_ready(socket != nullptr ? socket : ""))
+        host_.log("the service manager cannot be told that all is ready: " + errno_text(errno));
     }
   }
 
   // Every volume that it was told of can be mounted here.
-  bool keeps_all() const {
-    return volumes_.size() == options_.devices.size() &&
-           std::ranges::all_of(volumes_, [](const auto& volume) { return volume->core().is_member(); });
+  bool is_member_of_all_volumes() const {
+    return volumes_.size() == options_.volumes.size() &&
+           std::ranges::all_of(volumes_, [](const auto& volume) { return volume->protocol().is_member(); });
   }
 
-  void signalled(int signals) {
+  void handle_signal(int signals) {
     signalfd_siginfo signal{};
     if (::read(signals, &signal, sizeof signal) != static_cast<ssize_t>(sizeof signal)) return;
     stopped_ = signal.ssi_signo != SIGHUP;
     if (stopped_) return;
-    host_.say("corosync's nodes are read again");
-    syncs_.want();
+    host_.log("corosync's nodes are read again");
+    sync_job_.request();
   }
 
-  void in_step() {
-    in_step_ = true;
-    learns_ = connected_;
+  void on_sync_finished() {
+    synced_ = true;
+    names_stale_ = connected_;
     if (!connected_) connect_at_ = host_.now();
   }
 
@@ -210,70 +215,70 @@ class Watch {
     try {
       return host_.lock("sync", Milliseconds(0));
     } catch (const Failure& failure) {
-      say_once(said_, failure);
+      log_once(last_error_, failure);
       return nullptr;
     }
   }
 
   // A node that was added to corosync after this watch began.
-  void learn_names() {
+  void reload_names() {
     const auto guard = lock_sync();
     if (!guard) return;  // somebody is at it: at the next turn
-    learns_ = false;
-    host_.tries([this] {
+    names_stale_ = false;
+    host_.try_or_log([this] {
       const ClusterNodes nodes = corosync_nodes(options_.link);
-      for (const auto& volume : volumes_) volume->prepare_names(nodes);
+      for (const auto& volume : volumes_) volume->load_node_names(nodes);
     });
   }
 
-  void told(uint32_t from, const Inquiry& inquiry) {
-    const auto kept = std::find_if(volumes_.begin(), volumes_.end(),
-                                   [&](const auto& volume) { return volume->uuid() == inquiry.uuid; });
-    if (inquiry.type == Inquiry::Type::answer) {
-      if (kept != volumes_.end()) (*kept)->core().not_kept_by(from, inquiry.number, host_.now());
+  void on_usage_query(uint32_t from, const UsageQuery& query) {
+    const auto watched = std::find_if(volumes_.begin(), volumes_.end(),
+                                      [&](const auto& volume) { return volume->uuid() == query.uuid; });
+    if (query.type == UsageQuery::Type::not_in_use) {
+      if (watched != volumes_.end()) (*watched)->protocol().on_not_in_use(from, query.id, host_.now());
       return;
     }
     // By hand, or by a watch before this one, this node may be a member all the same.
-    if (kept == volumes_.end() && !Region(host_, *tree_, inquiry.uuid).has_own())
-      watches_.send({.type = Inquiry::Type::answer, .number = inquiry.number, .uuid = inquiry.uuid});
+    if (watched == volumes_.end() && !Region(host_, *tree_, query.uuid).has_local_node())
+      watch_group_.send({.type = UsageQuery::Type::not_in_use, .id = query.id, .uuid = query.uuid});
   }
 
   void connect() {
-    connect_at_ = host_.now() + kConnectAgain;
+    connect_at_ = host_.now() + kReconnectInterval;
     try {
       const ClusterNodes nodes = corosync_nodes(options_.link);
-      if (!in_step_) syncs_.want();
+      if (!synced_) sync_job_.request();
       // With a volume in use configfs has all that it needs, and every moment counts: the others miss this
       // node.
-      if (!in_step_ && !any_regions()) return;
+      if (!synced_ && !has_regions()) return;
       const auto guard = host_.lock("sync", Milliseconds(0));
       if (!guard) return;  // somebody is filling it: at the next try
       tree_ = ClusterTree::find(host_, options_.configfs, options_.cluster);
       // Not with a volume in use: to end then would have this node fenced, by just that slot.
-      if (options_.by_sbd && !options_.devices.empty() && !was_connected_ && !any_regions())
-        check_own_slot(host_, tree_->own());
+      if (options_.uses_sbd && !options_.volumes.empty() && !was_connected_ && !has_regions())
+        check_own_slot(host_, tree_->local_node());
       // Quorum first: what a group tells is judged by it.
       quorum_.connect();
-      watches_.connect();
-      for (const auto& volume : volumes_) volume->connect(session(), nodes);
-      if (!volumes_.empty()) say_watching();
+      watch_group_.connect();
+      for (const auto& volume : volumes_) volume->connect(new_session_id(), nodes);
+      if (!volumes_.empty()) log_watching();
       connected_ = true;
       was_connected_ = true;
-      said_.clear();
+      last_error_.clear();
     } catch (const Failure& failure) {
       disconnect();
-      say_once(said_, failure);
+      log_once(last_error_, failure);
       // Whoever starts it reads that; later there are volumes to keep, and the mistake may be taken back.
-      if (!was_connected_ && failure.is_mistake()) throw;
+      if (!was_connected_ && failure.is_config_error()) throw;
     }
   }
 
-  void say_watching() { host_.say("watching " + std::to_string(volumes_.size()) + " volumes"); }
-  void say_once(std::string& last, const Failure& failure) {
-    if (std::exchange(last, failure.what()) != failure.what()) host_.say(last);
+  void log_watching() { host_.log("watching " + std::to_string(volumes_.size()) + " volumes"); }
+  void log_once(std::string& last, const Failure& failure) {
+    if (std::exchange(last, failure.what()) != failure.what()) host_.log(last);
   }
 
-  bool any_regions() {
+  bool has_regions() {
     return std::ranges::any_of(clusters_below(host_, options_.configfs), [this](const std::string& name) {
       return !regions_of(host_, options_.configfs + "/" + name).empty();
     });
@@ -281,11 +286,11 @@ class Watch {
 
   void disconnect() {
     quorum_.disconnect();
-    watches_.disconnect();
+    watch_group_.disconnect();
     for (const auto& volume : volumes_) volume->disconnect();
     connected_ = false;
-    in_step_ = false;
-    learns_ = false;
+    synced_ = false;
+    names_stale_ = false;
   }
 
   // Those whose devices could be read meanwhile. What is wrong with one keeps no other back.
@@ -293,35 +298,35 @@ class Watch {
     const auto guard = lock_sync();
     if (!guard) return;  // somebody fills configfs: at the next turn
     const size_t before = volumes_.size();
-    for (const UnreadVolumes::Found& found : std::exchange(found_, {})) {
+    for (const SuperblockReader::Found& found : std::exchange(found_, {})) {
       try {
         add(found);
       } catch (const Failure& failure) {
-        say_once(refused_[found.name], failure);
+        log_once(last_volume_errors_[found.name], failure);
         // Whoever starts it reads that, unless there are others to keep. The mistake may be taken back.
-        if (volumes_.empty() && options_.devices.size() == 1 && failure.is_mistake()) throw;
-        unread_.again(found.name, host_.now());
+        if (volumes_.empty() && options_.volumes.size() == 1 && failure.is_config_error()) throw;
+        superblocks_.retry(found.name, host_.now());
       }
     }
-    if (volumes_.size() > before) say_watching();
+    if (volumes_.size() > before) log_watching();
   }
 
-  void add(const UnreadVolumes::Found& found) {
+  void add(const SuperblockReader::Found& found) {
     found.volume.check(found.name, tree_->name());
     const ClusterNodes nodes = corosync_nodes(options_.link);
-    const auto unconfirmed = [this](uint32_t node) {
-      return std::ranges::any_of(volumes_,
-                                 [&](const auto& one) { return one->core().unconfirmed().test(node); });
+    const auto has_unconfirmed_link = [this](uint32_t node) {
+      return std::ranges::any_of(
+          volumes_, [&](const auto& watched) { return watched->protocol().unconfirmed().test(node); });
     };
-    auto volume =
-        std::make_unique<VolumeWatch>(host_, fences_, watches_, *tree_, found.volume.uuid,
-                                      options_.patience_with(Milliseconds(nodes.token)), unconfirmed);
-    volume->connect(session(), nodes);
-    volume->core().quorum(quorum_.quorate(), host_.now());
+    auto volume = std::make_unique<VolumeWatch>(host_, fences_, watch_group_, *tree_, found.volume.uuid,
+                                                options_.effective_timeouts(Milliseconds(nodes.token)),
+                                                has_unconfirmed_link);
+    volume->connect(new_session_id(), nodes);
+    volume->protocol().on_quorum_change(quorum_.quorate(), host_.now());
     volumes_.push_back(std::move(volume));
   }
 
-  static uint64_t session() {
+  static uint64_t new_session_id() {
     uint64_t number = 0;
     while (::getrandom(&number, sizeof number, 0) != static_cast<ssize_t>(sizeof number) || number == 0) {
     }
@@ -329,38 +334,38 @@ class Watch {
   }
 
   int leave_all() {
-    int left = 0;
-    for (const auto& volume : volumes_) left += volume->leave() ? 0 : 1;
-    if (left > 0)
-      host_.say(
-          std::to_string(left) +
+    int failures = 0;
+    for (const auto& volume : volumes_) failures += volume->leave() ? 0 : 1;
+    if (failures > 0)
+      host_.log(
+          std::to_string(failures) +
           " volumes could not be left; start the watch again, or the others will have this node fenced");
     // One that was never read may be mounted all the same.
-    return left == 0 && !((unread_.any() || !found_.empty()) && any_regions()) ? 0 : 1;
+    return failures == 0 && !((superblocks_.has_pending() || !found_.empty()) && has_regions()) ? 0 : 1;
   }
 
   const WatchOptions& options_;
   Host& host_ = system_host();
   Lock lock_;
-  SharedFences fences_;
-  Rounds syncs_;
-  UnreadVolumes unread_;
-  Rounds health_;                               ///< has the watch killed when it stops asking
-  std::vector<UnreadVolumes::Found> found_;     ///< still to be added
-  std::map<std::string, std::string> refused_;  ///< why, by name
-  WatchGroup watches_;
+  FenceRunner fences_;
+  RecurringJob sync_job_;
+  SuperblockReader superblocks_;
+  RecurringJob health_job_;                                ///< has the watch killed when it stops asking
+  std::vector<SuperblockReader::Found> found_;             ///< still to be added
+  std::map<std::string, std::string> last_volume_errors_;  ///< why, by name
+  WatchGroup watch_group_;
   std::optional<ClusterTree> tree_;
   std::vector<std::unique_ptr<VolumeWatch>> volumes_;
   Quorum quorum_{volumes_};
-  std::vector<pollfd> ready_;
+  std::vector<pollfd> poll_fds_;
   Clock::time_point connect_at_{};
-  std::string said_;
+  std::string last_error_;
   bool connected_ = false;
   bool was_connected_ = false;
-  bool in_step_ = false;  ///< configfs was compared with corosync's nodes since corosync is there
-  bool learns_ = false;   ///< it was since the volumes have looked at it
+  bool synced_ = false;       ///< configfs was compared with corosync's nodes since corosync is there
+  bool names_stale_ = false;  ///< it was since the volumes have looked at it
   bool stopped_ = false;
-  bool ready_told_ = false;
+  bool ready_notified_ = false;
 };
 
 }  // namespace
@@ -369,8 +374,8 @@ int watch(const WatchOptions& options) {
   // When memory is short the kernel writes to disks to get some, and one of them may wait for this process.
   // Whatever it starts has that from it.
   if (::prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0) != 0)
-    tell("o2member: this watch may hang with a disk when memory is short: PR_SET_IO_FLUSHER: %s\n",
-         std::strerror(errno));
+    log_nonblocking("o2member: this watch may hang with a disk when memory is short: PR_SET_IO_FLUSHER: %s\n",
+                    std::strerror(errno));
   return Watch(options).run();
 }
 

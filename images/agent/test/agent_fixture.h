@@ -9,17 +9,17 @@
 namespace o2member {
 
 /// Says of each node what the test says, in order; the last answer stays.
-class FakeManager : public Manager {
+class FakeClusterManager : public ClusterManager {
  public:
   std::map<std::string, std::deque<NodeState>> states;
-  std::vector<std::string> asked;
-  Names running;  ///< online, and not known to have stopped
-  Names back;     ///< fenced since they were linked, and online again
-  Names failed;   ///< their last action is a start that has failed
-  using Manager::states_of;
-  std::map<std::string, NodeState> states_of(const Names& nodes, const Moments& /*since*/) override {
+  std::vector<std::string> queried;
+  Names running;   ///< online, and not known to have stopped
+  Names rebooted;  ///< fenced since they were linked, and online again
+  Names failed;    ///< their last action is a start that has failed
+  using ClusterManager::states_of;
+  std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& /*since*/) override {
     std::map<std::string, NodeState> all;
-    for (const std::string& node : nodes) all[node] = next_of(node);
+    for (const std::string& node : nodes) all[node] = next_state(node);
     return all;
   }
   Names stopped_on(const Names& nodes, const std::string&) override { return minus(nodes, running); }
@@ -27,21 +27,21 @@ class FakeManager : public Manager {
     return minus(nodes, minus(nodes, failed));
   }
   std::string requirement;  ///< the meta attribute `requires`
-  std::string requirement_of(const std::string&) override { return requirement; }
-  Names back_since(const Moments& since) override {
-    Names those;
+  std::string requires_attribute(const std::string&) override { return requirement; }
+  Names rebooted_since(const Timestamps& since) override {
+    Names result;
     for (const auto& [node, moment] : since)
-      if (back.contains(node)) those.insert(node);
-    return those;
+      if (rebooted.contains(node)) result.insert(node);
+    return result;
   }
 
  private:
-  NodeState next_of(const std::string& node) {
-    asked.push_back(node);
-    auto& answers = states[node];
-    if (answers.empty()) return NodeState::unknown;
-    const NodeState state = answers.front();
-    if (answers.size() > 1) answers.pop_front();
+  NodeState next_state(const std::string& node) {
+    queried.push_back(node);
+    auto& command_results = states[node];
+    if (command_results.empty()) return NodeState::unknown;
+    const NodeState state = command_results.front();
+    if (command_results.size() > 1) command_results.pop_front();
     return state;
   }
 };
@@ -50,7 +50,7 @@ class FakeManager : public Manager {
 class AgentTest : public testing::Test {
  protected:
   FakeHost host;
-  FakeManager manager;
+  FakeClusterManager manager;
   /// As Pacemaker 2.1.5 starts the agent: of the meta attributes these are all that it hands over.
   Environment environment{
       {"OCF_RESKEY_device", "/dev/shared0"},
@@ -75,40 +75,40 @@ class AgentTest : public testing::Test {
       {"OCF_RESOURCE_TYPE", "o2member"},
   };
 
-  void meta(const std::string& name, const std::string& value) {
+  void set_meta(const std::string& name, const std::string& value) {
     environment["OCF_RESKEY_CRM_meta_" + name] = value;
   }
-  void lists(const std::string& active, const std::string& start, const std::string& stop) {
-    meta("notify_active_uname", active);
-    meta("notify_start_uname", start);
-    meta("notify_stop_uname", stop);
+  void set_notify_lists(const std::string& active, const std::string& start, const std::string& stop) {
+    set_meta("notify_active_uname", active);
+    set_meta("notify_start_uname", start);
+    set_meta("notify_stop_uname", stop);
   }
   Ocf run(const std::string& action) { return Agent(host, manager, environment).run(action); }
   /// Whether the action ends with this code, and `text` has been said.
-  testing::AssertionResult ends(const std::string& action, Ocf code, const std::string& text) {
+  testing::AssertionResult exits_with(const std::string& action, Ocf code, const std::string& text) {
     const Ocf ended = run(action);
-    return testing::AssertionResult(ended == code && host.said_text().find(text) != std::string::npos)
-           << "it ends with " << static_cast<int>(ended) << " and says: " << host.said_text();
+    return testing::AssertionResult(ended == code && host.log_text().find(text) != std::string::npos)
+           << "it ends with " << static_cast<int>(ended) << " and says: " << host.log_text();
   }
   /// What was changed, after an action that must have ended with `expected`.
   std::string calls_of(Ocf ended, Ocf expected = Ocf::success) {
-    EXPECT_EQ(ended, expected) << host.said_text();
+    EXPECT_EQ(ended, expected) << host.log_text();
     return host.calls_text();
   }
   Ocf notify(const std::string& type, const std::string& operation) {
-    meta("notify_type", type);
-    meta("notify_operation", operation);
+    set_meta("notify_type", type);
+    set_meta("notify_operation", operation);
     return run("notify");
   }
   /// As after a start with these peers.
   void started_with(const Names& peers) {
-    lists(joined(peers), "node1", " ");
-    ASSERT_EQ(run("start"), Ocf::success) << host.said_text();
+    set_notify_lists(joined(peers), "node1", " ");
+    ASSERT_EQ(run("start"), Ocf::success) << host.log_text();
     host.calls.clear();
-    host.said.clear();
+    host.logged.clear();
   }
   void TearDown() override {
-    EXPECT_THAT(host.strays, IsEmpty());
+    EXPECT_THAT(host.unexpected_changes, IsEmpty());
     EXPECT_FALSE(host.fenced) << "the own link was removed under a mount";
   }
 };

@@ -38,7 +38,7 @@ std::optional<CommandResult> FakeCrm::run(const Argv& argv) {
     return CommandResult{0, ""};
   }
   if (argv[0] == "crm_simulate") {
-    asked = host_.files.at(argv.at(2));
+    simulated_cib = host_.files.at(argv.at(2));
     return CommandResult{0, "<pacemaker-result><actions>" + simulated + "</actions></pacemaker-result>"};
   }
   if (argv[0] == "cibadmin") return argv[1] == "--query" ? CommandResult{0, cib()} : change(argv);
@@ -61,8 +61,8 @@ CommandResult FakeCrm::change(const Argv& argv) {
     return {0, ""};
   }
   std::string& section = argv.at(3) == "resources" ? resources : constraints;
-  for (const Xml& there : Xml("<all>" + section + "</all>").all("*"))
-    if (there.get("@id") == Xml(xml).get("@id")) return {108, "Call failed: File exists"};
+  for (const Xml& existing : Xml("<all>" + section + "</all>").all("*"))
+    if (existing.get("@id") == Xml(xml).get("@id")) return {108, "Call failed: File exists"};
   section += xml;
   return {0, ""};
 }
@@ -87,7 +87,7 @@ std::string clone_xml(const std::string& id, const std::string& device, const st
          "</instance_attributes></primitive></clone>";
 }
 
-HandTest::HandTest() {
+MountHelperTest::MountHelperTest() {
   host.add_disk("/dev/sda", host.devices["/dev/shared0"]);
   host.add_directory("/dev");
   host.add_link("/dev/shared0", "sda");
@@ -100,17 +100,17 @@ HandTest::HandTest() {
       "value=\"@OPTIONS@\"/></instance_attributes></primitive></clone>";
 }
 
-void HandTest::mount_as_agent() {
-  host.mount_now("/mnt", "/dev/sda");
+void MountHelperTest::mount_as_agent() {
+  host.add_mount("/mnt", "/dev/sda");
   StateFile{.uuid = kUuid, .number = "8:0"}.write(host, "/mnt");
 }
 
-void HandTest::stop_as_agent() {
+void MountHelperTest::stop_as_agent() {
   std::erase_if(host.mounts, [](const Mount& mount) { return mount.point.starts_with("/mnt"); });
   StateFile::remove(host, "/mnt");
 }
 
-void HandTest::mounts_when_asked() {
+void MountHelperTest::simulate_agent() {
   crm.on_attribute = [this](const std::string&, const std::string& value) {
     if (value == "mounted") mount_as_agent();
     if (value == "unmounted") stop_as_agent();

@@ -20,7 +20,7 @@ class FakeCrm {
   std::string quorum = "true";
   std::string policy = "freeze";  ///< without quorum
   std::string simulated;          ///< crm_simulate's actions
-  std::string asked;              ///< the configuration that crm_simulate was asked about
+  std::string simulated_cib;      ///< the configuration that crm_simulate was asked about
   /// Runs whenever an attribute has been set: what Pacemaker makes of it.
   std::function<void(const std::string& name, const std::string& value)> on_attribute;
 
@@ -40,24 +40,24 @@ std::string clone_xml(const std::string& id, const std::string& device, const st
                       const std::string& options = "");
 
 /// mount and umount by hand on node1; /dev/sda is the disk's own name, /dev/shared0 the one for all nodes.
-class HandTest : public testing::Test {
+class MountHelperTest : public testing::Test {
  protected:
-  HandTest();
+  MountHelperTest();
   FakeHost host;
   FakeCrm crm{host};
   /// The clone that a template makes of the volume of the fake host.
   const std::string id = std::string("volume-") + kUuid;
 
   /// What the agent does when Pacemaker runs it.
-  void mounts_when_asked();
+  void simulate_agent();
   void mount_as_agent();
   void stop_as_agent();
   /// What it fails with; empty: it does not.
   std::string mount(MountRequest request = {.device = "/dev/sda", .directory = "/mnt", .options = {"rw"}}) {
-    return failure_of([&] { Hand(host).mount(request); });
+    return error_of([&] { MountHelper(host).mount(request); });
   }
   std::string umount(UmountRequest request = {.target = "/mnt"}) {
-    return failure_of([&] { status = Hand(host).umount(request); });
+    return error_of([&] { status = MountHelper(host).umount(request); });
   }
   int status = 0;  ///< of the last umount
 };

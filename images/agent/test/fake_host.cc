@@ -14,10 +14,10 @@ std::string parent(const std::string& path) {
 }
 
 /// A lock, in the list of those that are held for as long as it is.
-class Held : public Pinned {
+class HeldLock : public NonCopyable {
  public:
-  Held(std::multiset<std::string>& all, const std::string& name) : all_(all), at_(all.insert(name)) {}
-  ~Held() override { all_.erase(at_); }
+  HeldLock(std::multiset<std::string>& all, const std::string& name) : all_(all), at_(all.insert(name)) {}
+  ~HeldLock() override { all_.erase(at_); }
 
  private:
   std::multiset<std::string>& all_;
@@ -61,7 +61,7 @@ void FakeHost::add_process(int pid, const std::string& name) {
   files[process + "/comm"] = name + "\n";
 }
 
-void FakeHost::connect(const std::map<int, int>& unanswered) {
+void FakeHost::set_connections(const std::map<int, int>& unanswered) {
   std::string& table = files["/proc/net/tcp"];
   table =
       "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
@@ -107,23 +107,23 @@ bool FakeHost::mounted(const std::string& point) const {
   return std::ranges::any_of(mounts, [&](const Mount& mount) { return mount.point == point; });
 }
 
-void FakeHost::link_now(const std::vector<std::string>& nodes, const std::string& uuid) {
+void FakeHost::add_links(const std::vector<std::string>& nodes, const std::string& uuid) {
   directories_.insert(regions() + "/" + uuid);
   for (const std::string& node : nodes)
     links_[regions() + "/" + uuid + "/" + node] = "../../../../lab/node/" + node;
 }
 
-void FakeHost::mount_now(const std::string& point, const std::string& device) {
-  mounts.push_back({.device = number_text(devices.at(device)),
+void FakeHost::add_mount(const std::string& point, const std::string& device) {
+  mounts.push_back({.device = format_device_number(devices.at(device)),
                     .point = point,
                     .fstype = "ocfs2",
                     .source = device,
                     .super_options = "rw,heartbeat=local"});
 }
 
-int FakeHost::refused(const std::string& call) {
-  const auto found = refuse.find(call);
-  if (found != refuse.end()) return found->second;
+int FakeHost::record_call(const std::string& call) {
+  const auto found = injected_errors.find(call);
+  if (found != injected_errors.end()) return found->second;
   calls.push_back(call);
   return 0;
 }
@@ -133,7 +133,7 @@ bool FakeHost::in_use(const std::string& uuid) const {
   return std::ranges::any_of(mounts, [&](const Mount& mount) {
     return mount.fstype == "ocfs2" && std::ranges::any_of(superblocks, [&](const auto& entry) {
              const auto device = devices.find(entry.first);
-             return device != devices.end() && number_text(device->second) == mount.device &&
+             return device != devices.end() && format_device_number(device->second) == mount.device &&
                     entry.second == Superblock{.uuid = uuid}.bytes();
            });
   });
@@ -150,11 +150,12 @@ int FakeHost::make_directory(const std::string& path) {
   if (directories_.contains(path)) return EEXIST;
   if (path.starts_with(std::string(kRoot) + "/") && parent(path) != regions()) return make_config(path);
   const bool region = parent(path) == regions();
-  if (!region && path != "/run/o2member" && path[0] != '/') strays.push_back("mkdir " + path);
-  if (region && parent(parent(path)) != std::string(kRoot) + "/lab") strays.push_back("mkdir " + path);
+  if (!region && path != "/run/o2member" && path[0] != '/') unexpected_changes.push_back("mkdir " + path);
+  if (region && parent(parent(path)) != std::string(kRoot) + "/lab")
+    unexpected_changes.push_back("mkdir " + path);
   if (!directories_.contains(parent(path))) return ENOENT;
   if (path != "/run/o2member")
-    if (const int error = refused("mkdir " + (region ? last_component(path) : path)); error != 0)
+    if (const int error = record_call("mkdir " + (region ? last_component(path) : path)); error != 0)
       return error;
   directories_.insert(path);
   return 0;
@@ -175,10 +176,10 @@ int FakeHost::make_config(const std::string& path) {
     return 0;
   }
   if (last_component(parent(path)) != "node" || !directories_.contains(parent(path))) {
-    strays.push_back("mkdir " + path);
+    unexpected_changes.push_back("mkdir " + path);
     return EPERM;
   }
-  if (const int error = refused("mkdir " + last_component(path)); error != 0) return error;
+  if (const int error = record_call("mkdir " + last_component(path)); error != 0) return error;
   directories_.insert(path);
   files[path + "/num"] = "0\n";
   files[path + "/local"] = "0\n";
@@ -189,7 +190,7 @@ int FakeHost::make_config(const std::string& path) {
 
 int FakeHost::set_attribute(const std::string& path, const std::string& text) {
   const std::string node = parent(path);
-  if (const int error = refused("set " + last_component(node) + "/" + last_component(path) + " " + text);
+  if (const int error = record_call("set " + last_component(node) + "/" + last_component(path) + " " + text);
       error != 0)
     return error;
   if (path == "/sys/fs/o2cb/heartbeat_mode" && !list(kRoot)->empty()) return EBUSY;
@@ -206,7 +207,7 @@ int FakeHost::set_attribute(const std::string& path, const std::string& text) {
 int FakeHost::remove_directory(const std::string& path) {
   if (!directories_.contains(path)) return ENOENT;
   if (is_node(path)) {
-    if (const int error = refused("rmdir " + last_component(path)); error != 0) return error;
+    if (const int error = record_call("rmdir " + last_component(path)); error != 0) return error;
     for (const auto& [link, target] : links_)
       if (last_component(target) == last_component(path)) return EBUSY;
     std::erase_if(files, [&](const auto& file) { return parent(file.first) == path; });
@@ -214,12 +215,12 @@ int FakeHost::remove_directory(const std::string& path) {
     return 0;
   }
   if (parent(path) != regions()) {
-    strays.push_back("rmdir " + path);
+    unexpected_changes.push_back("rmdir " + path);
     return EPERM;
   }
   if (in_use(last_component(path))) return EBUSY;
   if (!members(last_component(path)).empty()) return ENOTEMPTY;
-  if (const int error = refused("rmdir " + last_component(path)); error != 0) return error;
+  if (const int error = record_call("rmdir " + last_component(path)); error != 0) return error;
   directories_.erase(path);
   return 0;
 }
@@ -227,14 +228,14 @@ int FakeHost::remove_directory(const std::string& path) {
 int FakeHost::make_link(const std::string& target, const std::string& path) {
   const std::string uuid = region_of(path);
   if (uuid.empty() || target[0] != '/') {
-    strays.push_back("ln " + target + " " + path);
+    unexpected_changes.push_back("ln " + target + " " + path);
     return EPERM;
   }
   if (!directories_.contains(target)) return ENOENT;
   if (parent(target) != std::string(kRoot) + "/lab/node") return EINVAL;
   const std::string node = last_component(target);
   if (links_.contains(path) || members(uuid).contains(node)) return EEXIST;
-  if (const int error = refused("link " + node); error != 0) return error;
+  if (const int error = record_call("link " + node); error != 0) return error;
   links_[path] = target;
   return 0;
 }
@@ -243,39 +244,39 @@ int FakeHost::remove_file(const std::string& path) {
   if (path.starts_with("/run/o2member/")) return files.erase(path) == 1 ? 0 : ENOENT;
   const std::string uuid = region_of(path);
   if (uuid.empty()) {
-    strays.push_back("rm " + path);
+    unexpected_changes.push_back("rm " + path);
     return EPERM;
   }
   const auto found = links_.find(path);
   if (found == links_.end()) return ENOENT;
   const std::string node = last_component(found->second);
-  if (const int error = refused("unlink " + node); error != 0) return error;
+  if (const int error = record_call("unlink " + node); error != 0) return error;
   fenced = fenced || (node == own_ && in_use(uuid));
   links_.erase(found);
   return 0;
 }
 
-void FakeHost::look_at(const std::string& path) const {
+void FakeHost::throw_if_unreadable(const std::string& path) const {
   const auto found = unreadable.find(path);
   if (found != unreadable.end())
     throw Failure(Ocf::generic, path + " cannot be read: " + errno_text(found->second));
 }
 
 std::optional<std::string> FakeHost::link_target(const std::string& path) {
-  look_at(path);
+  throw_if_unreadable(path);
   const auto found = links_.find(path);
   return found == links_.end() ? std::nullopt : std::optional(found->second);
 }
 
 int FakeHost::write(const std::string& path, const std::string& text) {
   if (files.contains(path) && path.starts_with("/sys/")) return set_attribute(path, text);
-  if (!path.starts_with("/run/o2member/")) strays.push_back("write " + path);
+  if (!path.starts_with("/run/o2member/")) unexpected_changes.push_back("write " + path);
   files[path] = text;
   return 0;
 }
 
 std::optional<std::string> FakeHost::read(const std::string& path) {
-  look_at(path);
+  throw_if_unreadable(path);
   if (path == "/proc/self/mountinfo") {
     std::ostringstream text;
     int id = 20;
@@ -288,15 +289,16 @@ std::optional<std::string> FakeHost::read(const std::string& path) {
   return found == files.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::optional<std::string> FakeHost::read_at(const std::string& path, long offset, size_t size, From from) {
-  if (!devices.contains(path) || (hangs && from == From::disk)) return std::nullopt;
+std::optional<std::string> FakeHost::read_at(const std::string& path, long offset, size_t size,
+                                             ReadFrom from) {
+  if (!devices.contains(path) || (disk_hangs && from == ReadFrom::disk)) return std::nullopt;
   const auto found = superblocks.find(path);
   return found != superblocks.end() && offset == 2L << 12 ? found->second.substr(0, size)
                                                           : std::string(size, '\0');
 }
 
 std::optional<Names> FakeHost::list(const std::string& path) {
-  look_at(path);
+  throw_if_unreadable(path);
   if (!directories_.contains(path)) return std::nullopt;
   Names names;
   for (const std::string& directory : directories_)
@@ -313,61 +315,64 @@ std::optional<dev_t> FakeHost::block_device(const std::string& path) {
   return found == devices.end() ? std::nullopt : std::optional(found->second);
 }
 
-CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& meanwhile) {
+CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& while_waiting) {
   const std::string line = joined(argv);
-  if (const Answer answer = on_run ? on_run(argv) : std::nullopt) {
+  if (const MaybeResult answer = on_run ? on_run(argv) : std::nullopt) {
     calls.push_back(line);
     return *answer;
   }
   for (const std::string& key : {line, argv[0]})
-    if (const auto found = answers.find(key); found != answers.end()) {
+    if (const auto found = command_results.find(key); found != command_results.end()) {
       calls.push_back(line);
       return found->second;
     }
   if (argv[0] == "debugfs.ocfs2" && argv[2] == "hb") {
     std::string area = "\tnode: node seq generation checksum deadms\n";
-    for (const auto& [node, writes] : beats)
-      area += "\t0: " + std::to_string(node) + " " + std::to_string(writes ? date() : 0) + " 7f 5e 62000\n";
+    for (const auto& [node, writes] : heartbeat_slots)
+      area +=
+          "\t0: " + std::to_string(node) + " " + std::to_string(writes ? wall_time() : 0) + " 7f 5e 62000\n";
     return {0, area};
   }
   if (argv[0] == "debugfs.ocfs2") return {0, "\tSlot#   Node#\n" + slots};
-  if (argv[0] == "mount") return mount(argv, meanwhile);
-  if (argv[0] == "umount" && argv.size() == 3 && argv[1] == "-i") return umount(argv[2], meanwhile);
+  if (argv[0] == "mount") return mount(argv, while_waiting);
+  if (argv[0] == "umount" && argv.size() == 3 && argv[1] == "-i") return umount(argv[2], while_waiting);
   if (argv[0] == "umount" && argv.size() == 2) {
     // umount(8) runs a helper for OCFS2, and that is this program.
     const auto top = std::find_if(mounts.rbegin(), mounts.rend(),
                                   [&](const Mount& mount) { return mount.point == argv[1]; });
-    if (top != mounts.rend() && top->fstype == "ocfs2") strays.push_back("umount without -i of " + argv[1]);
-    return umount(argv[1], meanwhile);
+    if (top != mounts.rend() && top->fstype == "ocfs2")
+      unexpected_changes.push_back("umount without -i of " + argv[1]);
+    return umount(argv[1], while_waiting);
   }
   calls.push_back(line);
   return {127, "no such program"};
 }
 
-bool FakeHost::wait_for_holders(Milliseconds limit, const std::function<void()>& meanwhile) {
-  for (const auto end = now_ + limit; minus(holders, members()) != holders; meanwhile()) {
-    if (now_ >= end) return false;
+bool FakeHost::wait_for_blocking_nodes(Milliseconds timeout, const std::function<void()>& while_waiting) {
+  for (const auto deadline = now_ + timeout; minus(blocking_nodes, members()) != blocking_nodes;
+       while_waiting()) {
+    if (now_ >= deadline) return false;
     pause(Milliseconds(100));
   }
   return true;
 }
 
-CommandResult FakeHost::mount(const Argv& argv, const std::function<void()>& meanwhile) {
+CommandResult FakeHost::mount(const Argv& argv, const std::function<void()>& while_waiting) {
   calls.push_back("mount");
-  if (!wait_for_holders(seconds(60), meanwhile))
+  if (!wait_for_blocking_nodes(seconds(60), while_waiting))
     return {1, "mount.ocfs2: Transport endpoint is not connected"};
   const std::string& device = argv.at(argv.size() - 2);
   if (!members().contains(own_)) return {1, "mount.ocfs2: Invalid argument"};
   if (!directories_.contains(argv.back())) return {32, "mount point does not exist"};
-  if (!mount_lies) mount_now(argv.back(), device);
+  if (!mount_does_nothing) add_mount(argv.back(), device);
   return {0, ""};
 }
 
-CommandResult FakeHost::umount(const std::string& point, const std::function<void()>& meanwhile) {
+CommandResult FakeHost::umount(const std::string& point, const std::function<void()>& while_waiting) {
   calls.push_back("umount " + point);
-  if (!wait_for_holders(seconds(600), meanwhile)) return {137, "killed after ten minutes"};
+  if (!wait_for_blocking_nodes(seconds(600), while_waiting)) return {137, "killed after ten minutes"};
   if (busy.contains(point)) return {32, "umount: " + point + ": target is busy."};
-  if (umount_lies) return {0, ""};
+  if (umount_does_nothing) return {0, ""};
   const auto found =
       std::find_if(mounts.rbegin(), mounts.rend(), [&](const Mount& mount) { return mount.point == point; });
   if (found == mounts.rend()) return {32, "not mounted"};
@@ -375,10 +380,10 @@ CommandResult FakeHost::umount(const std::string& point, const std::function<voi
   return {0, ""};
 }
 
-Lock FakeHost::lock(const std::string& name, Milliseconds limit) {
-  look_at("/run/o2member/" + name + ".lock");
-  if (!locked && !locks.contains(name)) return std::make_unique<Held>(held, name);
-  now_ += limit;
+Lock FakeHost::lock(const std::string& name, Milliseconds timeout) {
+  throw_if_unreadable("/run/o2member/" + name + ".lock");
+  if (!all_locks_taken && !locks_taken.contains(name)) return std::make_unique<HeldLock>(held_locks, name);
+  now_ += timeout;
   return nullptr;
 }
 

@@ -3,96 +3,98 @@
 
 namespace o2member {
 
-bool WatchBus::Node::link(uint32_t node) {
+bool SimulatedCluster::Node::link(uint32_t node) {
   links.set(node);
-  for (const auto& other : bus.nodes_)
-    EXPECT_TRUE(node != number || !other->uses() || links.test(other->number))
+  for (const auto& other : cluster.nodes_)
+    EXPECT_TRUE(node != number || !other->uses_volume() || links.test(other->number))
         << number << " comes in, and does not know that " << other->number
-        << " uses the volume: " << bus.log_text();
-  bus.log.push_back(std::to_string(number) + "+" + std::to_string(node));
+        << " uses the volume: " << cluster.log_text();
+  cluster.log.push_back(std::to_string(number) + "+" + std::to_string(node));
   return true;
 }
 
-bool WatchBus::Node::unlink(uint32_t node) {
+bool SimulatedCluster::Node::unlink(uint32_t node) {
   links.reset(node);
-  bus.log.push_back(std::to_string(number) + "-" + std::to_string(node));
-  EXPECT_FALSE(bus.node(node).uses())
-      << number << " calls " << node << " dead, and it uses the volume: " << bus.log_text();
+  cluster.log.push_back(std::to_string(number) + "-" + std::to_string(node));
+  EXPECT_FALSE(cluster.node(node).uses_volume())
+      << number << " calls " << node << " dead, and it uses the volume: " << cluster.log_text();
   EXPECT_NE(node, number);
   return true;
 }
 
-bool WatchBus::Node::send(const Message& message) {
-  if (bus.busy_at_times && bus.random() % 4 == 0) return false;
+bool SimulatedCluster::Node::send(const Message& message) {
+  if (cluster.sometimes_busy && cluster.random() % 4 == 0) return false;
   Message copy;
   const Message::Bytes bytes = message.encode();
   EXPECT_TRUE(Message::decode(bytes.data(), bytes.size(), copy));
-  bus.queue_.push_back({.from = number, .message = copy});
+  cluster.queue_.push_back({.from = number, .message = copy});
   return true;
 }
 
-void WatchBus::Node::inquire(uint64_t inquiry) {
-  bus.tell_all(false, number, inquiry);
+void SimulatedCluster::Node::send_usage_query(uint64_t query_id) {
+  cluster.broadcast_query(false, number, query_id);
 }
 
-bool WatchBus::Node::fence(uint32_t node, uint32_t ticket, Clock::time_point /*missed*/) {
-  bus.log.push_back(std::to_string(number) + "!" + std::to_string(node));
-  bus.fences_.push_back({number, node, ticket, static_cast<int>(bus.random() % 12)});
+bool SimulatedCluster::Node::fence(uint32_t node, uint32_t request_id, Clock::time_point /*missed*/) {
+  cluster.log.push_back(std::to_string(number) + "!" + std::to_string(node));
+  cluster.fences_.push_back({number, node, request_id, static_cast<int>(cluster.random() % 12)});
   return true;
 }
 
-WatchBus::WatchBus(uint32_t nodes, uint32_t seed, const WatchCore::Patience& patience)
-    : random(seed), patience_(patience) {
+SimulatedCluster::SimulatedCluster(uint32_t nodes, uint32_t seed,
+                                   const MembershipProtocol::Timeouts& timeouts)
+    : random(seed), timeouts_(timeouts) {
   for (uint32_t number = 0; number <= nodes; ++number)
     nodes_.push_back(std::make_unique<Node>(*this, number));
 }
 
-void WatchBus::start(uint32_t number) {
+void SimulatedCluster::start(uint32_t number) {
   Node& it = node(number);
-  it.core = std::make_unique<WatchCore>(it, number, patience_);
+  it.protocol = std::make_unique<MembershipProtocol>(it, number, timeouts_);
   NodeSet configured;
   for (size_t other = 1; other < nodes_.size(); ++other) configured.set(other);
-  it.core->begin(it.links, configured, ++sessions_);
-  it.core->quorum(quorate, now_);
-  it.elsewhere = false;
-  it.reached = true;
+  it.protocol->start(it.links, configured, ++sessions_);
+  it.protocol->on_quorum_change(quorate, now_);
+  it.watches_other_volumes = false;
+  it.reachable = true;
   log.push_back("start " + std::to_string(number));
   group_.set(number);
-  change_group(set_of({number}), {}, {});
+  queue_view_change(set_of({number}), {}, {});
 }
 
-void WatchBus::start_elsewhere(uint32_t number) {
-  node(number).elsewhere = true;
+void SimulatedCluster::start_for_other_volumes(uint32_t number) {
+  node(number).watches_other_volumes = true;
   log.push_back("elsewhere " + std::to_string(number));
 }
 
-void WatchBus::change_group(const NodeSet& joined, const NodeSet& left, const NodeSet& lost) {
-  queue_.push_back({.change = true, .members = group_, .joined = joined, .left = left, .lost = lost});
+void SimulatedCluster::queue_view_change(const NodeSet& joined, const NodeSet& left, const NodeSet& lost) {
+  queue_.push_back({.is_view_change = true, .members = group_, .joined = joined, .left = left, .lost = lost});
 }
 
-void WatchBus::leave(uint32_t number) {
+void SimulatedCluster::leave(uint32_t number) {
   Node& it = node(number);
   log.push_back("leave " + std::to_string(number));
   it.links.reset();
-  it.core.reset();
+  it.protocol.reset();
   group_.reset(number);
-  change_group({}, set_of({number}), {});
+  queue_view_change({}, set_of({number}), {});
 }
 
-void WatchBus::kill_watch(uint32_t number) {
+void SimulatedCluster::kill_watch(uint32_t number) {
   log.push_back("kill " + std::to_string(number));
-  node(number).core.reset();
-  node(number).elsewhere = false;
+  node(number).protocol.reset();
+  node(number).watches_other_volumes = false;
   // What it had sent and nobody has got yet may be lost with it.
-  std::erase_if(queue_,
-                [&](const Item& item) { return !item.change && item.from == number && random() % 2 == 0; });
+  std::erase_if(queue_, [&](const Event& event) {
+    return !event.is_view_change && event.from == number && random() % 2 == 0;
+  });
   std::erase_if(fences_, [&](const Fence& fence) { return fence.by == number && random() % 2 == 0; });
   if (!group_.test(number)) return;
   group_.reset(number);
-  change_group({}, {}, set_of({number}));
+  queue_view_change({}, {}, set_of({number}));
 }
 
-void WatchBus::crash(uint32_t number) {
+void SimulatedCluster::crash(uint32_t number) {
   kill_watch(number);
   Node& it = node(number);
   it.alive = false;
@@ -100,48 +102,48 @@ void WatchBus::crash(uint32_t number) {
   it.recovering.reset();
 }
 
-void WatchBus::isolate(uint32_t number) {
+void SimulatedCluster::isolate(uint32_t number) {
   kill_watch(number);
-  node(number).reached = false;
+  node(number).reachable = false;
 }
 
-void WatchBus::power_on(uint32_t number) {
+void SimulatedCluster::power_on(uint32_t number) {
   node(number).alive = true;
   start(number);
 }
 
-bool WatchBus::anybody_misses(uint32_t number) const {
+bool SimulatedCluster::is_linked_by_others(uint32_t number) const {
   return std::ranges::any_of(
-      nodes_, [&](const auto& it) { return it->core && it->number != number && it->links.test(number); });
+      nodes_, [&](const auto& it) { return it->protocol && it->number != number && it->links.test(number); });
 }
 
-void WatchBus::deliver(const Item& item) {
+void SimulatedCluster::deliver(const Event& event) {
   for (auto& it : nodes_) {
-    if (!it->core) continue;
+    if (!it->protocol) continue;
     // Who has joined since has not been there.
-    if (item.change && !item.members.test(it->number)) continue;
-    if (item.change) {
-      it->core->group(item.members, item.joined, item.left, item.lost, now_);
+    if (event.is_view_change && !event.members.test(it->number)) continue;
+    if (event.is_view_change) {
+      it->protocol->on_view_change(event.members, event.joined, event.left, event.lost, now_);
     } else {
-      it->core->received(item.from, item.message, now_);
+      it->protocol->on_message(event.from, event.message, now_);
     }
   }
 }
 
-bool WatchBus::step() {
+bool SimulatedCluster::step() {
   if (!fences_.empty()) run_fences();
-  if (!inquiries_.empty() && random() % 2 == 0) deliver_inquiry();
+  if (!queries_.empty() && random() % 2 == 0) deliver_query();
   if (queue_.empty()) {
-    let_time_pass(Milliseconds(100));
-    return !fences_.empty() || !queue_.empty() || !inquiries_.empty();
+    advance_time(Milliseconds(100));
+    return !fences_.empty() || !queue_.empty() || !queries_.empty();
   }
-  const Item item = queue_.front();
+  const Event event = queue_.front();
   queue_.pop_front();
-  deliver(item);
+  deliver(event);
   return true;
 }
 
-void WatchBus::run_fences() {
+void SimulatedCluster::run_fences() {
   Fence fence = fences_.front();
   fences_.erase(fences_.begin());
   if (--fence.steps > 0) {
@@ -151,34 +153,35 @@ void WatchBus::run_fences() {
   const bool success = fencing_works && fence.by != cannot_fence && random() % 4 != 0;
   if (success && node(fence.node).alive) crash(fence.node);
   if (success) log.push_back("dead " + std::to_string(fence.node));
-  if (node(fence.by).core) node(fence.by).core->fence_ended(fence.node, fence.ticket, success, now_);
+  if (node(fence.by).protocol)
+    node(fence.by).protocol->on_fence_result(fence.node, fence.request_id, success, now_);
 }
 
-void WatchBus::tell_all(bool answer, uint32_t from, uint64_t number) {
-  for (const auto& it : nodes_) inquiries_.push_back({answer, from, it->number, number});
+void SimulatedCluster::broadcast_query(bool is_reply, uint32_t from, uint64_t number) {
+  for (const auto& it : nodes_) queries_.push_back({is_reply, from, it->number, number});
 }
 
-void WatchBus::deliver_inquiry() {
-  const size_t which = random() % inquiries_.size();
-  const Inquiry inquiry = inquiries_[which];
-  inquiries_.erase(inquiries_.begin() + static_cast<std::ptrdiff_t>(which));
-  Node& to = node(inquiry.to);
-  if (inquiry.answer && to.core) {
-    to.core->not_kept_by(inquiry.from, inquiry.number, now_);
-  } else if (!inquiry.answer && to.elsewhere && to.alive && to.reached && !to.uses()) {
-    tell_all(true, inquiry.to, inquiry.number);
+void SimulatedCluster::deliver_query() {
+  const size_t index = random() % queries_.size();
+  const UsageQuery query = queries_[index];
+  queries_.erase(queries_.begin() + static_cast<std::ptrdiff_t>(index));
+  Node& to = node(query.to);
+  if (query.is_reply && to.protocol) {
+    to.protocol->on_not_in_use(query.from, query.number, now_);
+  } else if (!query.is_reply && to.watches_other_volumes && to.alive && to.reachable && !to.uses_volume()) {
+    broadcast_query(true, query.to, query.number);
   }
 }
 
-void WatchBus::let_time_pass(Milliseconds time) {
+void SimulatedCluster::advance_time(Milliseconds time) {
   now_ += time;
   for (auto& it : nodes_) {
     if (random() % 3 == 0) it->recovering.reset();
-    if (it->core) it->core->look(now_);
+    if (it->protocol) it->protocol->tick(now_);
   }
 }
 
-void WatchBus::settle() {
+void SimulatedCluster::settle() {
   for (int quiet = 0, steps = 0; quiet < 60 && steps < 20000; ++steps) quiet = step() ? 0 : quiet + 1;
 }
 

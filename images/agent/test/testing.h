@@ -22,7 +22,7 @@ using testing::Not;
 using testing::StartsWith;
 
 /// What `work` fails with; empty: it does not.
-inline std::string failure_of(const std::function<void()>& work) {
+inline std::string error_of(const std::function<void()>& work) {
   try {
     work();
     return {};
@@ -55,11 +55,11 @@ inline NodeSet set_of(std::initializer_list<size_t> nodes) {
 }
 
 /// Lets everything succeed, and does nothing.
-struct IdleActions : WatchActions {
+struct NoOpActions : MembershipActions {
   bool link(uint32_t /*node*/) override { return true; }
   bool unlink(uint32_t /*node*/) override { return true; }
   bool in_recovery(uint32_t /*node*/) override { return false; }
-  void inquire(uint64_t /*number*/) override {}
+  void send_usage_query(uint64_t /*number*/) override {}
 };
 
 }  // namespace o2member
