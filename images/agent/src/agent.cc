@@ -7,7 +7,7 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kMinLockWait{5000};  // for which a monitor has the lock
+constexpr Milliseconds kMinLockWait{5000};  // the time for which a monitor may hold the lock
 
 }  // namespace
 
@@ -40,8 +40,8 @@ Ocf Agent::run(const std::string& action) {
   }
 }
 
-// What start has noted comes first while it is mounted: the device's name may be gone, or lead to another
-// device by now.
+// The state file takes precedence while its device is mounted, because the device path may have disappeared
+// or may point to another device by now.
 VolumeDevice Agent::volume_device() const {
   const auto state = StateFile::read(host_, parameters_.directory);
   const auto mounted_number = mounted_device_number();
@@ -80,15 +80,15 @@ std::optional<Mount> Agent::find_mount(const VolumeDevice& volume_dev) const {
   return std::nullopt;
 }
 
-// Not from the device while it is mounted: one that hangs would hang whoever looks.
+// A mounted device is not read directly, because a hung disk would block the agent.
 std::string Agent::known_uuid() const {
   if (const auto state = StateFile::read(host_, parameters_.directory)) return state->uuid;
-  // Mounted by hand: the kernel has read it.
+  // After a manual mount the superblock is in the page cache.
   return read_uuid(host_, parameters_.device,
                    mounted_device_number() ? Host::ReadFrom::cache : Host::ReadFrom::disk);
 }
 
-// A mount that another start, or somebody by hand, has made is stopped by this agent all the same.
+// Also called for a mount made manually or by an earlier start, because this agent must be able to stop it.
 void Agent::write_state_file(const std::string& uuid) const {
   const StateFile state{.uuid = uuid, .number = volume_device().number};
   const int error = state.write(host_, parameters_.directory);
@@ -97,13 +97,13 @@ void Agent::write_state_file(const std::string& uuid) const {
 }
 
 Volume Agent::require_volume() const {
-  // udev names a disk by what was on it when it looked: one that another node has made a volume of may have
-  // no such name here yet.
+  // udev creates its links from the content that it saw when it scanned the disk. If another node has
+  // formatted the disk since then, the link may not exist here yet.
   if (!host_.block_device(parameters_.device) && parameters_.device.starts_with("/dev/disk/"))
     host_.run({"udevadm", "trigger", "--settle", "--subsystem-match=block"});
   if (!host_.block_device(parameters_.device))
     throw Failure(Ocf::installed, parameters_.device + " is no block device on this machine");
-  // Its paths may be back in a moment; code 5 would keep Pacemaker from trying again.
+  // The paths to the disk may recover soon, and Ocf::installed would keep Pacemaker from retrying.
   if (!host_.read_at(parameters_.device, 0, 512, Host::ReadFrom::disk))
     fail(parameters_.device + " cannot be read");
   const auto volume = Volume::read(host_, parameters_.device);
@@ -115,7 +115,7 @@ Lock Agent::lock(const std::string& uuid) const {
   const auto remaining = std::chrono::duration_cast<Milliseconds>(wait_deadline() - host_.now());
   auto guard = host_.lock(uuid.empty() ? StateFile::key(parameters_.directory) : uuid,
                           std::max(remaining, kMinLockWait));
-  if (!guard) fail("another o2member is at work on " + parameters_.directory + " and does not end");
+  if (!guard) fail("timed out waiting for another o2member process that has locked " + parameters_.directory);
   return guard;
 }
 
@@ -127,32 +127,33 @@ std::function<void()> Agent::make_poller(Milliseconds initial_delay, std::functi
   };
 }
 
-// A notification after fencing can be missed: Pacemaker forgets what ran on a node that was fenced by
-// somebody else's request, and then has nothing to notify of. Such a node would be waited for by the locks
-// for ever.
+// The notification after a fencing can be missing. If another client requested the fencing, Pacemaker erases
+// the node's resource history and has no stop to report. Without this check the DLM would wait for the dead
+// node forever.
 void Agent::remove_dead_members(Region& region) const {
   Timestamps disconnected = region.alive_since();
   const auto states = manager_.states_of(region.peers(), disconnected);
   for (const auto& [node, state] : states) {
     if (state != NodeState::down) continue;
-    host_.log(node + " is down and nobody has said so");
+    host_.log(node + " is down, but no stop notification has arrived; unlinking it");
     region.remove(node);
   }
-  // It may be back by now, in standby or not asked to mount.
+  // A fenced node may be online again without the volume, for example in standby.
   std::erase_if(disconnected, [&, names = unconnected_peers(region)](const auto& entry) {
     return !names.contains(entry.first) || states.at(entry.first) != NodeState::online;
   });
   for (const std::string& node : manager_.rebooted_since(disconnected)) {
-    host_.log(node + " was fenced and nobody has said so");
+    host_.log(node + " was fenced, but no stop notification has arrived; unlinking it");
     region.remove(node);
   }
 }
 
-// For the same reason as in remove_dead() a node may be back before its old link is gone, and o2dlm does not
-// let it in as long as that is there. The link is made anew with those of the others that start.
+// If the notification after a fencing is missing (see remove_dead_members()), a node can reboot while its old
+// link still exists, and o2dlm then refuses its join. The caller links the node again together with the other
+// starting nodes.
 void Agent::unlink_old_incarnations(const ClusterTree& tree) const {
-  // Of all volumes, as o2net takes a rebooted node only after its last old link is gone; and one agent at a
-  // time, or this one might remove what another has just linked anew.
+  // This covers all volumes, because o2net accepts a rebooted node only after its last old link is gone. The
+  // lock keeps one agent from removing a link that another agent has just recreated.
   const auto guard = lock("former-lives");
   for (const std::string& uuid : regions_of(host_, tree.path())) {
     Region region(host_, tree, uuid);
@@ -174,10 +175,11 @@ Ocf Agent::notify() {
   const auto guard = lock(uuid);
   if (uuid.empty()) {
     if (!mounted_device_number()) return Ocf::success;
-    fail(parameters_.directory + " is mounted, and nothing tells the UUID of its volume");
+    fail(parameters_.directory + " is mounted, but the UUID of its volume cannot be determined");
   }
   auto region = region_of(uuid);
-  if (!region) return Ocf::success;  // not started here: start makes the region with what it is told then
+  // not started on this node; start will create the region from its own lists
+  if (!region) return Ocf::success;
   if (notification_.is("pre", "start")) unlink_old_incarnations(region->tree());
   const Names linked = region->peers();
   change_members(*region, minus(linked, minus(linked, notification_.stopped_nodes())),
@@ -185,14 +187,14 @@ Ocf Agent::notify() {
   return Ocf::success;
 }
 
-// Why a link may go here. Pacemaker orders what "post-stop" tells of after the end of each stop that it
-// names: a stop that ran and succeeded, or, for a node that was lost, a stop that is implied by fencing and
-// ordered after its success. But the list also names nodes that are lost and that nobody can fence, as one in
-// it may be notified while the other is still waited for; and such a node may come back meanwhile, online,
-// clean and with the volume mounted. So the word counts only together with what Pacemaker holds of the node
-// itself: in good order, and the last that ran there was the stop; or offline, clean and fenced. That reaches
-// this node's copy of the cluster's state a moment after the notification. Until then no node keeps another
-// back.
+// Pacemaker sends "post-stop" after each listed stop has completed. That is either a successful stop action,
+// or a stop implied by the successful fencing of a lost node. However, the list can also name a lost node
+// whose fencing is still pending or impossible. Such a node may return online and clean, with the volume
+// still mounted.
+//
+// A listed node is therefore unlinked only if Pacemaker's status agrees: the node is online and its last
+// action was the stop, or it is offline, clean and fenced. The local copy of the status lags behind the
+// notification, so this function polls. One unconfirmed node does not delay the changes for the others.
 void Agent::change_members(Region& region, Names leaving, Names joining) const {
   const ClusterTree& tree = region.tree();
   std::vector<std::string> errors;
@@ -222,9 +224,10 @@ void Agent::change_members(Region& region, Names leaving, Names joining) const {
   }
   for (const auto& [node, state] : unconfirmed)
     errors.push_back(node + ": " + unconfirmed_reason(node, state) +
-                     ": its link stays, and what waits for its locks goes on waiting");
+                     "; it stays a member, and requests for its locks remain blocked");
   for (const std::string& node : joining)
-    errors.push_back(node + ": its journal is still being recovered from its last death: not linked");
+    errors.push_back(node +
+                     ": not linked, because its journal is still being recovered after its last failure");
   if (!errors.empty()) fail(joined(errors, "; "));
 }
 

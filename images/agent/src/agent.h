@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The OCF resource agent ocf:o2lab:o2member. It mounts a volume and updates the volume's membership in
+// configfs from Pacemaker's notifications.
 #pragma once
 
 #include "health.h"
@@ -7,21 +9,21 @@
 
 namespace o2member {
 
-/// The OCF resource agent: one instance of a clone, one volume on one node.
+/// Runs one OCF action for one clone instance, which is one volume on one node.
 class Agent {
  public:
-  /// `sync` brings the node manager's tree into step with the cluster manager (sync.h); a failure of it is
-  /// said, and what is there is used.
+  /// `sync` updates the nodes in configfs from corosync (sync.h). If it fails, the agent logs the error and
+  /// uses the existing nodes.
   Agent(
       Host& host, ClusterManager& manager, Environment environment, std::function<void()> sync = {},
       GetMembers get_members = [] { return std::nullopt; });
 
-  /// Runs an action by its OCF name, says what went wrong, returns the exit code.
+  /// Runs an action by its OCF name, logs any failure, and returns the exit code.
   Ocf run(const std::string& action);
 
  private:
   static constexpr Milliseconds kRetryInterval{500};
-  static constexpr Milliseconds kPacemakerPollInterval{2000};  // at Pacemaker: each takes a busy node seconds
+  static constexpr Milliseconds kPacemakerPollInterval{2000};  // a query takes seconds on a busy node
 
   Ocf start();
   Ocf stop();
@@ -30,65 +32,66 @@ class Agent {
   Ocf validate_all();
 
   void sync() const {
-    if (sync_) host_.try_or_log(sync_, "not in step with the cluster manager: ");
+    if (sync_) host_.try_or_log(sync_, "cannot sync the configfs nodes with corosync: ");
   }
   std::optional<Region> region_of(const std::string& uuid) const {
     return Region::find(host_, parameters_.configfs, uuid, start_time_);
   }
-  /// The volume: what start has noted, the device, or what is mounted on the directory.
+  /// Identifies the volume's device from the state file, the device parameter, or the mount on the directory.
   VolumeDevice volume_device() const;
-  /// Number of the OCFS2 volume that is mounted on the directory, whichever it is; nothing when there is
-  /// none.
+  /// Returns MAJOR:MINOR of any OCFS2 volume that is mounted on the directory.
   std::optional<std::string> mounted_device_number() const;
   std::optional<Mount> find_mount(const VolumeDevice& volume_dev) const;
-  /// UUID of the volume: what start has noted, else what the device says; empty when neither is to be had.
+  /// Returns the volume's UUID from the state file, or else from the device. Empty if both fail.
   std::string known_uuid() const;
-  /// Keeps what stop has to know when the device is gone. Throws Failure.
+  /// Records the UUID and device number, which stop needs if the device disappears. Throws Failure.
   void write_state_file(const std::string& uuid) const;
-  /// Fails where Pacemaker would start the resource while a lost node may still write.
+  /// Fails if the meta attribute `requires` lets Pacemaker start the resource before a lost node is fenced.
   void check_requires_attribute() const;
   Volume require_volume() const;
-  /// Of the volume, or of the directory where `uuid` is empty.
+  /// Locks the volume, or the directory if `uuid` is empty.
   Lock lock(const std::string& uuid) const;
   std::string resource() const { return value_of(environment_, "OCF_RESOURCE_INSTANCE"); }
   Milliseconds timeout() const { return action_timeout(environment_, Milliseconds(60'000)); }
-  /// Until then an action waits for others, so that there is time for what it has to do itself.
+  /// An action waits for other nodes and agents only until this deadline, to leave time for its own work.
   Clock::time_point wait_deadline() const { return start_time_ + timeout() / 2; }
 
-  /// A callback for Host::run() that calls `look` after `first`, then every kBetweenLooks. Logs a Failure.
+  /// Returns a callback for Host::run() that calls `callback` after `initial_delay`, and then every
+  /// kPacemakerPollInterval. A Failure of `callback` is logged.
   std::function<void()> make_poller(Milliseconds initial_delay, std::function<void()> callback) const;
   Names unconnected_peers(const Region& region) const {
     return minus(region.peers(), Connections::to(host_, region.tree(), region.peers()).working);
   }
 
-  /// Of `nodes`, those of which Pacemaker does not prove that they have stopped the volume or are dead.
+  /// Returns those of `nodes` for which Pacemaker confirms neither a stop of the volume nor a fencing.
   std::map<std::string, NodeState> unconfirmed_nodes(const Names& nodes, const Timestamps& since) const;
-  /// Fails unless no configured node but `peers` can have the volume.
+  /// Fails if a configured node that is not in `peers` may have the volume mounted.
   void check_no_other_users(const ClusterTree& tree, const Names& peers) const;
   void make_mount_point() const;
   void mount_volume(const std::function<void()>& while_waiting = [] {}) const;
   /// Unlinks members whose start has failed and that have neither a connection nor a slot.
   void remove_failed_starts(Region& region) const;
-  /// Fails where other nodes have the volume and its disk does not answer until `end`.
+  /// Fails if the volume has other members and its disk does not respond before `deadline`.
   void wait_for_disk(const std::string& uuid, Clock::time_point deadline) const;
   void unmount_volume(Clock::time_point deadline, const std::function<void()>& while_waiting) const;
   void unexport(const std::string& point) const;
   void kill_holders(const VolumeDevice& volume_dev, int signal) const;
-  /// For the end of a message.
+  /// Returns "; used by ..." for the end of an error message, or an empty string.
   std::string holders_suffix(const VolumeDevice& volume_dev) const;
-  /// Fails where this node has the volume in another way than on the directory.
+  /// Fails if this node uses the volume other than through the mount on the configured directory.
   void check_not_used_elsewhere() const;
   Health health(const std::string& uuid) const {
     return {host_, uuid, std::chrono::seconds(parameters_.stall_timeout)};
   }
-  /// Fails where this node has to be fenced for the others to go on.
+  /// Fails if this node must be fenced because it blocks the other nodes.
   void check_health(const std::string& uuid) const;
-  /// Ends the membership of `gone` and makes `coming` members, each as soon as that may be; throws with all
-  /// that could not be done.
+  /// Unlinks `leaving` and links `joining`, each node as soon as that is safe. Throws one Failure that lists
+  /// all changes that could not be made.
   void change_members(Region& region, Names leaving, Names joining) const;
-  /// Unlinks members that are down, or were fenced and are back without the volume. Needs the lock.
+  /// Unlinks members that are down, or that were fenced and have rebooted without the volume. The caller must
+  /// hold the lock.
   void remove_dead_members(Region& region) const;
-  /// Takes away who is about to start and has been fenced since it was linked.
+  /// Unlinks nodes that are about to start and have been fenced since they were linked.
   void unlink_old_incarnations(const ClusterTree& tree) const;
 
   Host& host_;
@@ -101,7 +104,7 @@ class Agent {
   const GetMembers get_members_;
 };
 
-/// The agent's description of itself for Pacemaker.
+/// Returns the XML for the OCF action meta-data.
 std::string meta_data();
 
 }  // namespace o2member

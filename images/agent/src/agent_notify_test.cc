@@ -23,8 +23,8 @@ TEST_F(Notify, ComparesWholeNodeNames) {
   EXPECT_EQ(notify("pre", "start"), Ocf::success);
   EXPECT_EQ(host.members(), (Names{"node1", "node10", "node2"}));
   host.calls.clear();
-  set_notify_lists("node1 node2 node10", " ", "node1");  // another agent's point of view: node10 is not node1
-  EXPECT_EQ(calls_of(notify("post", "stop")), "") << "and nobody takes itself away";
+  set_notify_lists("node1 node2 node10", " ", "node1");  // a stop of node1 must not match node10
+  EXPECT_EQ(calls_of(notify("post", "stop")), "") << "the agent never unlinks its own node";
 }
 
 TEST_F(Notify, UnlinksAtPostStopAndNotAtPreStop) {
@@ -41,7 +41,8 @@ TEST_F(Notify, KeepsLostNodeThatReturnsWithVolumeMounted) {
   manager.running = {"node2"};
   set_notify_lists("node1 node2 node3", " ", "node2 node3");
   EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "unlink node3");
-  EXPECT_THAT(host.log_text(), HasSubstr("node2: Pacemaker does not say that the volume has stopped there"));
+  EXPECT_THAT(host.log_text(),
+              HasSubstr("node2: Pacemaker does not confirm that the volume has stopped there"));
 }
 
 TEST_F(Notify, RestartingNodeIsUnlinkedAndLinkedAgain) {
@@ -68,8 +69,7 @@ TEST_F(Notify, UnlinksFencedNodeWithoutActiveList) {
   environment.erase("OCF_RESKEY_CRM_meta_notify_start_uname");
   set_meta("notify_stop_uname", "node3");
   manager.states = {{"node3", {NodeState::down}}};
-  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node3")
-      << "that node2 is on no list says nothing of it";
+  EXPECT_EQ(calls_of(notify("post", "stop")), "unlink node3") << "node2 must stay although it is on no list";
 }
 
 TEST_F(Notify, KeepsNodeThatIsMissingFromTheLists) {
@@ -103,7 +103,7 @@ TEST_F(Notify, KeepsNodeWhosePacemakerStoppedWithVolumeMounted) {
   manager.states = {{"node2", {NodeState::detached}}};
   set_notify_lists("node1 node2", " ", "node2");
   EXPECT_EQ(calls_of(notify("post", "stop"), Ocf::generic), "");
-  EXPECT_THAT(host.log_text(), HasSubstr("Pacemaker was stopped and the volume there was not"));
+  EXPECT_THAT(host.log_text(), HasSubstr("Pacemaker was stopped while the volume was still mounted"));
 }
 
 TEST_F(Notify, KeepsNodeInUnknownState) {
@@ -128,8 +128,9 @@ TEST_F(Notify, UnconfirmedNodesDoNotDelayOtherUnlinks) {
   host.on_pause = [&] { first += first.empty() ? host.calls_text() : ""; };
   const auto begin = host.now();
   EXPECT_EQ(notify("post", "stop"), Ocf::generic);
-  EXPECT_EQ(first, "unlink node3") << "at the first look";
-  EXPECT_LE(host.now() - begin, Milliseconds(31'000)) << "half of the action's limit, however many there are";
+  EXPECT_EQ(first, "unlink node3") << "node3 is unlinked at the first poll";
+  EXPECT_LE(host.now() - begin, Milliseconds(31'000))
+      << "half of the action's timeout, regardless of the number of nodes";
   EXPECT_THAT(host.log_text(), HasSubstr("node10: it is not fenced"));
   EXPECT_THAT(host.log_text(), HasSubstr("node2: it is not fenced"));
 }
@@ -138,7 +139,7 @@ TEST_F(Notify, RelinksNodeThatRebootedWithoutFencingNotification) {
   started_with({"node2", "node3", "node10"});
   manager.rebooted = {"node2", "node3", "node10"};
   set_notify_lists("node1 node3", "node2 node3", " ");
-  EXPECT_EQ(calls_of(notify("post", "start")), "") << "it may be mounted by now";
+  EXPECT_EQ(calls_of(notify("post", "start")), "") << "the node may have mounted by post-start";
   EXPECT_EQ(calls_of(notify("pre", "start")), "unlink node2, link node2")
       << "node3 is active, node10 does not start";
 }
@@ -175,7 +176,7 @@ TEST_F(Notify, WithoutDebugfsWaitsForAnyRecoveryOfTheVolume) {
     host.add_process(77, "ocfs2rec-" + std::string(kUuid));
     host.on_pause = {};
     EXPECT_EQ(calls_of(notify("pre", "start"), Ocf::generic), "");
-    host.add_process(77, "ocfs2rec-012345");  // cut for want of memory
+    host.add_process(77, "ocfs2rec-012345");  // truncated, as the kernel does when memory is low
     EXPECT_EQ(notify("pre", "start"), Ocf::generic);
     host.on_pause = [&] { host.add_process(77, "ocfs2rec-" + std::string(32, 'F')); };
     EXPECT_EQ(calls_of(notify("pre", "start")), "link node2");
@@ -218,7 +219,7 @@ TEST_F(Notify, FailsIfUuidOfMountedVolumeIsUnknown) {
   host.superblocks.clear();
   manager.states = {{"node2", {NodeState::down}}};
   set_notify_lists("node1 node2", " ", "node2");
-  EXPECT_EQ(notify("post", "stop"), Ocf::generic) << "not done, and nothing would do it again";
+  EXPECT_EQ(notify("post", "stop"), Ocf::generic) << "the unlink was not done, and success would hide that";
 }
 
 TEST_F(Notify, FailsIfLinksCannotBeRead) {
@@ -226,7 +227,7 @@ TEST_F(Notify, FailsIfLinksCannotBeRead) {
   manager.states = {{"node2", {NodeState::down}}};
   set_notify_lists("node1 node2", " ", "node2");
   host.unreadable = {{std::string(kRoot) + "/lab/heartbeat/" + kUuid, ENOMEM}};
-  EXPECT_EQ(notify("post", "stop"), Ocf::generic) << "done would be final";
+  EXPECT_EQ(notify("post", "stop"), Ocf::generic) << "success would mean that the unlink is never retried";
   host.unreadable.clear();
   EXPECT_EQ(notify("post", "stop"), Ocf::success);
   EXPECT_EQ(host.members(), Names{"node1"});

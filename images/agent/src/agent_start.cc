@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The agent's actions start and validate-all.
+// The OCF actions start and validate-all.
 #include <algorithm>
 
 #include "agent.h"
@@ -9,15 +9,15 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kMaxCibLag{10'000};  // by which this node's copy of the cluster's state may lag
+constexpr Milliseconds kMaxCibLag{10'000};  // how far the local copy of the cluster status may lag
 
-// mount.ocfs2 tells only the errno: as a text, or as a number after "Internal logic failure".
+// mount.ocfs2 reports only the errno, either as text or as a number after "Internal logic failure".
 std::string mount_remedy(const std::string& output) {
   const auto has = [&](const char* text) { return output.find(text) != std::string::npos; };
   if (has("not connected") || has("error 107."))
     return "; dmesg names the nodes that do not connect: check their firewall with `o2member check`";
   if (has("busy") || has("error 16."))
-    return "; if dmesg names a node that has it by a second resource, by hand, or by disk heartbeat (FROM O2CB in o2member(8)), unmount there";
+    return "; if dmesg names a node where the volume is mounted by a second resource, manually, or with disk heartbeat (MIGRATING FROM O2CB in o2member(8)), unmount it there";
   return {};
 }
 
@@ -28,7 +28,7 @@ void Agent::check_requires_attribute() const {
   if (requirement == "nothing" || requirement == "quorum")
     throw Failure(Ocf::configured,
                   "the meta attribute requires=" + requirement +
-                      " would have the volume mounted before a lost node is fenced; leave it at fencing");
+                      " would allow a mount before a lost node is fenced; use the default, requires=fencing");
 }
 
 Ocf Agent::validate_all() {
@@ -38,7 +38,7 @@ Ocf Agent::validate_all() {
     throw Failure(
         Ocf::installed,
         std::string(kHeartbeatMode) + " is " + mode +
-            ", not user: the kernel keeps membership itself; `o2member sync` sets it before it makes the cluster");
+            ", not user: the kernel manages membership itself; `o2member sync` sets the mode before it creates the cluster");
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
   require_volume().check(parameters_.device, tree.name());
   const std::string pacemaker_name = meta_attribute(environment_, "on_node", tree.local_node());
@@ -54,14 +54,14 @@ Ocf Agent::start() {
   parameters_.check(environment_);
   if (notification_.is_manual_call)
     fail(
-        "called by hand, so nobody says who else has the volume: use `mount -t o2member`, or `o2member check` to see what is missing");
+        "called by hand, without Pacemaker's list of the nodes that have the volume mounted: use `mount -t o2member`, or `o2member check` to see what is missing");
   sync();
   validate_all();
   const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
   Region region(host_, tree, require_volume().uuid, start_time_);
   const auto guard = lock(region.uuid());
-  // Who was fenced in the transition that starts this node is on the lists that come with it. Linked, it
-  // would be waited for by the mount.
+  // The notification lists still contain nodes that were fenced in this transition. If such a node were
+  // linked, the mount would wait for it.
   Names peers = minus(notification_.members(), {tree.local_node()});
   for (const auto& [node, state] : manager_.states_of(peers))
     if (state == NodeState::down) peers.erase(node);
@@ -69,7 +69,7 @@ Ocf Agent::start() {
   const bool in_use = mounted || region.in_use();
   if (!in_use) {
     check_own_slot(host_, tree.local_node());
-    // udev gives these names to the disk that came last.
+    // udev points these links at the disk that appeared last, which may be a snapshot.
     if (is_within(parameters_.device, "/dev/disk/by-uuid") ||
         is_within(parameters_.device, "/dev/disk/by-label"))
       check_uuid_is_unique(host_, region.uuid());
@@ -78,7 +78,8 @@ Ocf Agent::start() {
   }
   if (!mounted) make_mount_point();
   write_state_file(region.uuid());
-  // Mounted by hand, or elsewhere here: nobody may be taken away under it.
+  // The volume is already in use on this node (mounted manually or on another directory), so no member may be
+  // removed.
   if (in_use) {
     change_members(region, {}, minus(peers, region.members()));
     if (!mounted) mount_volume();
@@ -88,16 +89,17 @@ Ocf Agent::start() {
     region.join(peers);
     mount_volume(make_poller(kMaxCibLag, [&] { remove_failed_starts(region); }));
   } catch (const Failure&) {
-    // The first failure is the one to report; stop comes next and tries again.
-    if (host_.try_or_log([&] { region.leave(); }, "and then: "))
+    // Report the original failure. If this cleanup fails too, the stop that follows repeats it.
+    if (host_.try_or_log([&] { region.leave(); }, "cleanup after the failed start: "))
       StateFile::remove(host_, parameters_.directory);
     throw;
   }
   return Ocf::success;
 }
 
-// The kernel replays the journal of every node that is not linked, so to leave one out needs the same proof
-// as to unlink it. A node without a slot has no journal, unless it is lost and may be taking one just now.
+// The mount replays the journal of every node that is not linked, so omitting a node needs the same evidence
+// as unlinking it. A node without a slot has no journal to replay, but an unclean node may be taking a slot
+// right now.
 void Agent::check_no_other_users(const ClusterTree& tree, const Names& peers) const {
   Names others;
   for (const auto& [node, number] : tree.nodes())
@@ -108,8 +110,9 @@ void Agent::check_no_other_users(const ClusterTree& tree, const Names& peers) co
     const auto slots = slot_holders(host_, parameters_.device);
     for (const long number : slots.value_or(std::set<long>{}))
       if (std::ranges::none_of(tree.nodes(), [&](const auto& node) { return node.second == number; }))
-        fail("node number " + std::to_string(number) +
-             " may have the volume and is not in corosync.conf: unmount there, or add and fence it");
+        fail(
+            "node number " + std::to_string(number) +
+            " may have the volume mounted but is not in corosync.conf: unmount there, or add the node and fence it");
     std::string errors;
     for (const auto& [node, state] : unconfirmed)
       if (state == NodeState::unclean || !slots || slots->contains(tree.nodes().at(node)))
@@ -126,17 +129,18 @@ void Agent::make_mount_point() const {
     const std::string path = parameters_.directory.substr(0, end);
     if (host_.is_directory(path)) continue;
     const int error = host_.make_directory(path);
-    if (error != 0) throw Failure(Ocf::installed, "cannot make " + path + ": " + errno_text(error));
+    if (error != 0) throw Failure(Ocf::installed, "cannot create " + path + ": " + errno_text(error));
   }
 }
 
-// The mount waits for a connection to each member. Pacemaker tries all failed starts again together, so that
-// one node that cannot start would keep the volume off all. It is linked anew before its next start.
+// The mount waits for a connection to each member, and Pacemaker retries all failed starts together. Without
+// this step, one node that cannot start would block the mount on all nodes. The node is linked again before
+// its next start.
 void Agent::remove_failed_starts(Region& region) const {
   for (const std::string& node : manager_.start_failed_on(unconnected_peers(region), resource())) {
     const auto slots = slot_holders(host_, parameters_.device);
     if (!slots || slots->contains(region.tree().nodes().at(node))) continue;
-    host_.log("the start on " + node + " has failed: the mount goes on without it");
+    host_.log("the start on " + node + " has failed; continuing the mount without that node");
     region.remove(node);
   }
 }

@@ -52,7 +52,7 @@ TEST_F(Start, DoesNotMountAfterALinkThatFailed) {
     EXPECT_EQ(run("start"), Ocf::generic);
     EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount"))) << node;
     EXPECT_THAT(host.log_text(), HasSubstr("link " + node));
-    EXPECT_FALSE(host.region_exists()) << "what was made is taken back";
+    EXPECT_FALSE(host.region_exists()) << "the new region is removed again";
   }
 }
 
@@ -85,7 +85,7 @@ TEST_F(Start, ReplacesLinksLeftByAKilledAgent) {
   host.add_links({"node1", "node3"});
   set_notify_lists("node2", "node1", " ");
   EXPECT_EQ(calls_of(run("start")), "unlink node1, unlink node3, link node2, link node1, mount")
-      << "this node is last again, and who has left meanwhile is no member";
+      << "this node is linked last again, and the stale member is removed";
 }
 
 TEST_F(Start, UnlinksNoNodeIfTheVolumeIsMountedOnAnotherDirectory) {
@@ -107,7 +107,8 @@ TEST_F(Start, CreatesTheMountPointAndPassesOptions) {
 
 TEST_F(Start, RequiresClusterParameterIfThereAreSeveralClusters) {
   host.add_cluster("other", {"node1"}, "node1");
-  EXPECT_TRUE(exits_with("start", Ocf::args, "(lab, other)")) << "on the other nodes there may be one";
+  EXPECT_TRUE(exits_with("start", Ocf::args, "(lab, other)"))
+      << "a local error: other nodes may have a single cluster";
   EXPECT_EQ(host.calls_text(), "");
   environment["OCF_RESKEY_cluster"] = "lab";
   EXPECT_EQ(run("start"), Ocf::success);
@@ -116,14 +117,14 @@ TEST_F(Start, RequiresClusterParameterIfThereAreSeveralClusters) {
 }
 
 TEST_F(Start, IgnoresFilesInTheConfigfsRoot) {
-  host.files[std::string(kRoot) + "/version"] = "1\n";  // a file there is no cluster
+  host.files[std::string(kRoot) + "/version"] = "1\n";  // a file is not a cluster
   EXPECT_EQ(run("start"), Ocf::success);
   EXPECT_TRUE(host.region_exists());
 }
 
 TEST_F(Start, FailsIfNoNodeIsMarkedLocal) {
   host.files[std::string(kRoot) + "/lab/node/node1/local"] = "0\n";
-  EXPECT_TRUE(exits_with("start", Ocf::installed, "1 in local"));
+  EXPECT_TRUE(exits_with("start", Ocf::installed, "is marked as local"));
 }
 
 TEST_F(Start, FailsIfPacemakerAndConfigfsNodeNamesDiffer) {
@@ -147,17 +148,18 @@ TEST_F(Start, RefusesVolumesThatCannotBeShared) {
                                   Superblock{.incompat = 0x80, .stack = "cman"}, Superblock{.stack_flags = 1},
                                   Superblock{.cluster = "other"}}) {
     host.superblocks["/dev/shared0"] = block.bytes();
-    EXPECT_EQ(run("start"), Ocf::args) << "the name may lead to another device here than elsewhere";
+    EXPECT_EQ(run("start"), Ocf::args)
+        << "a local error: the path may name a different device on other nodes";
   }
   host.superblocks["/dev/shared0"] = Superblock{.incompat = 0, .stack = "", .cluster = ""}.bytes();
-  EXPECT_EQ(run("start"), Ocf::success) << "bound to no cluster at all";
+  EXPECT_EQ(run("start"), Ocf::success) << "the volume is not bound to any cluster";
 }
 
 TEST_F(Start, RefusesCloneWithoutNotify) {
   set_meta("notify", "false");
   EXPECT_TRUE(exits_with("start", Ocf::configured, "notify=true"));
   set_meta("clone_max", "1");
-  EXPECT_EQ(run("start"), Ocf::success) << "alone it needs to hear of nobody";
+  EXPECT_EQ(run("start"), Ocf::success) << "a single instance needs no notifications";
 }
 
 TEST_F(Start, RefusesCloneOptionsThatCannotWork) {
@@ -172,7 +174,7 @@ TEST_F(Start, RefusesCloneOptionsThatCannotWork) {
 TEST_F(Start, RefusesRequiresAttributeThatSkipsFencing) {
   for (const char* requirement : {"nothing", "quorum", "Nothing"}) {
     manager.requirement = requirement;
-    EXPECT_TRUE(exits_with("start", Ocf::configured, "leave it at fencing")) << requirement;
+    EXPECT_TRUE(exits_with("start", Ocf::configured, "requires=fencing")) << requirement;
   }
   EXPECT_EQ(host.calls_text(), "");
   for (const char* requirement : {"", "fencing", "unfencing"}) {
@@ -266,7 +268,7 @@ TEST_F(Start, RefusesManualCall) {
   EXPECT_TRUE(exits_with("start", Ocf::generic, "called by hand"));
   EXPECT_EQ(host.calls_text(), "");
   set_meta("on_node", "node1");
-  EXPECT_EQ(run("start"), Ocf::success) << "Pacemaker sends no lists to what is no clone";
+  EXPECT_EQ(run("start"), Ocf::success) << "Pacemaker sends no lists to a resource that is not a clone";
 }
 
 TEST_F(Start, UnlistedSlotHolderMustBeConfirmedStopped) {
@@ -308,7 +310,7 @@ TEST_F(Start, RefusesUuidPathWhileASnapshotHasTheSameUuid) {
   EXPECT_TRUE(exits_with("start", Ocf::generic, "/dev/sdb and /dev/shared0 are different disks"));
   host.add_directory("/sys/dev/block/8:0/holders");
   host.files["/sys/dev/block/8:0/holders/dm-0"] = "";
-  EXPECT_NO_THROW(check_uuid_is_unique(host, kUuid)) << "a path of multipath";
+  EXPECT_NO_THROW(check_uuid_is_unique(host, kUuid)) << "a multipath component is not a copy";
   host.forget_directory("/sys/dev/block/8:0/holders");
   host.files["/sys/dev/block/8:0/device/wwid"] = host.files["/sys/dev/block/8:16/device/wwid"] = "naa.6\n";
   EXPECT_EQ(run("start"), Ocf::success) << "two paths to one disk";
@@ -317,10 +319,11 @@ TEST_F(Start, RefusesUuidPathWhileASnapshotHasTheSameUuid) {
 TEST_F(Start, ContinuesWithoutAPeerWhoseStartFailed) {
   set_notify_lists(" ", "node1 node2 node3", " ");
   host.blocking_nodes = {"node3"};
-  EXPECT_TRUE(exits_with("start", Ocf::generic, "not connected")) << "it may still come";
+  EXPECT_TRUE(exits_with("start", Ocf::generic, "not connected")) << "node3 may still connect";
   manager.failed = {"node3"};
   host.slots = "0 4\n";  // node3
-  EXPECT_EQ(run("start"), Ocf::generic) << "its mount may go on, though Pacemaker has given up";
+  EXPECT_EQ(run("start"), Ocf::generic)
+      << "node3 holds a slot, so its mount may continue after the failed start";
   host.slots.clear();
   EXPECT_TRUE(exits_with("start", Ocf::success, "the start on node3 has failed"));
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
@@ -335,7 +338,7 @@ TEST_F(Start, RequiresSbdToReadTheSlotOfThisNode) {
   EXPECT_TRUE(exits_with("start", Ocf::installed, "no sbd runs here"));
   host.add_process(77, "sbd");
   host.files["/proc/77/cmdline"] = "sbd: watcher: /dev/sbd - slot: 1 - uuid: 5";
-  EXPECT_EQ(run("start"), Ocf::args) << "it was not restarted";
+  EXPECT_EQ(run("start"), Ocf::args) << "the running sbd still reads the old slot";
   host.files["/proc/77/cmdline"] = "sbd: watcher: /dev/sbd - slot: 0 - uuid: 5";
   EXPECT_EQ(run("start"), Ocf::success);
 }

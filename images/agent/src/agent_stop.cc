@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The agent's actions stop and monitor.
+// The OCF actions stop and monitor.
 #include <algorithm>
 #include <csignal>
 
@@ -10,7 +10,8 @@ namespace o2member {
 namespace {
 
 constexpr Milliseconds kKillGracePeriod{10'000};  // from SIGTERM to SIGKILL
-constexpr Milliseconds kFinalReadMargin{15'000};  // time for one more read of a hung disk, and to report it
+// reserved for one more read of a hung disk and the error report
+constexpr Milliseconds kFinalReadMargin{15'000};
 
 }  // namespace
 
@@ -19,17 +20,18 @@ Ocf Agent::stop() {
   try {
     parameters_.check_paths();
   } catch (const Failure& failure) {
-    host_.log(std::string(failure.what()) + ": nothing can have been started with that");
+    host_.log(std::string(failure.what()) +
+              "; the resource cannot have been started, so there is nothing to stop");
     return Ocf::success;
   }
-  // Before anything is unmounted: a device may go meanwhile.
+  // Read the UUID before unmounting, because the device may disappear during the stop.
   const std::string uuid = known_uuid();
   const auto guard = lock(uuid);
   if (health(uuid).has_fatal_error()) check_health(uuid);
   wait_for_disk(uuid, std::max(deadline, start_time_ + timeout() - kFinalReadMargin));
   const bool was_mounted = !unmount_order(read_mounts(host_), volume_device()).empty();
-  // Pacemaker tells an instance that is stopping of no fencing, and its umount may wait for a lock that the
-  // dead node had.
+  // Pacemaker sends no fencing notification to an instance that is stopping, but umount may be waiting for a
+  // lock that the dead node held.
   const auto while_waiting = make_poller(kPacemakerPollInterval, [&] {
     if (auto region = region_of(uuid)) remove_dead_members(*region);
   });
@@ -37,19 +39,20 @@ Ocf Agent::stop() {
 
   if (uuid.empty() && mounted_device_number())
     fail("an OCFS2 volume is mounted on " + parameters_.directory +
-         ", and nothing tells whether it is that of " + parameters_.device);
+         ", but it cannot be determined whether it belongs to " + parameters_.device);
   if (uuid.empty() && was_mounted)
-    fail(parameters_.device +
-         " is unmounted but cannot be read, and nothing remembers its UUID: remove its region below " +
-         parameters_.configfs + " by hand");
-  // Whatever the parameters say by now, and whatever has kept a start from making one: where no region is,
-  // there is nothing to leave.
+    fail(
+        parameters_.device +
+        " is unmounted, but its UUID is unknown because the device is unreadable and there is no state file: remove its region below " +
+        parameters_.configfs + " manually");
+  // The region is looked up by UUID alone, so stop succeeds even if the cluster parameter is wrong or the
+  // start failed before it created a region.
   if (auto region = region_of(uuid)) {
-    // A umount that somebody else has under way takes the mount off the list long before it lets go of the
-    // region, and the mount of an agent that was killed comes onto it late; a stop that fails in between has
-    // this node fenced.
+    // The region can be in use without an entry in the mount table. A concurrent umount removes the entry
+    // long before it releases the region, and the mount of a killed agent adds the entry late. Wait for both,
+    // because a failed stop gets this node fenced.
     for (const auto kill_at = host_.now() + kKillGracePeriod; region->in_use() && host_.now() < deadline;) {
-      // Processes in other mount namespaces make no umount fail here.
+      // Processes in other mount namespaces keep the region in use without making umount fail here.
       if (parameters_.force_unmount) kill_holders(volume_device(), host_.now() < kill_at ? SIGTERM : SIGKILL);
       host_.pause(kRetryInterval);
       while_waiting();
@@ -66,8 +69,8 @@ Ocf Agent::stop() {
   return Ocf::success;
 }
 
-// Without the disk umount hangs, or leaves a slot that the other nodes do not recover, as they do after a
-// fence.
+// Without the disk, umount either hangs or leaves a slot that the other nodes never recover. After a fencing
+// they do recover it.
 void Agent::wait_for_disk(const std::string& uuid, Clock::time_point deadline) const {
   const auto region = region_of(uuid);
   if (parameters_.stall_timeout == 0 || !region || region->peers().empty()) return;
@@ -88,15 +91,15 @@ void Agent::unmount_volume(Clock::time_point deadline, const std::function<void(
     if (remaining.empty()) return;
     const std::string& point = remaining.front().point;
     unexport(point);
-    // Not by the helper for umount by hand, which would ask Pacemaker for just this stop.
+    // -i bypasses the helper umount.ocfs2, which would ask Pacemaker for this very stop.
     const bool is_ocfs2 = remaining.front().fstype == "ocfs2";
     const CommandResult result = host_.run(is_ocfs2 ? std::vector<std::string>{"umount", "-i", point}
                                                     : std::vector<std::string>{"umount", point},
                                            while_waiting);
-    // A status of 0 is believed only when the mount is gone, and the other way round.
+    // The mount table decides whether umount succeeded, regardless of its exit status.
     if (unmount_order(read_mounts(host_), volume_dev).size() < remaining.size()) continue;
     if (host_.now() >= deadline)
-      fail(result.error_text("umount " + point) + "; membership left as it is" + holders_suffix(volume_dev));
+      fail(result.error_text("umount " + point) + "; membership is unchanged" + holders_suffix(volume_dev));
     if (parameters_.force_unmount && !kill_at) {
       kill_holders(volume_dev, SIGTERM);
       kill_at = host_.now() + std::min<Clock::duration>(kKillGracePeriod, (deadline - host_.now()) / 2);
@@ -110,8 +113,8 @@ void Agent::unmount_volume(Clock::time_point deadline, const std::function<void(
 void Agent::kill_holders(const VolumeDevice& volume_dev, int signal) const {
   const Holders holders = Holders::of(host_, volume_dev);
   if (holders.text().empty()) return;
-  host_.log((signal == SIGKILL ? "killing what uses " : "ending what uses ") + parameters_.directory + ": " +
-            holders.text());
+  host_.log((signal == SIGKILL ? "sending SIGKILL to the users of " : "sending SIGTERM to the users of ") +
+            parameters_.directory + ": " + holders.text());
   for (const Process& process : holders.users) host_.signal(process.pid, signal);
   for (const std::string& loop : holders.loops) host_.run({"losetup", "--detach", loop});
 }
@@ -134,8 +137,8 @@ Ocf Agent::monitor() {
   parameters_.check_paths();
   const auto mount = find_mount(volume_device());
   if (!mount) {
-    // A umount by hand unmounts first and then asks for the stop. What is done about a failed monitor in
-    // between may be a fence.
+    // The umount helper unmounts first and then requests the stop. A monitor must not fail in between,
+    // because Pacemaker may react by fencing this node.
     if (StateFile::read(host_, parameters_.directory) &&
         !host_.lock(StateFile::umount_lock_name(parameters_.directory), Milliseconds(0)))
       return Ocf::success;
@@ -143,7 +146,7 @@ Ocf Agent::monitor() {
     return Ocf::not_running;
   }
   const std::string uuid = known_uuid();
-  // A probe looks at the mount and does nothing else.
+  // A probe (interval 0) checks only the mount, not the health or the peers.
   const bool recurring = parse_number(meta_attribute(environment_, "interval", "0"), 1L << 40) > 0;
   if (recurring) check_health(uuid);
   const bool wants_read_only = ("," + parameters_.options + ",").find(",ro,") != std::string::npos;
@@ -151,8 +154,9 @@ Ocf Agent::monitor() {
     fail(parameters_.directory + " has become read-only: the file system has found an error");
   auto region = region_of(uuid);
   if (!region || !region->has_local_node())
-    fail(parameters_.directory + " is mounted, but this node is no member of its region");
-  // The volume is well, whether these two can be done or not. Whoever has the lock knows better.
+    fail(parameters_.directory + " is mounted, but this node is not a member of its region");
+  // The volume is healthy even if the next two steps fail. If another action holds the lock, it has newer
+  // information about the members.
   if (!StateFile::read(host_, parameters_.directory)) host_.try_or_log([&] { write_state_file(uuid); });
   Lock guard;
   if (recurring) host_.try_or_log([&] { guard = host_.lock(uuid, Milliseconds(0)); });
@@ -160,10 +164,11 @@ Ocf Agent::monitor() {
   return Ocf::success;
 }
 
-// The other nodes take "not running" for the proof that this one has left.
+// The other nodes treat "not running" as confirmation that this node no longer uses the volume.
 void Agent::check_not_used_elsewhere() const {
   const VolumeDevice volume_dev = volume_device();
-  // Another resource answers for its own mount, which the stop after a failed probe would take away.
+  // Ignore a mount that belongs to another resource. Otherwise the probe would fail, and the following stop
+  // would unmount it.
   for (const std::string& directory : StateFile::directories(host_)) {
     const std::string owner = host_.read_trimmed(StateFile::path(directory, ".resource"));
     if (directory != parameters_.directory && !owner.empty() && owner != resource() &&
@@ -182,7 +187,7 @@ void Agent::check_not_used_elsewhere() const {
 
 void Agent::check_health(const std::string& uuid) const {
   std::string fatal_error;
-  // Not to know is no reason for a fence.
+  // An error in the health check itself must not get this node fenced.
   host_.try_or_log([&] {
     const auto region = region_of(uuid);
     const auto mount = find_mount(volume_device());

@@ -50,7 +50,7 @@ TEST_F(Stop, UnmountsSubmountsFirst) {
   started_with({});
   host.mounts.push_back({"0:50", "/mnt/a/b", "tmpfs", "tmpfs", "rw"});
   host.mounts.push_back({"0:51", "/mnt/a", "tmpfs", "tmpfs", "rw"});
-  host.mounts.push_back({"0:52", "/mnt2", "tmpfs", "tmpfs", "rw"});  // only begins alike
+  host.mounts.push_back({"0:52", "/mnt2", "tmpfs", "tmpfs", "rw"});  // shares only a name prefix with /mnt
   host.add_mount("/srv/bound");                                      // a bind mount of the volume
   EXPECT_EQ(
       calls_of(run("stop")),
@@ -91,7 +91,7 @@ TEST_F(Stop, RemovesNfsExportsFirst) {
 
 TEST_F(Stop, KeepsTheRegionWhileTheKernelUsesIt) {
   started_with({"node2"});
-  host.domains = {kUuid};  // a mount in another namespace looks the same from here
+  host.domains = {kUuid};  // a mount in another namespace has the same effect
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
   EXPECT_THAT(host.log_text(), HasSubstr("still in use"));
@@ -153,12 +153,12 @@ TEST_F(Stop, WorksWithoutTheDevice) {
   started_with({"node2"});
   host.superblocks.clear();
   host.devices.clear();
-  EXPECT_EQ(run("monitor"), Ocf::success) << "it is mounted all the same";
+  EXPECT_EQ(run("monitor"), Ocf::success) << "the volume is still mounted";
   EXPECT_EQ(run("stop"), Ocf::success) << host.log_text();
   EXPECT_FALSE(host.mounted("/mnt") || host.region_exists());
 }
 
-// A by-id name, as administrators use it: the kernel calls the mount by another.
+// Administrators use by-id paths, while the mount table shows the kernel's device name.
 TEST_F(Stop, StopsAnAdoptedMountWithoutTheDevice) {
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/x";
   host.add_disk("/dev/disk/by-id/x", host.devices["/dev/shared0"]);
@@ -180,7 +180,7 @@ TEST_F(Stop, UnmountsAVolumeWhoseUuidIsUnknown) {
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/gone";
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_THAT(host.log_text(), HasSubstr("by hand"));
+  EXPECT_THAT(host.log_text(), HasSubstr("manually"));
 }
 
 TEST_F(Stop, UsesTheRecordedDeviceNumberIfTheNumberHasChanged) {
@@ -194,7 +194,7 @@ TEST_F(Stop, UsesTheRecordedDeviceNumberIfTheNumberHasChanged) {
 
 TEST_F(Stop, FailsIfAnUnidentifiedOcfs2VolumeIsMounted) {
   host.mounts.push_back({"8:99", "/mnt", "ocfs2", "/dev/other", "rw"});
-  host.superblocks.clear();  // the device is there, and cannot be read
+  host.superblocks.clear();  // the device exists, but has no readable superblock
   EXPECT_EQ(run("stop"), Ocf::generic);
   EXPECT_TRUE(host.mounted("/mnt"));
 }
@@ -213,7 +213,7 @@ TEST_F(Stop, ReportsAnUnknownUuid) {
   started_with({"node2"});
   host.superblocks.clear();
   host.files.erase("/run/o2member/%-mnt.state");
-  EXPECT_TRUE(exits_with("stop", Ocf::generic, "by hand"));
+  EXPECT_TRUE(exits_with("stop", Ocf::generic, "manually"));
 }
 
 TEST_F(Stop, SucceedsWithInvalidParameters) {
@@ -225,7 +225,7 @@ TEST_F(Stop, SucceedsWithInvalidParameters) {
   EXPECT_EQ(run("stop"), Ocf::success);
 }
 
-// A stop that fails has the node fenced.
+// A failed stop would get the node fenced.
 TEST_F(Stop, SucceedsAfterAStartThatFailedValidation) {
   environment["OCF_RESKEY_cluster"] = "third";
   EXPECT_EQ(run("start"), Ocf::installed);
@@ -255,7 +255,7 @@ TEST_F(Monitor, SucceedsDuringAManualUmount) {
   host.mounts.clear();
   EXPECT_EQ(run("monitor"), Ocf::not_running);
   host.locks_taken = {"hand" + StateFile::key("/mnt")};
-  EXPECT_EQ(run("monitor"), Ocf::not_running) << "a mount by hand waits for just that";
+  EXPECT_EQ(run("monitor"), Ocf::not_running) << "the lock of a manual mount must not hide the stopped state";
   host.locks_taken = {StateFile::umount_lock_name("/mnt")};
   EXPECT_EQ(run("monitor"), Ocf::success);
   StateFile::remove(host, "/mnt");
@@ -267,9 +267,10 @@ TEST_F(Monitor, LockErrorIsNotMistakenForAManualUmount) {
   host.unreadable = {{"/run/o2member/" + StateFile::umount_lock_name("/mnt") + ".lock", EMFILE},
                      {"/run/o2member/" + std::string(kUuid) + ".lock", EMFILE}};
   set_meta("interval", "20000");
-  EXPECT_EQ(run("monitor"), Ocf::success) << "the volume is well";
+  EXPECT_EQ(run("monitor"), Ocf::success) << "the volume is healthy";
   host.mounts.clear();
-  EXPECT_EQ(run("monitor"), Ocf::generic) << "it is not mounted, and no umount by hand is known of";
+  EXPECT_EQ(run("monitor"), Ocf::generic)
+      << "the volume is unmounted, and no manual umount is known to be running";
 }
 
 TEST_F(Monitor, ReportsWhetherTheVolumeIsMounted) {
@@ -290,7 +291,7 @@ TEST_F(Monitor, MatchesMountsByDeviceNumber) {
   environment["OCF_RESKEY_device"] = "/dev/disk/by-id/x";
   EXPECT_EQ(run("monitor"), Ocf::success);
   host.mounts.back().fstype = "ext4";
-  EXPECT_EQ(run("monitor"), Ocf::not_running) << "another file system on it is another resource";
+  EXPECT_EQ(run("monitor"), Ocf::not_running) << "a file system of another type belongs to another resource";
 }
 
 TEST_F(Monitor, FailsIfTheVolumeIsMountedOnAnotherDirectory) {
@@ -301,7 +302,7 @@ TEST_F(Monitor, FailsIfTheVolumeIsMountedOnAnotherDirectory) {
 
 TEST_F(Monitor, KeepsUncleanAndUnknownMembers) {
   started_with({"node2", "node3"});
-  // no lists come with a monitor, and Pacemaker may not know a node at the moment
+  // A monitor gets no notification lists, and Pacemaker may temporarily have no state for a node.
   for (const char* list : {"active", "start", "stop"})
     environment.erase("OCF_RESKEY_CRM_meta_notify_" + std::string(list) + "_uname");
   manager.states = {{"node2", {NodeState::unclean}}, {"node3", {NodeState::unknown}}};
@@ -313,7 +314,7 @@ TEST_F(Monitor, KeepsUncleanAndUnknownMembers) {
 TEST_F(Monitor, RecurringMonitorUnlinksDeadMembers) {
   started_with({"node2", "node3"});
   manager.states = {{"node2", {NodeState::down}}, {"node3", {NodeState::online}}};
-  EXPECT_EQ(calls_of(run("monitor")), "") << "a probe only looks";
+  EXPECT_EQ(calls_of(run("monitor")), "") << "a probe changes nothing";
   set_meta("interval", "20000");
   EXPECT_EQ(calls_of(run("monitor")), "unlink node2");
 }
@@ -324,7 +325,8 @@ TEST_F(Monitor, UnlinksAFencedNodeThatRebootedWithoutTheVolume) {
   manager.rebooted = {"node2", "node3"};
   host.set_connections({{4, 0}});  // node3
   set_meta("interval", "20000");
-  EXPECT_EQ(calls_of(run("monitor")), "unlink node2") << "the link of who is connected is of this life";
+  EXPECT_EQ(calls_of(run("monitor")), "unlink node2")
+      << "node3 is connected, so its link belongs to its current incarnation";
 }
 
 TEST_F(Monitor, UnlinksNothingWhileAnotherActionHoldsTheLock) {

@@ -15,7 +15,7 @@ namespace {
 constexpr Milliseconds kMaxHealthRecordAge{60'000};
 constexpr const char* kNodeManager = "ocfs2_nodemanager";
 
-/// `remedy`: the command that mends it.
+/// `remedy` is the shell command that fixes the problem.
 [[noreturn]] void fail_with_remedy(const std::string& text, const std::string& remedy) {
   fail(text + "\n    " + remedy);
 }
@@ -76,8 +76,9 @@ std::string Check::check_modules() {
   const std::string release = host_.read_trimmed("/proc/sys/kernel/osrelease");
   const CommandResult modinfo = host_.run({"modinfo", "-F", "version", kNodeManager});
   if (modinfo.status != 0 || trimmed(modinfo.output).empty())
-    fail_with_remedy("Linux " + release + " has no modules that take membership from a cluster manager",
-                     "apt install ./ocfs2-membership-dkms_*.deb linux-headers-" + release);
+    fail_with_remedy(
+        "Linux " + release + " has no modules that support OCFS2 membership from a cluster manager",
+        "apt install ./ocfs2-membership-dkms_*.deb linux-headers-" + release);
   if (host_.is_directory(std::string("/sys/module/") + kNodeManager))
     fail_with_remedy("the kernel's own modules are loaded, not those of ocfs2-membership-dkms", "reboot");
   const CommandResult loaded = host_.run({"modprobe", "-a", kNodeManager, "ocfs2_stack_o2cb", "ocfs2"});
@@ -88,7 +89,7 @@ std::string Check::check_modules() {
   return {};
 }
 
-// Nothing but a cluster in configfs keeps the mode from being set when the first volume starts.
+// The first start of a volume sets the mode. Only an existing cluster in configfs can prevent that.
 std::string Check::check_heartbeat() {
   const std::string mode = trimmed(host_.read(kHeartbeatMode).value_or("user"));
   const Names clusters = clusters_below(host_, kConfigfs);
@@ -107,7 +108,7 @@ std::string Check::check_corosync() {
   for (const ClusterNode& node : nodes_->nodes)
     if (resolve_(node.address).starts_with("127."))
       fail(node.name + " has the address " + node.address +
-           ", which no other node reaches: set nodelist in /etc/corosync/corosync.conf");
+           ", which other nodes cannot reach: set nodelist in /etc/corosync/corosync.conf");
   const Names clusters = clusters_below(host_, kConfigfs);
   if (clusters.empty() || clusters.contains(cluster())) return {};
   fail_with_remedy("the kernel has cluster " + joined(clusters, ", ") + ", and corosync has " + cluster(),
@@ -122,12 +123,12 @@ std::string Check::check_manager() {
     return {};
   }
   if (Health(host_, kWatchHealthRecord, {}).is_older_than(kMaxHealthRecordAge))
-    fail_with_remedy("`o2member watch` hangs or has ended",
+    fail_with_remedy("`o2member watch` hangs or has exited",
                      "systemctl kill -s KILL o2member-watch; systemctl start o2member-watch");
-  // Without Pacemaker the volume can be mounted once the watch has made this node a member.
+  // Without Pacemaker, the volume can be mounted once the watch has made this node a member.
   if (members().contains(own_name())) return {};
   fail_with_remedy(
-      "neither Pacemaker runs here, nor has `o2member watch` made this node a member of a volume",
+      "Pacemaker is not running here, and `o2member watch` has not made this node a member of a volume",
       "systemctl enable --now pacemaker");
 }
 
@@ -136,11 +137,11 @@ std::string Check::check_sbd() {
   if (disks.empty()) return {};
   for (const std::string& disk : disks)
     if (host_.run({"sbd", "-d", disk, "dump"}).status != 0)
-      fail_with_remedy(disk + " of /etc/default/sbd is no disk that sbd can use here",
+      fail_with_remedy(disk + " (from /etc/default/sbd) is not a usable sbd disk on this node",
                        "sbd -d " + disk + " create");
   const std::string pid = host_.read_trimmed("/run/sbd.pid");
   if (pid.empty() || !host_.is_directory("/proc/" + pid))
-    fail_with_remedy("sbd does not run, so that no message resets this node",
+    fail_with_remedy("sbd is not running, so a fence message would not reset this node",
                      "systemctl enable sbd && systemctl restart corosync pacemaker");
   check_own_slot(host_, own_name());
   return {};
@@ -149,7 +150,7 @@ std::string Check::check_sbd() {
 std::string Check::check_fencing() {
   const Xml status(host_.run(kShowNodes).output);
   if (status.get("summary/cluster_options/@stonith-enabled") == "false")
-    fail_with_remedy("Pacemaker does not fence: nothing would ever be recovered",
+    fail_with_remedy("fencing is disabled in Pacemaker, so a failed node would never be recovered",
                      "crm_attribute --name stonith-enabled --update true");
   const auto fenced = parse_fence_times(status);
   std::vector<std::string> notes;
@@ -165,13 +166,13 @@ std::string Check::check_fencing() {
   if (unfenced.empty()) {
     if (status.get("summary/cluster_options/@no-quorum-policy") != "stop") return joined(notes, ", ");
     fail_with_remedy(
-        "without quorum Pacemaker stops the volume, which cannot work: a network outage would reset all nodes",
+        "Pacemaker is set to stop the volume when quorum is lost, but that stop cannot succeed, so a network outage would reset all nodes",
         "crm_attribute --name no-quorum-policy --update freeze");
   }
   const std::string no_device = "no device that fences " + joined(unfenced, ", ");
   if (!crm_.cib().all("configuration/resources//primitive[@class='stonith']").empty())
     fail_with_remedy("Pacemaker's fencer on this node knows " + no_device +
-                         ", though there is one; Pacemaker starts it again when it ends",
+                         ", although one is configured; kill the fencer, and Pacemaker will restart it",
                      "kill -9 $(pidof pacemaker-fenced)");
   if (sbd_disks(host_, {}).empty())
     fail("Pacemaker has " + no_device + ": see FENCING BY SBD in o2member(8)");
@@ -179,18 +180,18 @@ std::string Check::check_fencing() {
 }
 
 std::string Check::check_volume() {
-  // First, as what follows would hang with a disk.
+  // Check the disks first, because the reads below would block on a hung disk.
   for (const Mount& mount : shared_mounts(host_))
     if (const std::string error = disk_error(host_, mount); !error.empty())
-      fail(error + ": mend its paths, or reset this node");
+      fail(error + ": restore the paths to the disk, or reset this node");
   if (options_.device.empty()) find_volume();
   const std::string& device = options_.device;
-  if (!host_.block_device(device)) fail(device + " is no block device here");
+  if (!host_.block_device(device)) fail(device + " is not a block device on this node");
   const auto volume = Volume::read(host_, device);
   if (!volume) fail_with_remedy(device + " holds no OCFS2 volume", mkfs_command(device));
   volume->check(device, cluster());
   if (!options_.uuid.empty() && options_.uuid != volume->uuid)
-    fail(device + " is another volume here: give it a name of /dev/disk/by-uuid or by-id");
+    fail(device + " is a different volume on this node: use a path in /dev/disk/by-uuid or /dev/disk/by-id");
   options_.uuid = volume->uuid;
   check_uuid_is_unique(host_, volume->uuid);
   return {};
@@ -210,20 +211,21 @@ std::string Check::check_mount() {
     if (view.failures.empty())
       fail_with_remedy(text, "mount -t o2member " + managed.device + " " + managed.directory);
     fail_with_remedy(
-        text + ", as its " + view.failures.back().task + " has failed: " + view.failures.back().reason,
+        text + ", because its " + view.failures.back().task + " has failed: " + view.failures.back().reason,
         "crm_resource --cleanup --resource " + managed.primitive + " --node " + *pacemaker_name_);
   }
   fail_with_remedy(text, "mount -t o2member -o everywhere " + options_.device + " DIRECTORY");
 }
 
-// Several paths to one disk are one volume.
+// Devices are grouped by UUID, so that several paths to one disk count as one volume.
 void Check::find_volume() {
   std::map<std::string, std::string> found;
   for (const std::string& device : ocfs2_devices(host_))
     if (const std::string uuid = read_uuid(host_, device);
         !uuid.empty() && (options_.uuid.empty() || uuid == options_.uuid))
       found.emplace(uuid, device);
-  if (found.size() > 1) fail("there are several volumes here: name the device of one");
+  if (found.size() > 1)
+    fail("there are several OCFS2 volumes on this node: pass the device to check as an argument");
   if (found.empty() && !options_.uuid.empty()) fail("no disk here holds the volume " + options_.uuid);
   if (found.empty()) fail_with_remedy("no disk here holds an OCFS2 volume", mkfs_command("DEVICE"));
   options_.device = found.begin()->second;
@@ -236,16 +238,16 @@ std::string Check::check_network() {
     const Names unconnected =
         minus(linked, Connections::to(host_, ClusterTree::find(host_, kConfigfs, cluster()), linked).working);
     if (!unconnected.empty())
-      fail("OCFS2 has no working connection to " + joined(unconnected, ", ") + ": mend link " +
+      fail("OCFS2 has no working connection to " + joined(unconnected, ", ") + ": check corosync link " +
            std::to_string(options_.link) + " and TCP port " + std::to_string(options_.port) +
            ", or fence one side");
   }
-  // The kernel complains of a member that connects twice.
+  // Members are not probed, because the kernel logs an error when a member connects a second time.
   for (const ClusterNode& node : peers()) {
     if (connected.contains(node.name)) continue;
     if (const std::string error = probe_port_(resolve_(node.address), options_.port); !error.empty())
       fail(node.name + " (" + node.address + ") cannot be reached on TCP port " +
-           std::to_string(options_.port) + ", which its firewall must let through: " + error);
+           std::to_string(options_.port) + ", which its firewall must allow: " + error);
   }
   return {};
 }
@@ -261,9 +263,10 @@ bool Check::check_other_nodes(const Print& print) {
     const std::string& target = resolve_(node.name).empty() ? node.address : node.name;
     const CommandResult result =
         host_.run({"ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "root@" + target, command});
-    print(result.status <= 1 ? result.output
-                             : node.name + ": MISSING ssh: cannot be asked: " + trimmed(result.output) +
-                                   "\n    o2member check --nodes own    # there\n");
+    print(result.status <= 1
+              ? result.output
+              : node.name + ": MISSING ssh: cannot run the check remotely: " + trimmed(result.output) +
+                    "\n    o2member check --nodes own    # run this on that node\n");
     ready = ready && result.status == 0;
   }
   return ready;

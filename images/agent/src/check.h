@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The command `o2member check`, which diagnoses why a volume is not mounted or could not fail over.
 #pragma once
 
 #include "crm.h"
@@ -8,10 +9,11 @@ namespace o2member {
 
 struct CheckOptions : SyncOptions {
   std::string device;  ///< empty: the only OCFS2 volume that this node sees
-  std::string uuid;    ///< of the volume that it must be; empty: any
+  std::string uuid;    ///< the expected volume; empty: any
 };
 
-/// Whether a volume is mounted, and would be recovered. Loads the modules, and changes nothing else.
+/// Checks that a volume is mounted and would be recovered after a node failure. Loads the kernel modules, and
+/// changes nothing else.
 class Check {
  public:
   using GetNodes = std::function<ClusterNodes(int link)>;
@@ -20,13 +22,14 @@ class Check {
   Check(Host& host, GetNodes get_nodes, CheckOptions options, ProbePort probe_port = connect_error,
         ConfigfsSync::Resolve resolve = resolve_ipv4);
 
-  /// Prints what this node has and lacks, in the order in which things are mended; false when it lacks any.
+  /// Prints the results for this node, in the order in which problems should be fixed. Returns false if any
+  /// check fails.
   bool check_this_node(const Print& print);
-  /// The same for what the other nodes say of themselves, by ssh. After here().
+  /// Runs the checks on the other nodes over ssh and prints the results. Call check_this_node() first.
   bool check_other_nodes(const Print& print);
 
  private:
-  /// Asks for one thing that a volume needs. `ask` returns a note on it, or throws what is wrong.
+  /// Runs one check and records its result. `check` returns an optional note, or throws Failure.
   bool run_check(const std::string& topic, std::string (Check::*check)());
   std::string check_modules();
   std::string check_heartbeat();
@@ -38,9 +41,9 @@ class Check {
   std::string check_mount();
   std::string check_network();
   void find_volume();
-  /// This node's name, as far as anybody knows one.
+  /// Returns this node's name in corosync, or else its host name.
   std::string own_name() const;
-  /// Who is linked to any volume in configfs.
+  /// Returns the nodes that are linked to any volume in configfs.
   Names members();
   std::string mkfs_command(const std::string& device) const;
   std::string cluster() const;
@@ -51,10 +54,10 @@ class Check {
   CheckOptions options_;
   ProbePort probe_port_;
   ConfigfsSync::Resolve resolve_;
-  const bool device_given_;  ///< by who asks: then it must be a name on every node
+  const bool device_given_;  ///< the user named the device, so that path must exist on every node
   Crm crm_;
   std::optional<ClusterNodes> nodes_;
-  std::optional<std::string> pacemaker_name_;  ///< its name for this node
+  std::optional<std::string> pacemaker_name_;  ///< set only if Pacemaker runs on this node
   std::vector<std::string> ready_;
   std::vector<std::string> missing_;
 };

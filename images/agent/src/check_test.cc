@@ -18,7 +18,7 @@ struct FakeNodes {
   }
 };
 
-/// node1 of two, with Pacemaker, a device that fences, and a volume: everything is ready.
+/// This machine is node1 of two nodes. Pacemaker, a fence device and a mounted volume make all checks pass.
 class CheckTest : public MountHelperTest {
  protected:
   CheckTest() {
@@ -32,9 +32,9 @@ class CheckTest : public MountHelperTest {
   }
   FakeNodes source;
   CheckOptions options;
-  std::map<std::string, std::string, std::less<>> connect_errors;  ///< addresses, and why
+  std::map<std::string, std::string, std::less<>> connect_errors;  ///< error texts by address
 
-  /// What `o2member check` prints of this node, or of all.
+  /// Returns the output of `o2member check` for this node, or for all nodes.
   std::string check(bool all = false) {
     Check check(
         host, source, options,
@@ -136,7 +136,7 @@ TEST_F(CheckTest, ReportsMissingQuorum) {
 
 TEST_F(CheckTest, WithoutPacemakerRequiresMembershipFromTheWatch) {
   crm.running = false;
-  EXPECT_THAT(check(), HasSubstr("MISSING manager: neither Pacemaker"));
+  EXPECT_THAT(check(), HasSubstr("MISSING manager: Pacemaker is not running"));
   host.add_links({"node2"});
   EXPECT_THAT(check(), HasSubstr("MISSING manager"));
   host.add_links({"node1"});
@@ -166,14 +166,14 @@ TEST_F(CheckTest, RequiresARunningSbdIfItHasADisk) {
   host.command_results["sbd"] = {1, "== disk /dev/pills unreadable!"};
   EXPECT_THAT(check(), HasSubstr("\n    sbd -d /dev/pills create\n"));
   host.command_results["sbd"] = {0, ""};
-  EXPECT_THAT(check(), HasSubstr("MISSING sbd: sbd does not run"));
+  EXPECT_THAT(check(), HasSubstr("MISSING sbd: sbd is not running"));
 }
 
 TEST_F(CheckTest, SuggestsMkfsWithTheClusterName) {
   host.command_results["blkid"] = {2, ""};
   EXPECT_THAT(check(), HasSubstr("\n    mkfs.ocfs2 -N 8 --cluster-stack=o2cb --cluster-name=lab DEVICE\n"));
   options.device = "/dev/none";
-  EXPECT_THAT(check(), HasSubstr("MISSING volume: /dev/none is no block device here"));
+  EXPECT_THAT(check(), HasSubstr("MISSING volume: /dev/none is not a block device on this node"));
   host.superblocks["/dev/shared0"] = Superblock{.cluster = "other"}.bytes();
   options.device = "/dev/shared0";
   EXPECT_THAT(check(), HasSubstr("belongs to cluster other"));
@@ -186,14 +186,14 @@ TEST_F(CheckTest, RequiresADeviceOrUuidIfThereAreSeveralVolumes) {
   options.uuid = kUuid;
   EXPECT_THAT(check(), HasSubstr("volume, network"));
   options.device = "/dev/sdb";
-  EXPECT_THAT(check(), HasSubstr("/dev/sdb is another volume here"));
+  EXPECT_THAT(check(), HasSubstr("/dev/sdb is a different volume on this node"));
 }
 
 TEST_F(CheckTest, ReportsAnUnreachablePortAndItsNode) {
   connect_errors["10.77.0.2"] = "ETIMEDOUT";
   EXPECT_THAT(check(), HasSubstr("MISSING network: node2 (10.77.0.2) cannot be reached on TCP port 7777"));
   host.add_links({"node1", "node2"});
-  EXPECT_TRUE((check(), ready)) << "who is a member is connected, and not connected to again";
+  EXPECT_TRUE((check(), ready)) << "members are already connected and are not probed";
 }
 
 TEST_F(CheckTest, ChecksOtherNodesOverSsh) {
@@ -201,9 +201,10 @@ TEST_F(CheckTest, ChecksOtherNodesOverSsh) {
   EXPECT_TRUE(ready);
   EXPECT_THAT(host.calls.back(), HasSubstr("root@node2 "));
   EXPECT_THAT(host.calls.back(), testing::EndsWith(std::string("--uuid ") + kUuid))
-      << "a disk that was found here may have another name there";
+      << "the device may have a different path on the other node";
   options.device = "/dev/shared0";
-  host.command_results["ssh"] = {1, "node2: MISSING volume: /dev/shared0 is no block device here\n"};
+  host.command_results["ssh"] = {1,
+                                 "node2: MISSING volume: /dev/shared0 is not a block device on this node\n"};
   EXPECT_THAT(check(true), HasSubstr("node2: MISSING volume"));
   EXPECT_FALSE(ready);
   EXPECT_THAT(host.calls.back(), testing::EndsWith(" '/dev/shared0'"));
@@ -211,12 +212,13 @@ TEST_F(CheckTest, ChecksOtherNodesOverSsh) {
 
 TEST_F(CheckTest, ReportsAnSshFailure) {
   host.command_results["ssh"] = {255, "root@node2: Permission denied (publickey)."};
-  EXPECT_THAT(check(true), HasSubstr("node2: MISSING ssh: cannot be asked: root@node2: Permission denied"));
+  EXPECT_THAT(check(true),
+              HasSubstr("node2: MISSING ssh: cannot run the check remotely: root@node2: Permission denied"));
   EXPECT_FALSE(ready);
 }
 
 TEST(ConnectError, RefusedConnectionCountsAsReachable) {
-  EXPECT_EQ(connect_error("127.0.0.1", 1), "") << "refused: somebody is there";
+  EXPECT_EQ(connect_error("127.0.0.1", 1), "") << "a refused connection shows that the host is reachable";
   EXPECT_EQ(connect_error("", 7777), "no IPv4 address");
 }
 
@@ -225,8 +227,9 @@ TEST_F(CheckTest, IsNotReadyBeforeTheVolumeIsMounted) {
   EXPECT_THAT(check(), HasSubstr("MISSING mount: /dev/sda is not mounted\n    mount -t o2member"));
   EXPECT_FALSE(ready);
   crm.resources = clone_xml("shared", "/dev/shared0", "/mnt");
-  crm.fail("shared_start", "no luck");
-  EXPECT_THAT(check(), HasSubstr("no luck\n    crm_resource --cleanup --resource shared --node node1"));
+  crm.fail("shared_start", "injected error");
+  EXPECT_THAT(check(),
+              HasSubstr("injected error\n    crm_resource --cleanup --resource shared --node node1"));
 }
 
 TEST_F(CheckTest, ListsProcessesThatUseTheVolume) {

@@ -10,13 +10,14 @@ namespace o2member {
 namespace {
 
 std::string find_blocker(const Xml& status, const std::string& node) {
-  if (status.get("summary/current_dc/@present") != "true") return "Pacemaker has elected no controller";
+  if (status.get("summary/current_dc/@present") != "true")
+    return "Pacemaker has not elected a designated controller (DC)";
   if (status.get("summary/current_dc/@with_quorum") != "true") return "there is no quorum";
   if (status.get("summary/cluster_options/@maintenance-mode") == "true")
     return "Pacemaker is in maintenance mode";
   for (const Xml& member : status.all("nodes/node")) {
     if (member.get("@name") != node) continue;
-    if (member.get("@online") != "true") return "Pacemaker does not call " + node + " online";
+    if (member.get("@online") != "true") return "Pacemaker does not report " + node + " as online";
     if (member.get("@standby") == "true") return node + " is in standby";
     return member.get("@maintenance") == "true" ? node + " is in maintenance" : "";
   }
@@ -25,7 +26,7 @@ std::string find_blocker(const Xml& status, const std::string& node) {
 
 Xml parse_xml(const std::string& text) {
   Xml xml(text);
-  if (!xml) fail("Pacemaker says something else than XML: " + text.substr(0, 200));
+  if (!xml) fail("Pacemaker's output is not valid XML: " + text.substr(0, 200));
   return xml;
 }
 
@@ -96,7 +97,7 @@ Xml Crm::cib() {
 bool Crm::create(const std::string& section, const std::string& xml) {
   const CommandResult result = host_.run({"cibadmin", "--create", "--scope", section, "--xml-text", xml});
   if (result.status != 0 && result.status != kCrmExists)
-    fail("Pacemaker does not take " + xml + ": " + trimmed(result.output));
+    fail("Pacemaker rejected " + xml + ": " + trimmed(result.output));
   return result.status == 0;
 }
 
@@ -135,7 +136,7 @@ CrmStatus Crm::query_status(const std::string& primitive, const std::string& nod
   return view;
 }
 
-// Pacemaker works it out from a copy in which the resource is banned from the node.
+// Runs crm_simulate on a copy of the CIB in which the resource is banned from the node.
 Names Crm::dependent_resources(const std::string& id, const std::string& node) {
   const std::string cib = replaced(cib_text(), "<constraints/>", "<constraints></constraints>");
   const std::string ban = "<rsc_location id=\"" + id + "-question\" rsc=\"" + id + "\" node=\"" + node +

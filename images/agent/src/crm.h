@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads and changes Pacemaker's configuration through its command-line tools, for the mount helpers and
+// `o2member check`.
 #pragma once
 
 #include "host.h"
@@ -6,67 +8,68 @@
 
 namespace o2member {
 
-/// A resource ocf:o2lab:o2member as Pacemaker's configuration (the CIB) has it.
+/// An ocf:o2lab:o2member resource in Pacemaker's configuration (the CIB).
 struct ManagedVolume {
-  std::string id;         ///< what a location constraint has to name: the clone, or the resource itself
-  std::string primitive;  ///< the resource that the agent is run for
+  std::string id;         ///< the id for location constraints: of the clone, or else of the primitive
+  std::string primitive;  ///< the id of the resource that runs the agent
   std::string device;
-  std::string directory;  ///< without a slash at the end
+  std::string directory;  ///< without a trailing slash
   std::string options;
   bool cloned = false;
-  bool has_constraint = false;  ///< where it runs follows from what is asked for by hand
-  bool start_blocked = false;   ///< made by hand, and its constraint may still be missing
+  bool has_constraint = false;  ///< the location constraint for manual mounts exists
+  bool start_blocked = false;   ///< created by the mount helper, and kept stopped until its constraint exists
 
-  /// Name of the node attribute by which a node is asked for or left out by hand: "mounted", "unmounted".
+  /// Returns the name of the node attribute that records a manual request: "mounted" or "unmounted".
   std::string request_attribute() const { return "o2member-" + id; }
   std::string constraint() const { return id + "-by-hand"; }
-  /// Id of the attributes that keep a new one from starting anywhere.
+  /// Returns the id of the meta attribute set that keeps a new resource stopped on all nodes.
   std::string start_block_id() const { return id + "-making"; }
-  /// The constraint by which it runs where it is asked for by hand, and on no other node.
+  /// Returns the XML of a constraint that allows the resource only on nodes where it was mounted manually.
   std::string opt_in_constraint() const;
-  /// The one by which it does not run where it has been unmounted by hand.
+  /// Returns the XML of a constraint that bans the resource from nodes where it was unmounted manually.
   std::string opt_out_constraint() const;
 };
 
 std::vector<ManagedVolume> managed_volumes(const Xml& cib);
 
-/// An action of a resource that has failed on a node and that nobody has cleaned up.
+/// A resource action that has failed on a node and has not been cleaned up.
 struct FailedAction {
   std::string task;    ///< start, stop, monitor, …
-  std::string reason;  ///< the agent's own word, or Pacemaker's
-  std::string key;     ///< of this run of the action and no other
+  std::string reason;  ///< the agent's exit reason, or else Pacemaker's status text
+  std::string key;     ///< identifies this run of the action
 };
 
-/// What Pacemaker shows of a node and a resource.
+/// The status of one resource on one node, from crm_mon.
 struct CrmStatus {
-  std::string blocker;  ///< why nothing can be started on the node at all; empty: nothing of the kind
+  std::string blocker;  ///< why Pacemaker can start no resource on the node; empty if it can
   std::vector<FailedAction> failures;
 };
 
-/// What is asked of Pacemaker by hand, through its own tools. Throws Failure where they fail.
+/// Runs Pacemaker's command-line tools. Methods throw Failure if a tool fails.
 class Crm {
  public:
   explicit Crm(Host& host) : host_(host) {}
 
-  /// Pacemaker's name for this machine; nothing when it does not run here.
+  /// Returns Pacemaker's name for this node, or nullopt if Pacemaker does not run here.
   std::optional<std::string> own_node();
-  /// Its whole configuration and state.
+  /// Returns the whole CIB: configuration and status.
   Xml cib();
   std::vector<ManagedVolume> volumes() { return managed_volumes(cib()); }
-  /// Whether it was made; false when there is one of its id.
+  /// Adds an element to a section of the CIB. Returns false if its id exists already.
   bool create(const std::string& section, const std::string& xml);
-  /// What is gone already counts as removed.
+  /// Deletes an element from the CIB. A missing element is not an error.
   void remove(const std::string& xml) { run({"cibadmin", "--delete", "--xml-text", xml}); }
-  /// An attribute that lasts until the node's manager stops; an empty value is none.
+  /// Returns a transient node attribute, which lasts until Pacemaker stops on the node. An empty value means
+  /// that the attribute is not set.
   std::string attribute(const std::string& node, const std::string& name);
   void set_attribute(const std::string& node, const std::string& name, const std::string& value);
-  /// Without the failures that were there `before`.
+  /// Returns the current status, without the failures that `before` already contains.
   CrmStatus query_status(const std::string& primitive, const std::string& node, const CrmStatus& before = {});
-  /// Forgets what has failed, so that it may be tried again.
+  /// Clears the failure history, so that Pacemaker may try the resource again.
   void cleanup(const std::string& primitive, const std::string& node) {
     run({"crm_resource", "--cleanup", "--resource", primitive, "--node", node});
   }
-  /// The other resources that would stop on `node`, or leave it, if `id` was not allowed there any more.
+  /// Returns the other resources that would stop on `node`, or move away, if `id` were banned from `node`.
   Names dependent_resources(const std::string& id, const std::string& node);
 
  private:

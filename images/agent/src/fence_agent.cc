@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The Pacemaker fence agent fence_o2sbd: its metadata and its actions.
 
 #include "sbd.h"
 
@@ -6,19 +7,19 @@ namespace o2member {
 
 namespace {
 
-// Pacemaker ends an agent that takes longer than it may.
+// Effectively unlimited, because Pacemaker kills an agent that exceeds stonith-timeout.
 constexpr std::chrono::hours kFenceAgentTimeout{1};
 
 constexpr const char* kMetadata = R"(<?xml version="1.0" ?>
-<resource-agent name="fence_o2sbd" shortdesc="sbd, believed only when its message was read back">
-<longdesc>Ends nodes by a message on the disks of sbd(8), and succeeds when the message was read back and still stands there
-after msgwait. `sbd message`, which other agents call, succeeds also when its message could not be written.</longdesc>
+<resource-agent name="fence_o2sbd" shortdesc="sbd fencing that verifies the message on disk">
+<longdesc>Fences a node by writing a message to the disks of sbd(8). Succeeds only if the message was read back and is still there
+after msgwait. Other agents rely on `sbd message`, which succeeds even if the message could not be written.</longdesc>
 <vendor-url/>
 <parameters>
 <parameter name="action" unique="0" required="1">
 <getopt mixed="ACTION"/>
 <content type="string" default="reboot"/>
-<shortdesc lang="en">what to do</shortdesc>
+<shortdesc lang="en">fencing action</shortdesc>
 </parameter>
 <parameter name="port" unique="0" required="0">
 <getopt mixed="ACTION NODE"/>
@@ -28,7 +29,7 @@ after msgwait. `sbd message`, which other agents call, succeeds also when its me
 <parameter name="devices" unique="0" required="0">
 <getopt mixed=""/>
 <content type="string"/>
-<shortdesc lang="en">disks of sbd, where they are not SBD_DEVICE of /etc/default/sbd</shortdesc>
+<shortdesc lang="en">sbd disks; the default is SBD_DEVICE in /etc/default/sbd</shortdesc>
 </parameter>
 </parameters>
 <actions>
@@ -67,7 +68,7 @@ int fence_agent(Host& host, const std::string& options, std::string& output, con
     }
     const std::string node = value_of(settings, "port", value_of(settings, "nodename"));
     if (action != "off" && action != "reboot") throw Failure(Ocf::unimplemented, "no such action: " + action);
-    if (node.empty()) throw Failure(Ocf::args, action + ": which node?");
+    if (node.empty()) throw Failure(Ocf::args, action + ": no target node given; set port or nodename");
     fence_by_sbd(host, disks, node, action == "off" ? "off" : "reset", kFenceAgentTimeout,
                  value_of(settings, "nodename", node), members);
     return 0;

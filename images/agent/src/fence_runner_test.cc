@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Two volumes of one watch, which miss the same node.
+// Tests fencing when two volumes of one watch lose the same node.
 #include <fcntl.h>
 
 #include "test/testing.h"
@@ -8,7 +8,7 @@
 namespace o2member {
 namespace {
 
-/// A volume whose node 2 of two is lost.
+/// A volume with two nodes, seen from node 1.
 class FakeVolume : NoOpActions {
  public:
   explicit FakeVolume(FenceRunner& fences) : fences_(fences) {
@@ -50,18 +50,19 @@ class FakeVolume : NoOpActions {
   MembershipProtocol protocol_{*this, 1, {.rejoin = Milliseconds(0)}};
 };
 
-/// A fencing command that writes down that it runs, and ends when it is let; two in a test.
+/// The fence command records each run and then blocks on a FIFO until the test releases it. A test can run
+/// two commands.
 class FenceRunnerTest : public DirectoryTest {
  protected:
   FenceRunnerTest() {
     for (const char* gate : {"/a", "/b"}) make_fifo(gate);
   }
   std::string command() const {
-    // Each has a gate of its own: two that read from one would share a line between them.
+    // Each run has its own FIFO, because two readers of one FIFO would split a line between them.
     return "f() { g=" + dir_ + "/a; mkdir $g.taken 2>/dev/null || g=" + dir_ + "/b; echo $1 >>" + dir_ +
            "/runs; read word <$g; [ $word = good ]; }; f";
   }
-  /// Lets one command end, and gives both volumes what comes of it.
+  /// Releases one command and delivers its result to both volumes.
   void finish_command(const char* word, Clock::time_point now) {
     const std::string gate = dir_ + (++finished_ == 1 ? "/a" : "/b");
     int fd = -1;
@@ -69,7 +70,7 @@ class FenceRunnerTest : public DirectoryTest {
       fd = ::open(gate.c_str(), O_WRONLY | O_NONBLOCK | O_CLOEXEC);
       if (fd < 0) ::poll(nullptr, 0, 10);
     }
-    ASSERT_GE(fd, 0) << "no command runs for a minute";
+    ASSERT_GE(fd, 0) << "no command has started within a minute";
     const std::string line = std::string(word) + "\n";
     EXPECT_EQ(::write(fd, line.data(), line.size()), static_cast<ssize_t>(line.size()));
     ::close(fd);
@@ -77,7 +78,7 @@ class FenceRunnerTest : public DirectoryTest {
     FenceRunner::Result result{};
     if (!fences_.next_result(result)) return;
     for (FakeVolume* volume : {&first_, &second_}) volume->deliver(result, now);
-    EXPECT_FALSE(fences_.next_result(result)) << "each is told once";
+    EXPECT_FALSE(fences_.next_result(result)) << "each result is reported once";
   }
   int runs() const {
     return static_cast<int>(split_lines(system_host().read_trimmed(dir_ + "/runs")).size());
@@ -115,7 +116,7 @@ TEST_F(FenceRunnerTest, FailureReachesBothVolumesAndIsRetriedWithOneCommand) {
 TEST_F(FenceRunnerTest, CommandStartedBeforeAVolumeLostTheNodeDoesNotCountForIt) {
   first_.lose(at(1));
   second_.lose(at(2));
-  // The first of the two commands is told to nobody.
+  // The result of the first of the two commands is discarded.
   finish_command("good", at(3));
   finish_command("good", at(4));
   EXPECT_EQ(first_.successes, 1);

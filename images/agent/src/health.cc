@@ -13,18 +13,20 @@ namespace o2member {
 namespace {
 
 constexpr Milliseconds kDiskReadTimeout{10'000};
-constexpr Milliseconds kHeartbeatTimeout{5000};  // a heartbeat that stays the same for so long has stopped
-constexpr Milliseconds kMaxCheckGap{300'000};    // between two looks: trouble may have ended meanwhile
-constexpr unsigned long kStalledRetries = 3;     // segments in a row; o2net's keepalives see to traffic
+constexpr Milliseconds kHeartbeatTimeout{5000};  // a heartbeat that is unchanged for this long has stopped
+// older records are discarded: the problem may have ended in between
+constexpr Milliseconds kMaxCheckGap{300'000};
+// consecutive unacknowledged segments; o2net's keepalives ensure traffic
+constexpr unsigned long kStalledRetries = 3;
 
-// Nothing when the kernel has removed the device.
+// Returns the device path, or nullopt if the kernel has removed the device.
 std::optional<std::string> device_of(Host& host, const Mount& mount) {
   for (const std::string& line : split_lines(host.read_trimmed("/sys/dev/block/" + mount.device + "/uevent")))
     if (line.starts_with("DEVNAME=")) return "/dev/" + line.substr(line.find('=') + 1);
   return std::nullopt;
 }
 
-// MAJOR:MINOR of a mounted volume, without a read of its disk; empty without debugfs.
+// Returns MAJOR:MINOR of a mounted volume without reading its disk, or an empty string without debugfs.
 std::string device_number(Host& host, const std::string& uuid) {
   const auto words = split_words(fs_state(host, uuid).value_or(""));  // Device => Id: 8,0
   return words.size() < 4 ? "" : replaced(words[3], ",", ":");
@@ -34,9 +36,11 @@ unsigned long parse_hex(const std::string& text) {
   return std::strtoul(text.c_str(), nullptr, 16);
 }
 
-// Both ends of a broken connection see the same, and cannot tell whose fault it is. So nodes give up in
-// turns, each a timeout after the last, until the rest is connected: who reaches a minority; the lowest node,
-// if it does; who misses a lower node. Returns this node's turn, or 0.
+// Returns after how many stall timeouts this node must be fenced, or 0 for never. Both ends of a broken
+// connection see the same symptom, so nodes drop out in stages until the remaining ones are connected:
+//   1. nodes that reach only a minority, except the lowest-numbered node;
+//   2. the lowest-numbered node, if it reaches only a minority;
+//   3. nodes that cannot reach a lower-numbered node.
 int timeouts_until_self_fence(const ClusterTree& tree, const Connections& connections) {
   const auto any_lower = [&](const Names& nodes) {
     return std::ranges::any_of(nodes, [&](const std::string& node) {
@@ -57,7 +61,7 @@ std::string seconds_text(Clock::duration time) {
 
 }  // namespace
 
-// o2net keeps a connection that nothing gets through, so only TCP's counters tell.
+// o2net keeps a connection open even if no data gets through, so only TCP's counters show a stall.
 Connections Connections::to(Host& host, const ClusterTree& tree, const Names& peers) {
   enum Column { local = 1, remote = 2, state = 3, retransmits = 6, probes = 8 };
   const long port =
@@ -111,7 +115,7 @@ std::string Health::check(const std::vector<Mount>& mounts, const ClusterTree& t
         report_problem(mount.device, text, disk_is_gone(host_, mount) ? Milliseconds(0) : timeout_);
         disks_respond = false;
       }
-    // Whom corosync has lost too is the cluster manager's business.
+    // Peers that corosync has lost as well are left to the cluster manager's fencing.
     if (Connections::to(host_, tree, peers).working != peers)
       check_connections(disks_respond ? mounts : std::vector<Mount>{}, tree,
                         minus(peers, minus(peers, members().value_or(Names{}))));
@@ -126,8 +130,9 @@ std::string Health::check(const std::vector<Mount>& mounts, const ClusterTree& t
   return fatal_error_;
 }
 
-// Nobody waits for a member that does not use the volume. And there is no connection either to one that is
-// about to mount or has rebooted: only a slot and a heartbeat together show that it was closed.
+// A member that does not use the volume blocks no other node. A missing connection is normal for a peer that
+// is about to mount or has rebooted. It counts as broken only if the peer has both a slot and a live
+// heartbeat.
 void Health::check_connections(const std::vector<Mount>& mounts, const ClusterTree& tree,
                                const Names& peers) {
   Names users = mounts.empty() ? peers : Names{};
@@ -147,17 +152,17 @@ void Health::check_connections(const std::vector<Mount>& mounts, const ClusterTr
     }
   }
   Connections connections = Connections::to(host_, tree, users);
-  // A member of another volume shows just as well that this node is not the one that is cut off.
+  // A working connection to a member of any volume shows that this node is not the isolated one.
   connections.working = Connections::to(host_, tree, peers).working;
   const Names absent = minus(connections.absent, mounted);
   connections.stalled.merge(minus(connections.absent, absent));
   if (!absent.empty())
     report_problem("absent", "OCFS2 has no connection to " + joined(absent, ", "), std::nullopt);
   if (const int timeouts = timeouts_until_self_fence(tree, connections); !connections.stalled.empty())
-    report_problem(
-        "stalled",
-        "OCFS2's connection to " + joined(connections.stalled, ", ") + " is broken while corosync's works",
-        timeouts > 0 ? std::optional(timeouts * timeout_) : std::nullopt);
+    report_problem("stalled",
+                   "OCFS2's connection to " + joined(connections.stalled, ", ") +
+                       " is broken although corosync's connection works",
+                   timeouts > 0 ? std::optional(timeouts * timeout_) : std::nullopt);
 }
 
 Clock::duration Health::track_duration(const std::string& key) {
@@ -172,7 +177,7 @@ void Health::report_problem(const std::string& key, const std::string& text,
     current_["fatal"] = host_.now();
   } else {
     host_.log(text + ", for " + seconds_text(duration) +
-              (fence_after ? "; this node is fenced after " + seconds_text(*fence_after) : ""));
+              (fence_after ? "; this node will be fenced after " + seconds_text(*fence_after) : ""));
   }
 }
 
@@ -201,7 +206,7 @@ void check_health_or_reset(Host& host, const ClusterTree& tree, Milliseconds tim
   const std::string fatal_error =
       Health(host, kWatchHealthRecord, timeout).check(mounts, tree, peers, members);
   if (fatal_error.empty()) return;
-  host.log(fatal_error + ": this node resets itself, so that the others can recover it");
+  host.log(fatal_error + ": resetting this node so that the other nodes can recover it");
   for (const std::string& uuid : regions_of(host, tree.path()))
     if (Region region(host, tree, uuid); region.is_mounted()) region.remove(tree.local_node());
 }

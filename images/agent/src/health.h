@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Detects hung disks and broken OCFS2 connections, which block all nodes although corosync sees no failure.
 #pragma once
 
 #include "mounts.h"
@@ -8,36 +9,38 @@
 
 namespace o2member {
 
-/// OCFS2's connections to some other nodes.
+/// The state of OCFS2's (o2net) TCP connections to a set of peers.
 struct Connections {
   Names working;
-  Names stalled;  ///< established, and what is sent is not acknowledged
-  Names absent;   ///< none: also the state of a node that has not mounted yet, or has just rebooted
+  Names stalled;  ///< established, but sent data is not acknowledged
+  Names absent;   ///< no connection; normal for a node that has not mounted yet or has just rebooted
 
   static Connections to(Host& host, const ClusterTree& tree, const Names& peers);
 };
 
-/// Whether the kernel has removed the disk below a mount. One that comes back is another device.
+/// Returns whether the kernel has removed the disk of a mount. This is final: a disk that comes back is a new
+/// device.
 bool disk_is_gone(Host& host, const Mount& mount);
-/// What is wrong with the disk below a mount; empty: nothing. Waits for no lock, and not for long.
+/// Returns an error text if the disk of a mount is gone or does not respond, else an empty string. Takes no
+/// cluster lock, and waits at most 10 s.
 std::string disk_error(Host& host, const Mount& mount);
-/// The mounts of OCFS2 volumes that other nodes may have too, one for each volume.
+/// Returns one mount for each cluster-mounted (not local) OCFS2 volume.
 std::vector<Mount> shared_mounts(Host& host);
 
-/// Notices what makes all nodes wait while the cluster manager sees nothing wrong: a disk that is gone or
-/// hangs, a connection of OCFS2 that is broken. Remembers in /run since when.
+/// Checks disks and connections, and decides when this node must be fenced. A record in /run keeps the start
+/// time of each problem between checks.
 class Health {
  public:
-  /// `owner` names the record. `timeout`: how long trouble may last; 0: nothing is looked at.
+  /// `timeout` is how long a problem may last. A timeout of 0 disables the checks.
   Health(Host& host, const std::string& record_name, Milliseconds timeout)
       : host_(host), path_(kRunDir + record_name + ".health"), timeout_(timeout) {}
 
-  /// Logs any trouble. Returns why this node has to be fenced for the others to go on; empty: it has not.
+  /// Logs any problem. Returns the reason why this node must be fenced, or an empty string.
   std::string check(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
                     const GetMembers& members);
-  /// Whether the last look returned a reason.
+  /// Returns whether the last check() found that this node must be fenced.
   bool has_fatal_error() const { return read_record().contains("fatal"); }
-  /// Whether there was a look, and none for so long.
+  /// Returns whether a check has run, and the last one is older than `time`.
   bool is_older_than(Milliseconds time) const {
     const Timestamps timestamps = read_record();
     return timestamps.contains("look") && host_.now() - timestamps.at("look") > time;
@@ -46,25 +49,25 @@ class Health {
 
  private:
   Timestamps read_record() const;
-  /// For how long every look has found `key`, this one included.
+  /// Records that this check has found `key`. Returns for how long consecutive checks have found it.
   Clock::duration track_duration(const std::string& key);
-  /// `limit`: after which this node has to be fenced.
+  /// Logs a problem, or makes it fatal once it has lasted for `fence_after`.
   void report_problem(const std::string& key, const std::string& text,
                       std::optional<Milliseconds> fence_after);
-  /// `mounts`: whose disks tell who uses the volumes; none: anybody may.
+  /// The disks of `mounts` show which peers use the volumes. If `mounts` is empty, all peers count as users.
   void check_connections(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers);
 
   Host& host_;
   const std::string path_;
   const Milliseconds timeout_;
-  Timestamps previous_;  ///< what the last look found, and since when
-  Timestamps current_;   ///< the same of this one
+  Timestamps previous_;  ///< the problems that the previous check found, with their start times
+  Timestamps current_;   ///< the problems that the current check has found, with their start times
   std::string fatal_error_;
 };
 
 inline constexpr const char* kWatchHealthRecord = "watch";
 
-/// One look for the watch, at all volumes. Resets this node where it has to be fenced.
+/// Runs one health check of all volumes for `o2member watch`. Resets this node if it must be fenced.
 void check_health_or_reset(Host& host, const ClusterTree& tree, Milliseconds timeout,
                            const GetMembers& members);
 

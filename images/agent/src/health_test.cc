@@ -30,7 +30,7 @@ TEST_F(Disk, RemovedDiskFailsStopImmediately) {
   const auto begun = host.now();
   EXPECT_TRUE(exits_with("stop", Ocf::generic, "is gone: this node has to be fenced"));
   EXPECT_EQ(host.calls_text(), "");
-  EXPECT_LT(host.now() - begun, seconds(1)) << "it cannot come back";
+  EXPECT_LT(host.now() - begun, seconds(1)) << "a removed device cannot return, so stop must not wait";
 }
 
 TEST_F(Disk, StopWaitsForAHungDiskAndThenFails) {
@@ -40,7 +40,7 @@ TEST_F(Disk, StopWaitsForAHungDiskAndThenFails) {
   EXPECT_TRUE(exits_with("stop", Ocf::generic, "does not answer: this node has to be fenced"));
   EXPECT_EQ(host.calls_text(), "");
   EXPECT_GE(host.now() - begun, seconds(105));
-  EXPECT_LT(host.now() - begun, seconds(120)) << "Pacemaker would kill it, and show no reason";
+  EXPECT_LT(host.now() - begun, seconds(120)) << "otherwise Pacemaker kills the agent and shows no reason";
 }
 
 TEST_F(Disk, StallTimeoutRestartsAfterTheDiskResponds) {
@@ -48,10 +48,11 @@ TEST_F(Disk, StallTimeoutRestartsAfterTheDiskResponds) {
     host.disk_hangs = disk_hangs;
     EXPECT_EQ(monitor_after(90), Ocf::success);
   }
-  EXPECT_THAT(host.logged.back(), HasSubstr("does not answer, for 110 s; this node is fenced after 120 s"));
+  EXPECT_THAT(host.logged.back(),
+              HasSubstr("does not answer, for 110 s; this node will be fenced after 120 s"));
   EXPECT_EQ(monitor_after(0), Ocf::generic);
   host.disk_hangs = false;
-  EXPECT_EQ(run("stop"), Ocf::success) << "it is back in time";
+  EXPECT_EQ(run("stop"), Ocf::success) << "the disk has recovered in time";
 }
 
 TEST_F(Disk, ZeroStallTimeoutDisablesTheCheck) {
@@ -61,7 +62,7 @@ TEST_F(Disk, ZeroStallTimeoutDisablesTheCheck) {
   EXPECT_EQ(run("stop"), Ocf::success);
 }
 
-/// After how many timeouts node `own` resets itself under the watch; 0: never.
+/// Returns after how many stall timeouts the watch resets node `own`: 0 for never, -1 for immediately.
 int timeouts_until_reset(int own, const std::map<int, int>& unanswered,
                          const Names& in_corosync = {"1", "2", "3"},
                          const std::map<int, bool>& heartbeat_slots = {},
@@ -84,7 +85,7 @@ TEST(BrokenConnection, IsolatedNodeResetsFirst) {
   EXPECT_EQ(timeouts_until_reset(3, {{1, 5}, {2, 5}}), 1);
   EXPECT_EQ(timeouts_until_reset(2, {{1, 0}, {3, 5}}), 0);
   EXPECT_EQ(timeouts_until_reset(1, {{2, 5}, {3, 5}}), 2)
-      << "if all are cut off, the others are gone by then";
+      << "if all nodes are isolated, the others have reset by then";
   EXPECT_EQ(timeouts_until_reset(2, {{1, 5}, {3, 0}}), 3);
   EXPECT_EQ(timeouts_until_reset(3, {{1, 0}, {2, 5}}, {"1", "2", "3"}, {}, "0 2\n1 3\n"), 3)
       << "node 1 uses another volume";
@@ -98,17 +99,18 @@ TEST(BrokenConnection, LowerOfTwoNodesSurvives) {
 TEST(BrokenConnection, NoResetOnFullOutagePacketLossOrMissingConnections) {
   EXPECT_EQ(timeouts_until_reset(3, {{1, 5}, {2, 5}}, {"3"}), 0) << "the whole network is down";
   EXPECT_EQ(timeouts_until_reset(3, {{1, 1}, {2, 2}}), 0) << "some packets are lost";
-  EXPECT_EQ(timeouts_until_reset(3, {}), 0) << "the others have not connected";
+  EXPECT_EQ(timeouts_until_reset(3, {}), 0) << "the peers have not connected yet";
 }
 
 TEST(BrokenConnection, ClosedConnectionCountsOnlyWhileThePeerHasTheVolumeMounted) {
   const Names all = {"1", "2", "3"};
   EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, true}, {2, true}}), 1);
-  EXPECT_EQ(timeouts_until_reset(2, {{1, 0}}, all, {{1, true}, {3, true}}), 0) << "node 3 goes";
-  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, false}, {2, false}}), 0) << "they have rebooted";
-  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, true}, {2, true}}, "0 3\n"), 0) << "they try to mount";
+  EXPECT_EQ(timeouts_until_reset(2, {{1, 0}}, all, {{1, true}, {3, true}}), 0) << "node 3 resets instead";
+  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, false}, {2, false}}), 0) << "the peers have rebooted";
+  EXPECT_EQ(timeouts_until_reset(3, {}, all, {{1, true}, {2, true}}, "0 3\n"), 0)
+      << "the peers are still mounting";
   EXPECT_EQ(timeouts_until_reset(3, {{1, 5}, {2, 5}}, all, {}, "0 3\n"), 0)
-      << "they are members, and have not mounted";
+      << "the peers are members but have not mounted";
 }
 
 TEST_F(Disk, TwoHangsAnHourApartAreTimedSeparately) {

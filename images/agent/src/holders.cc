@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Finds the processes, loop devices and mount namespaces that keep a volume busy (Holders in mounts.h).
 #include <algorithm>
 #include <climits>
 
@@ -8,7 +9,7 @@ namespace o2member {
 
 namespace {
 
-constexpr size_t kMaxListedProcesses = 8;  // processes in one line
+constexpr size_t kMaxListedProcesses = 8;
 
 bool is_below(const std::string& path, const std::vector<Mount>& mounts) {
   return std::ranges::any_of(mounts, [&](const Mount& mount) { return is_within(path, mount.point); });
@@ -43,14 +44,15 @@ Holders Holders::of(Host& host, const VolumeDevice& volume_dev) {
     if (const auto file = host.read("/sys/block/" + name + "/loop/backing_file");
         file && is_below(trimmed(*file), local_mounts))
       holders.loops.insert("/dev/" + name);
-  // A path means something else in each mount namespace.
+  // The volume can have different mount points in each mount namespace.
   std::map<std::optional<std::string>, std::vector<Mount>> namespaces = {
       {host.link_target("/proc/self/ns/mnt"), local_mounts}};
   for (const Process& process : processes(host)) try {
       const auto mount_ns = host.link_target(process.path() + "/ns/mnt");
       if (!namespaces.contains(mount_ns)) {
         namespaces[mount_ns] = unmount_order(read_mounts(host, process.path()), volume_dev);
-        // While it is mounted here, most of them are copies that go with it.
+        // While the volume is mounted in this namespace, most other mounts are propagated copies that
+        // disappear with it.
         if (local_mounts.empty() && !namespaces[mount_ns].empty())
           holders.elsewhere.insert(namespaces[mount_ns].back().point + " in the mount namespace of pid " +
                                    std::to_string(process.pid));
@@ -58,7 +60,7 @@ Holders Holders::of(Host& host, const VolumeDevice& volume_dev) {
       if (!namespaces[mount_ns].empty() && uses_mounts(host, process, namespaces[mount_ns]))
         holders.users.push_back(process);
     } catch (const Failure&) {
-      continue;  // it has ended
+      continue;  // the process has exited
     }
   return holders;
 }

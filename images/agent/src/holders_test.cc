@@ -5,7 +5,8 @@
 namespace o2member {
 namespace {
 
-/// Used by a shell, a database and a loop device; pid 40 and 50 only seem to use it.
+/// A shell, a database and a loop device use the volume. Pids 40 and 50 have similar paths that are not on
+/// the volume.
 class BusyVolume : public AgentTest {
  protected:
   BusyVolume() {

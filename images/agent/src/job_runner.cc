@@ -18,10 +18,9 @@ namespace {
 
 constexpr const char* kOomScore = "/proc/self/oom_score_adj";
 constexpr Milliseconds kRestartInterval{1000};
-constexpr int kMaxUnkillable = 8;  // processes for one node that cannot be killed
+constexpr int kMaxUnkillable = 8;  // per node; further jobs for that node fail immediately
 
-/// What a fork of a watch at work has taken along: connections to corosync that must end with the watch, and
-/// locks.
+/// Closes the descriptors inherited from the watch. Its corosync connections and locks must not outlive it.
 void close_all_but(int kept) {
   if (kept > 3) ::close_range(3, static_cast<unsigned>(kept) - 1, 0);
   ::close_range(static_cast<unsigned>(kept) + 1, ~0U, 0);
@@ -33,7 +32,7 @@ bool set_oom_score(const std::string& score) {
   return system_host().write(kOomScore, score) == 0;
 }
 
-// The process that looks after the work. It ends with the watch: its socket is closed then.
+// The process that forks, times and reaps the jobs. It exits when the watch closes the socket.
 class JobRunner::Supervisor {
  public:
   Supervisor(const JobRunner& runner, int socket, pid_t parent)
@@ -41,7 +40,7 @@ class JobRunner::Supervisor {
 
   [[noreturn]] void run() {
     ::prctl(PR_SET_NAME, "o2member-helper");
-    // A signal to the group is the watch's to act on.
+    // Leave the watch's process group, so that only the watch handles signals sent to that group.
     ::setsid();
     close_all_but(socket_);
     sigset_t none;
@@ -51,7 +50,7 @@ class JobRunner::Supervisor {
     set_oom_score("-1000");
     for (;;) {
       pollfd ready{socket_, POLLIN, 0};
-      // Children are looked after at this rate; what they do takes seconds.
+      // Running jobs are polled every 20 ms, which is enough for jobs that take seconds.
       const int idle = runner_.caller_timeout_.count() > 0 ? 1000 : -1;
       const int tick = running_.empty() ? idle : 20;
       if (::poll(&ready, 1, tick) == 0) check_caller_alive(Milliseconds(tick));
@@ -67,24 +66,27 @@ class JobRunner::Supervisor {
   struct RunningJob {
     Result result;
     Clock::time_point deadline;
-    bool result_sent = false;  ///< killed, and kept only to be reaped
+    bool result_sent = false;  ///< the job was killed, and this entry remains only until it is reaped
   };
 
-  // In ticks and not by the clock: while the whole machine is paused the watch does not hang.
+  // Counts poll timeouts instead of clock time, so that a pause of the whole machine is not mistaken for a
+  // hang of the watch.
   void check_caller_alive(Milliseconds tick) {
     if (std::ranges::all_of(running_, [](const auto& it) { return it.second.result_sent; }))
       caller_idle_ += tick;
     if (runner_.caller_timeout_.count() == 0 || caller_idle_ < runner_.caller_timeout_ ||
         ::getppid() != parent_)
       return;
-    log_nonblocking("o2member: the watch hangs and is killed: start it again, or this node is fenced\n");
+    log_nonblocking(
+        "o2member: killing the watch because it hangs; restart it, or this node will be fenced\n");
     ::kill(parent_, SIGKILL);
     shut_down();
   }
 
   void start_job(const Request& request) {
     caller_idle_ = {};
-    // A disk that hangs for days must not fill the machine with what waits for it.
+    // Limit the unkillable jobs, so that a disk that hangs for days does not fill the machine with blocked
+    // processes.
     if (std::ranges::count_if(running_, [&](const auto& it) {
           return it.second.result_sent && it.second.result.node == request.node;
         }) >= kMaxUnkillable) {
@@ -94,11 +96,11 @@ class JobRunner::Supervisor {
     const pid_t parent_pid = ::getpid();
     const pid_t pid = ::fork();
     if (pid == 0) {
-      // A group of its own, so that what it has started ends with it.
+      // Each job gets its own process group, so that its children are killed with it.
       ::setpgid(0, 0);
       ::close(socket_);
       set_oom_score(runner_.oom_score_);
-      // Whoever comes after this process does it again.
+      // The job dies with the supervisor, because the next supervisor runs it again.
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
       if (::getppid() != parent_pid) ::_exit(1);
       ::_exit(run_job(request.name));
@@ -112,7 +114,7 @@ class JobRunner::Supervisor {
     }
   }
 
-  /// Nothing that is thrown may get into what this process has been forked from.
+  /// noexcept keeps an exception from unwinding into the stack frames inherited from the watch.
   int run_job(const char* name) const noexcept { return runner_.job_(name); }
 
   void reap() {
@@ -122,7 +124,8 @@ class JobRunner::Supervisor {
       const bool exited = ::waitpid(it->first, &status, WNOHANG) == it->first;
       const bool timed_out = !exited && Clock::now() >= running.deadline;
       if (timed_out) ::kill(-it->first, SIGKILL);
-      // Killed is not gone: what waits for a disk that hangs goes when the disk comes back.
+      // Report a timeout without waiting for the exit: a process blocked on a hung disk exits only when the
+      // disk recovers.
       if ((exited || timed_out) && !running.result_sent) {
         running.result.success = exited && WIFEXITED(status) && WEXITSTATUS(status) == 0;
         running.result_sent = true;
@@ -153,7 +156,7 @@ JobRunner::JobRunner(Job job, Milliseconds timeout, Milliseconds caller_timeout)
       timeout_(timeout),
       caller_timeout_(caller_timeout),
       oom_score_(system_host().read_trimmed(kOomScore)) {
-  if (!start()) fail("no helper process can be started: " + errno_text(errno));
+  if (!start()) fail("cannot start the helper process: " + errno_text(errno));
 }
 
 JobRunner::~JobRunner() {
@@ -186,7 +189,7 @@ void JobRunner::restart() {
     socket_ = -1;
     ::waitpid(pid_, nullptr, 0);
     pid_ = -1;
-    log_nonblocking("o2member: the helper process is gone, and is started again\n");
+    log_nonblocking("o2member: the helper process has died; restarting it\n");
   }
   if (Clock::now() < next_start_) return;
   next_start_ = Clock::now() + kRestartInterval;
@@ -204,7 +207,7 @@ bool JobRunner::submit(uint32_t node, uint32_t request_id, const char* name) {
   Request request{node, request_id, {}};
   if (node >= requests_.size() || std::strlen(name) >= sizeof request.name) return false;
   std::strcpy(request.name, name);
-  // Where the process is gone it is asked when there is one again.
+  // If the supervisor has died, restart() sends the request later.
   if (socket_ >= 0 && !send(request) && (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM))
     return false;
   requests_[node] = request;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs slow or blocking jobs (fencing, disk reads, name resolution) in child processes of `o2member watch`.
 #pragma once
 
 #include <array>
@@ -9,13 +10,13 @@
 
 namespace o2member {
 
-/// Sets how readily the kernel ends this process when memory is short, -1000 (never) to 1000. False where it
-/// may not.
+/// Sets oom_score_adj of this process, from -1000 (never killed) to 1000. Returns false if that is not
+/// permitted.
 bool set_oom_score(const std::string& score);
 
-/// Does what may take long or hang, each piece in a process of its own, so that the watch, whose memory is
-/// locked and whose disk may hang, neither waits nor forks. One piece at a time for a node. When the process
-/// that looks after them is gone another one is started, and does again what it was asked for.
+/// Runs each job in its own process, so that the watch never blocks or forks: its memory is locked, and its
+/// disk may hang. A supervisor process forks the jobs. Only the latest request for each node is tracked. If
+/// the supervisor dies, it is restarted and gets the outstanding requests again.
 class JobRunner : NonCopyable {
  public:
   struct Result {
@@ -23,21 +24,24 @@ class JobRunner : NonCopyable {
     uint32_t request_id;
     bool success;
   };
-  /// Called in a process of its own, which ends with what it returns; 0 is success.
+  /// Runs in its own process and returns the exit status of that process. 0 means success.
   using Job = std::function<int(const char* name)>;
 
-  /// Starts the process. What runs longer than `limit` is killed, with what it has started, and has failed,
-  /// gone or not; what runs when this object goes is killed, too. The kernel spares the process when memory
-  /// is short, but not the work, which has the score that this process had. Throws Failure.
-  /// With `silence`, the caller is taken for hung and killed when it has had no work done for so long.
+  /// Starts the supervisor, or throws Failure. A job that exceeds `timeout` is killed with its process group
+  /// and reported as failed, even if it does not exit. The destructor kills running jobs. The supervisor is
+  /// exempt from the OOM killer, and jobs get the caller's original oom_score_adj.
+  /// If `caller_timeout` is set and the supervisor stays idle for that long, it assumes that the caller hangs
+  /// and kills the caller.
   JobRunner(Job job, Milliseconds timeout, Milliseconds caller_timeout = {});
   ~JobRunner() override;
 
-  /// Readable when there is something for next(); -1 while no process can be started.
+  /// Returns a descriptor that is readable when next_result() should be called, or -1 while the supervisor
+  /// cannot be started.
   int descriptor() const { return socket_; }
-  /// Names longer than 63 bytes are cut by nobody: false. Does not block and allocates nothing.
+  /// Requests a job. Returns false if `name` exceeds 63 bytes or the socket is full. Does not block or
+  /// allocate.
   bool submit(uint32_t node, uint32_t request_id, const char* name);
-  /// False when there is none.
+  /// Fetches the result of a finished job. Returns false if there is none.
   bool next_result(Result& result);
 
  private:
@@ -59,11 +63,11 @@ class JobRunner : NonCopyable {
   int socket_ = -1;
   pid_t pid_ = -1;
   Clock::time_point next_start_{};
-  std::array<Request, 256> requests_{};  ///< by node
-  std::bitset<256> outstanding_;         ///< of these, those without a result
+  std::array<Request, 256> requests_{};  ///< the latest request, indexed by node
+  std::bitset<256> outstanding_;         ///< the requests that have no result yet
 };
 
-/// One piece of work that a Helper does whenever it is wanted, with at least `pause` from start to start.
+/// A job that runs on request in a JobRunner, with at least `interval` between two starts.
 class RecurringJob {
  public:
   RecurringJob(JobRunner::Job job, Milliseconds interval, Milliseconds timeout,
@@ -71,9 +75,9 @@ class RecurringJob {
       : runner_(std::move(job), timeout, caller_timeout), interval_(interval) {}
 
   int descriptor() const { return runner_.descriptor(); }
-  /// It begins at the next look() after the pause.
+  /// The job starts at the first update() after the interval has passed.
   void request() { requested_ = true; }
-  /// True when one has ended, well or not, since the last look.
+  /// Starts the job if it is due. Returns true if a run has finished, with any result, since the last call.
   bool update(Clock::time_point now);
 
  private:
@@ -84,7 +88,7 @@ class RecurringJob {
   Clock::time_point next_start_{};
 };
 
-/// `command`, run by /bin/sh with the name as its last argument.
+/// Returns a job that runs `command` with /bin/sh and passes the name as its last argument.
 JobRunner::Job shell_command(const std::string& command);
 
 }  // namespace o2member

@@ -22,7 +22,7 @@ JobRunner::Result wait_result(JobRunner& runner) {
   for (;;) {
     const bool readable = is_readable_in_a_minute(runner.descriptor());
     EXPECT_TRUE(readable);
-    // That the process is gone is readable, too.
+    // The descriptor also becomes readable, without a result, when the supervisor dies.
     if (runner.next_result(result) || !readable) return result;
   }
 }
@@ -40,7 +40,7 @@ TEST_F(JobRunnerTest, ReportsSuccessByExitStatus) {
   result = wait_result(runner);
   EXPECT_EQ(result.node, 3U);
   EXPECT_FALSE(result.success);
-  EXPECT_FALSE(runner.next_result(result)) << "each is told once";
+  EXPECT_FALSE(runner.next_result(result)) << "each result is reported once";
 }
 
 TEST_F(JobRunnerTest, MissingOrKilledCommandFails) {
@@ -70,27 +70,27 @@ TEST_F(JobRunnerTest, JobFailsAfterItsTimeout) {
   EXPECT_FALSE(result.success);
 }
 
-// A process that is traced cannot be reaped before its tracer has seen its end: as one that waits for a disk,
-// it stays after it was killed.
+// A traced process cannot be reaped until its tracer has seen the exit. It therefore lingers after SIGKILL,
+// like a process that is blocked on a disk.
 TEST_F(JobRunnerTest, UnkillableJobIsReportedAsFailedOnce) {
   const std::string fifo = make_fifo();
   JobRunner runner(shell_command("echo $$ >" + fifo + "; exec sleep 600; true"), Milliseconds(1000));
   ASSERT_TRUE(runner.submit(2, 1, "node2"));
   pid_t pid = 0;
   std::ifstream(fifo) >> pid;
-  if (::ptrace(PTRACE_SEIZE, pid, nullptr, nullptr) != 0) GTEST_SKIP() << "nobody may be traced here";
+  if (::ptrace(PTRACE_SEIZE, pid, nullptr, nullptr) != 0) GTEST_SKIP() << "ptrace is not permitted here";
   JobRunner::Result result = wait_result(runner);
   EXPECT_EQ(result.request_id, 1U);
   EXPECT_FALSE(result.success);
   ASSERT_EQ(::waitpid(pid, nullptr, __WALL), pid);
   ASSERT_TRUE(runner.submit(2, 2, "node2"));
   std::ifstream(fifo) >> pid;
-  EXPECT_EQ(wait_result(runner).request_id, 2U) << "each is told once";
+  EXPECT_EQ(wait_result(runner).request_id, 2U) << "each result is reported once";
 }
 
 TEST_F(JobRunnerTest, RejectsNamesThatAreTooLong) {
   JobRunner runner(shell_command("[ $# -eq 1 ] && test 'a b' = "), kLong);
-  EXPECT_FALSE(runner.submit(2, 1, std::string(64, 'n').c_str())) << "never a part of a name";
+  EXPECT_FALSE(runner.submit(2, 1, std::string(64, 'n').c_str())) << "a name must never be truncated";
   EXPECT_TRUE(runner.submit(2, 1, std::string(63, 'n').c_str()));
   EXPECT_FALSE(wait_result(runner).success);
 }
@@ -101,14 +101,14 @@ TEST_F(JobRunnerTest, RestartsADeadSupervisorAndResubmitsItsJobs) {
       [&](const char* /*name*/) {
         if (::mkdir(first.c_str(), 0700) != 0) return 0;
         ::kill(::getppid(), SIGKILL);
-        for (;;) ::pause();  // it goes with the process
+        for (;;) ::pause();  // dies with the supervisor
       },
       kLong);
   ASSERT_TRUE(runner.submit(2, 9, "node2"));
   const JobRunner::Result result = wait_result(runner);
   EXPECT_EQ(result.node, 2U);
   EXPECT_EQ(result.request_id, 9U);
-  EXPECT_TRUE(result.success) << "done again";
+  EXPECT_TRUE(result.success) << "the job ran again";
 }
 
 TEST_F(JobRunnerTest, DestructorKillsRunningJobs) {
@@ -118,11 +118,11 @@ TEST_F(JobRunnerTest, DestructorKillsRunningJobs) {
   const int end = ::open(fifo.c_str(), O_RDONLY | O_CLOEXEC);
   runner.reset();
   char byte = 0;
-  EXPECT_EQ(::read(end, &byte, 1), 0) << "everybody who had it open is gone";
+  EXPECT_EQ(::read(end, &byte, 1), 0) << "all processes that had the FIFO open have exited";
   ::close(end);
 }
 
-// Corosync takes a process for alive as long as any other has its connection.
+// Corosync considers a process alive as long as any process holds its connection open.
 TEST_F(JobRunnerTest, SupervisorClosesInheritedDescriptors) {
   int ends[2];
   ASSERT_EQ(::pipe(ends), 0);
@@ -142,7 +142,7 @@ TEST_F(JobRunnerTest, OnlyTheSupervisorIsExemptFromTheOomKiller) {
   JobRunner runner(
       [&](const char* /*name*/) {
         if (oom_score_of("self") != before) return 1;
-        // Who may not lower it has the same for both.
+        // Without the privilege to lower the score, the supervisor keeps the caller's score.
         return oom_score_of(std::to_string(::getppid())) == "-1000" || !set_oom_score("-1000") ? 0 : 2;
       },
       kLong);
@@ -180,7 +180,7 @@ TEST(RecurringJobTest, HungSyncJobDoesNotBlockFencing) {
   FenceRunner::Result result{};
   ASSERT_TRUE(fences.next_result(result));
   EXPECT_TRUE(result.success);
-  EXPECT_FALSE(sync.update(Clock::now())) << "it is at it still";
+  EXPECT_FALSE(sync.update(Clock::now())) << "the sync job is still running";
 }
 
 TEST(RecurringJobTest, RunsOncePerRequestAndKeepsTheInterval) {
@@ -194,7 +194,7 @@ TEST(RecurringJobTest, RunsOncePerRequestAndKeepsTheInterval) {
     EXPECT_TRUE(sync.update(now));
     EXPECT_FALSE(sync.update(now));
     sync.request();
-    EXPECT_FALSE(sync.update(now + Milliseconds(1999))) << "one has only just been done";
+    EXPECT_FALSE(sync.update(now + Milliseconds(1999))) << "the interval has not passed yet";
     now += Milliseconds(2000);
   }
 }
@@ -205,7 +205,7 @@ Names found_names(const std::vector<SuperblockReader::Found>& found) {
   return names;
 }
 
-/// Waits for the helper.
+/// Waits until at least one superblock has been read.
 std::vector<SuperblockReader::Found> wait_for_superblocks(SuperblockReader& volumes, Clock::time_point now) {
   while (is_readable_in_a_minute(volumes.descriptor()))
     if (auto found = volumes.update(now); !found.empty()) return found;
@@ -227,7 +227,7 @@ TEST(SuperblockReaderTest, HungOrMissingDeviceDoesNotBlockOthers) {
   EXPECT_EQ(found[0].volume.uuid, std::string(32, 'B'));
   EXPECT_EQ(found[0].volume.cluster, "sixteencharsname");
   EXPECT_FALSE(found[0].volume.local);
-  EXPECT_THAT(volumes.update(now), IsEmpty()) << "each is told once";
+  EXPECT_THAT(volumes.update(now), IsEmpty()) << "each volume is reported once";
   EXPECT_TRUE(volumes.has_pending());
 }
 
@@ -240,7 +240,7 @@ TEST(SuperblockReaderTest, RetryReadsTheDeviceAgainAfterADelay) {
   EXPECT_FALSE(volumes.has_pending());
   volumes.retry("/dev/good", now);
   EXPECT_TRUE(volumes.has_pending());
-  EXPECT_THAT(volumes.update(now), IsEmpty()) << "not at once";
+  EXPECT_THAT(volumes.update(now), IsEmpty()) << "the retry is delayed";
   now += std::chrono::seconds(3);
   volumes.update(now);
   EXPECT_EQ(found_names(wait_for_superblocks(volumes, now)), Names{"/dev/good"});

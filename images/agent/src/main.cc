@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The command line of o2member. The program also runs as mount.o2member, umount.ocfs2 and fence_o2sbd.
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,24 +25,23 @@ constexpr const char* kUsage = R"(usage: o2member ocf ACTION
        o2member mount DEVICE DIRECTORY [-sfnv] [-o OPTIONS]   (mount -t o2member)
        o2member umount DIRECTORY [-flnrv]                     (umount)
 
-Membership of OCFS2 volumes from a cluster manager, for kernels with the heartbeat mode "user".
+Manages OCFS2 volume membership from a cluster manager, for kernels with the heartbeat mode "user".
 
-  ocf ACTION   acts as the resource agent ocf:o2lab:o2member: start, stop, monitor, notify,
-               validate-all, meta-data; parameters come as OCF_RESKEY_* in the environment
-  check        says what each node has and lacks for a volume, with the command that mends it;
-               ends with status 0 when the volume is mounted on all of them, else 1
-  sync         makes the nodes in configfs from corosync's nodelist, as the agent and the watch do;
-               --link (0) and --port (7777) say where OCFS2 connects
-  watch        keeps the members of volumes (devices, or UUIDs) with corosync alone, until SIGTERM.
-               A node that vanishes stays a member until `COMMAND NODENAME` has ended with status
-               0, which proves it dead; without --fence that is `o2member sbd`
-  sbd          resets a node by a message on the disks of sbd(8), and ends with status 0 once that
-               is proven
-  mount        asks Pacemaker to mount the volume on this node; mount -t ocfs2 is the way past it
-  umount       asks Pacemaker to stop the volume on this node, with -f also what depends on it;
-               umount -i is the way past it
+  ocf ACTION   run the resource agent ocf:o2lab:o2member: start, stop, monitor, notify,
+               validate-all, meta-data; parameters are read from OCF_RESKEY_* in the environment
+  check        check each node's setup for a volume, and print the command that fixes each problem;
+               exits with 0 if the volume is mounted on all nodes, else with 1
+  sync         create the nodes in configfs from corosync's nodelist, as the agent and the watch do;
+               --link (default 0) and --port (default 7777) select OCFS2's addresses
+  watch        manage the membership of volumes (devices or UUIDs) without Pacemaker, until SIGTERM.
+               A lost node stays a member until `COMMAND NODENAME` exits with 0, which must mean
+               that the node is fenced; the default COMMAND is `o2member sbd`
+  sbd          reset a node through the disks of sbd(8); exits with 0 once the reset is confirmed
+  mount        ask Pacemaker to mount the volume on this node; mount -t ocfs2 bypasses Pacemaker
+  umount       ask Pacemaker to stop the volume on this node, with -f also its dependents;
+               umount -i bypasses Pacemaker
 
-o2member(8) has each option with its default, and leads from mkfs.ocfs2 to a volume that fails over.
+o2member(8) describes all options and the setup from mkfs.ocfs2 to a volume that fails over.
 )";
 
 using UsageError = std::invalid_argument;
@@ -58,7 +58,7 @@ int ocf(const std::string& action) {
   return static_cast<int>(Agent(system_host(), manager, environment, sync, corosync_members).run(action));
 }
 
-/// --name VALUE pairs.
+/// Parses --name VALUE pairs. `known` lists the options that are valid besides --cluster, --link and --port.
 Environment parse_options(const std::vector<std::string>& arguments, const std::string& known) {
   Environment options;
   for (size_t i = 1; i < arguments.size(); i += 2) {
@@ -100,32 +100,32 @@ int check(std::vector<std::string> arguments) {
   CheckOptions options;
   if (arguments.size() % 2 == 0) {
     options.device = arguments.back();
-    if (options.device[0] != '/') throw UsageError("DEVICE is an absolute path, not " + options.device);
+    if (options.device[0] != '/') throw UsageError("DEVICE must be an absolute path, not " + options.device);
     arguments.pop_back();
   }
   const Environment given = parse_options(arguments, "--nodes --uuid");
   const std::string nodes = value_of(given, "--nodes", "all");
-  if (nodes != "all" && nodes != "own") throw UsageError("--nodes is all or own, not " + nodes);
+  if (nodes != "all" && nodes != "own") throw UsageError("--nodes must be all or own, not " + nodes);
   options.uuid = value_of(given, "--uuid");
   read_sync_options(given, options);
-  if (::geteuid() != 0) throw Failure(Ocf::permission, "only root can check what a volume needs");
+  if (::geteuid() != 0) throw Failure(Ocf::permission, "only root can run the check");
   Check check(system_host(), corosync_nodes, options);
   const auto print = [](const std::string& text) { std::fputs(text.c_str(), stdout); };
   const bool ready = check.check_this_node(print);
   return (nodes == "own" || check.check_other_nodes(print)) && ready ? 0 : 1;
 }
 
-constexpr int kMaxMilliseconds = 3600'000;                               // ms
-constexpr const char* kFenceTimeoutVariable = "O2MEMBER_FENCE_TIMEOUT";  // in ms, for what the watch runs
+constexpr int kMaxMilliseconds = 3600'000;
+constexpr const char* kFenceTimeoutVariable = "O2MEMBER_FENCE_TIMEOUT";  // in ms; set for the fence command
 constexpr const char* kSbdFenceCommand = "PATH=$PATH:/usr/sbin:/sbin exec o2member sbd";
 
 void check_fence_command(const std::string& command) {
   if (command.empty())
     throw UsageError(
-        "watch needs --fence, or sbd with SBD_DEVICE in /etc/default/sbd: without fencing nothing could ever be recovered");
+        "watch needs --fence, or sbd with SBD_DEVICE in /etc/default/sbd: without fencing a failed node could never be recovered");
   if (trusts_sbd_message(command))
     throw UsageError(
-        "`sbd message` also ends with 0 when its message was not written, so that a node that lives would be taken for dead: leave --fence out, or use `o2member sbd`");
+        "`sbd message` exits with 0 even if its message was not written, so a live node could be declared dead: omit --fence, or use `o2member sbd`");
 }
 
 int sbd(const std::string& node) {
@@ -155,21 +155,21 @@ int watch_command(const std::vector<std::string>& arguments) {
   options.uses_sbd = options.fence.find("o2member sbd") != std::string::npos;
   const int stall = number_option(given, "--stall-timeout", kDefaultStallSeconds * 1000, kMaxMilliseconds);
   if (stall > 0 && stall < 20'000)
-    throw UsageError("--stall-timeout is in milliseconds: at least 20000, or 0 for none");
+    throw UsageError("--stall-timeout is in milliseconds: at least 20000, or 0 to disable the checks");
   options.stall_timeout = Milliseconds(stall);
   if (options.fence_timeout.count() == 0)
-    throw UsageError("--fence-timeout 0 would end every fencing as soon as it begins");
+    throw UsageError("--fence-timeout 0 would kill every fence command immediately");
   check_fence_command(options.fence);
   for (const std::string& volume : options.volumes)
     if (volume[0] != '/' &&
         (volume.size() != 32 || volume.find_first_not_of("0123456789ABCDEF") != std::string::npos))
-      throw UsageError("--volume is a device's path or a UUID of 32 capital hexadecimal digits, not " +
+      throw UsageError("--volume must be a device path or a UUID of 32 uppercase hexadecimal digits, not " +
                        volume);
   ::setenv(kFenceTimeoutVariable, std::to_string(options.fence_timeout.count()).c_str(), 1);
   return watch(options);
 }
 
-/// By hand: fence_o2sbd ACTION [NODE].
+/// Pacemaker passes the options on stdin. For manual use the form is: fence_o2sbd ACTION [NODE].
 int fence_o2sbd(const std::vector<std::string>& arguments) {
   std::string options;
   if (!arguments.empty()) options = "action=" + arguments[0] + "\n";
@@ -199,7 +199,8 @@ int run_program(const std::string& program, const std::vector<std::string>& argu
     const std::vector<std::string> rest(arguments.begin() + (arguments.empty() ? 0 : 1), arguments.end());
     if (command == "mount") return mount_command("o2member mount", rest);
     if (command == "umount") return umount_command("o2member umount", rest);
-    throw UsageError(command.empty() ? "a command is missing" : "no such command, or not so: " + command);
+    throw UsageError(command.empty() ? "a command is missing"
+                                     : "unknown command or wrong arguments: " + command);
   } catch (const UsageError& usage) {
     std::fprintf(stderr, "o2member: %s (o2member --help)\n", usage.what());
     return static_cast<int>(Ocf::args);

@@ -11,13 +11,14 @@ namespace {
 constexpr long kMaxCallId = 1L << 31;
 const std::vector<std::string> kQueryStatus = {"cibadmin", "--query", "--scope", "status"};
 
-// Name and exit code of the newest operation, as "stop 0"; empty while a start or stop is under way. Those
-// before it stay in the history, a recurring monitor's after a stop for one.
+// Returns the name and exit code of the newest operation, such as "stop 0", or an empty string while a start
+// or stop is pending. The history also keeps older operations, for example the recurring monitor from before
+// a stop.
 std::string last_result(const Xml& history) {
   long newest = -1;
   std::string result;
   for (const Xml& operation : history.all("lrm_rsc_op")) {
-    // What is under way has no number yet, and its end is not known.
+    // A pending operation has no call id and no result yet.
     const long call =
         operation.get("@op-status") == "-1" ? -1 : parse_number(operation.get("@call-id"), kMaxCallId);
     if (call < 0 && operation.get("@operation") != "monitor") return {};
@@ -28,7 +29,7 @@ std::string last_result(const Xml& history) {
   return result;
 }
 
-// Without `resource` any o2member counts: one may be given another id while it runs.
+// An empty `resource` matches every o2member resource, because a resource can be renamed while it runs.
 Names last_results(const Xml& node, const std::string& resource) {
   Names results;
   for (const Xml& history : node.all(".//lrm_resource[@provider='o2lab'][@type='o2member']"))
@@ -45,7 +46,8 @@ LastState last_state(const Xml& node, const std::string& resource) {
   return minus(results, {"stop 0", "monitor 7"}).empty() ? LastState::stopped : LastState::running;
 }
 
-// "2026-12-18 15:31:04Z"; newer versions add a fraction, and where it is not UTC " +01:00" is the end.
+// Parses "2026-12-18 15:31:04Z". Newer versions of Pacemaker add fractional seconds, and an offset such as "
+// +01:00" outside UTC.
 std::time_t parse_time(const std::string& text) {
   std::tm local{};
   const char* rest = ::strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &local);
@@ -59,7 +61,7 @@ std::time_t parse_time(const std::string& text) {
 }  // namespace
 
 std::map<std::string, NodeState> Pacemaker::parse_node_states(const Xml& crm_mon_xml) {
-  // Without fencing Pacemaker calls a lost node clean and means that it does not care.
+  // With fencing disabled, Pacemaker reports a lost node as clean although the node may still be running.
   const bool fencing = crm_mon_xml.get("summary/cluster_options/@stonith-enabled") == "true";
   std::map<std::string, NodeState> states;
   for (const Xml& member : crm_mon_xml.all("nodes/node[@online][@unclean]"))
@@ -72,7 +74,7 @@ std::map<std::string, NodeState> Pacemaker::parse_node_states(const Xml& crm_mon
 
 Names Pacemaker::parse_inactive_nodes(const Xml& status, const Names& fenced, const std::string& resource) {
   Names inactive;
-  // "0" is what Pacemaker 2.1.7 and later say.
+  // Pacemaker 2.1.7 and later write "0" instead of "offline".
   for (const Xml& node : status.all("node_state[@crmd='offline' or @crmd='0']"))
     if (last_state(node, "") != LastState::running &&
         (last_state(node, resource) == LastState::stopped || fenced.contains(node.get("@uname"))))
@@ -105,8 +107,9 @@ Xml Pacemaker::query(const std::vector<std::string>& argv) {
   return Xml(result.status == 0 ? result.output : "");
 }
 
-// By its age: the clock that the history goes by may have been set since the node was linked, as it is after
-// a boot, but hardly in the moments since the fencing.
+// Converts each fencing time to the monotonic clock through its age. The wall clock may have been set since
+// the node was linked, as happens after a boot, but is unlikely to have been set in the short time since the
+// fencing.
 Names Pacemaker::fenced_since(const Xml& crm_mon_xml, const Timestamps& since) {
   constexpr std::chrono::seconds kRounding{1};
   Names fenced;
@@ -118,7 +121,8 @@ Names Pacemaker::fenced_since(const Xml& crm_mon_xml, const Timestamps& since) {
   return fenced;
 }
 
-// That no o2member runs there at all is asked for as well: the same volume may be mounted by another.
+// No o2member resource at all may run on the node, because another resource could have mounted the same
+// volume.
 Names Pacemaker::rebooted_since(const Timestamps& since) {
   if (since.empty()) return {};
   const Xml crm_mon_xml = query(kShowNodes);
@@ -129,8 +133,8 @@ Names Pacemaker::rebooted_since(const Timestamps& since) {
   return stopped_on(rebooted, "");
 }
 
-// Pacemaker hands agents no such attribute of a resource, but works it out for who asks: from the resource,
-// its template, what it is in, and the defaults.
+// Pacemaker does not pass `requires` to agents. crm_resource resolves it from the resource, its template, its
+// parents and the defaults.
 std::string Pacemaker::requires_attribute(const std::string& resource) {
   if (resource.empty()) return {};
   const CommandResult result =
@@ -139,7 +143,7 @@ std::string Pacemaker::requires_attribute(const std::string& resource) {
       result.status == kCommandNotFound)
     return {};
   if (result.status != 0) fail(result.error_text("crm_resource"));
-  // Where there is none it says so, in a sentence, as it does with warnings.
+  // The value is a line with a single word. Warnings and the "not found" message are sentences.
   for (const std::string& line : split_lines(result.output))
     if (const auto words = split_words(line); words.size() == 1) return words[0];
   return {};
@@ -154,12 +158,12 @@ std::map<std::string, NodeState> Pacemaker::states_of(const Names& nodes, const 
     states[node] = reported.contains(node) ? reported.at(node) : NodeState::unknown;
   if (std::ranges::none_of(states, [](const auto& entry) { return entry.second == NodeState::down; }))
     return states;
-  // A node with something unmanaged on it, or in maintenance, is called clean when its manager is stopped, as
-  // for an upgrade, and goes on using the volume.
+  // A node in maintenance mode or with an unmanaged resource is reported as clean when Pacemaker stops on it,
+  // for example for an upgrade, but it keeps using the volume.
   const Xml history = query(kQueryStatus);
   Names fenced = fenced_since(crm_mon_xml, since);
-  // Where no link tells the age of a node's life: fencing erases all its history, so who has any was back
-  // since.
+  // Without a link time, the history shows whether a fencing is current. Fencing erases a node's history, so
+  // a node that has one has rejoined since.
   for (const Xml& node : history.all("node_state[lrm]"))
     if (!since.contains(node.get("@uname"))) fenced.erase(node.get("@uname"));
   const Names inactive = parse_inactive_nodes(history, fenced, resource_);
@@ -182,12 +186,13 @@ std::map<std::string, std::time_t> parse_fence_times(const Xml& crm_mon_xml) {
 std::string unconfirmed_reason(const std::string& node, NodeState state) {
   const std::string fence = "`stonith_admin --reboot " + node + "`";
   if (state == NodeState::online)
-    return "Pacemaker does not say that the volume has stopped there (`crm_resource --refresh --node " +
+    return "Pacemaker does not confirm that the volume has stopped there (`crm_resource --refresh --node " +
            node + "`)";
   if (state == NodeState::unclean) return "it is not fenced (" + fence + ", with stonith-enabled=true)";
   if (state == NodeState::detached)
-    return "its Pacemaker was stopped and the volume there was not (start it, or " + fence + ")";
-  return "Pacemaker does not say how it is (start it there, or " + fence + ")";
+    return "its Pacemaker was stopped while the volume was still mounted (start Pacemaker there, or " +
+           fence + ")";
+  return "its state is unknown to Pacemaker (start Pacemaker there, or " + fence + ")";
 }
 
 }  // namespace o2member

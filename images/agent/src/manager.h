@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Queries Pacemaker for the evidence that a node has been fenced or has stopped a volume. The resource agent
+// unlinks a node only with that evidence.
 #pragma once
 
 #include "host.h"
@@ -14,48 +16,47 @@ inline constexpr int kCrmExists = 108;
 inline const std::vector<std::string> kShowNodes = {"crm_mon", "--one-shot", "--output-as=xml",
                                                     "--include=none,nodes,options,fencing"};
 
-/// The id of a resource without the number of a clone's instance.
+/// Returns a resource id without the ":N" suffix of a clone instance.
 inline std::string without_instance(const std::string& id) {
   return id.substr(0, id.find(':'));
 }
 
-/// What the cluster manager knows of a node.
+/// The state of a node according to the cluster manager.
 enum class NodeState {
-  unknown,   ///< it does not say
-  online,    ///< a member in good order
-  down,      ///< proven: fenced with success, or shut down after the volume there had stopped
-  detached,  ///< its manager was stopped and the volume was not: unmanaged, or in maintenance. It may still
-             ///< write
-  unclean,   ///< lost or failed, and not fenced yet: whatever ran there may still write
+  unknown,   ///< the cluster manager gives no information
+  online,    ///< a healthy cluster member
+  down,      ///< confirmed down: fenced, or shut down after it had stopped the volume
+  detached,  ///< Pacemaker stopped but left the volume mounted, so the node may still write
+  unclean,   ///< lost or failed, and not fenced yet, so the node may still write
 };
 
-/// Why a node in this state may still write, and what to do about it.
+/// Explains why a node in this state may still write, and gives the remedy.
 std::string unconfirmed_reason(const std::string& node, NodeState state);
 
 class ClusterManager : NonCopyable {
  public:
-  /// Of each of `nodes`, all from one look: asking takes seconds on a busy machine. A fencing that ended
-  /// before `since` was of an earlier life, and proves nothing.
+  /// Returns the states of all `nodes` at once, because a query takes seconds on a busy machine. A fencing
+  /// that completed before a node's time in `since` hit an earlier incarnation and is ignored.
   virtual std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& since) = 0;
   std::map<std::string, NodeState> states_of(const Names& nodes) { return states_of(nodes, {}); }
   NodeState state_of(const std::string& node) { return states_of({node}).at(node); }
-  /// Of `nodes`, all online, those that `resource` is known to have stopped on, or not to have run on since
-  /// they are back. Empty `resource`: every o2member.
+  /// Returns those of the online `nodes` where `resource` has stopped, or has not run since they rejoined. An
+  /// empty `resource` stands for all o2member resources.
   virtual Names stopped_on(const Names& nodes, const std::string& resource) = 0;
-  /// Of `nodes`, those where the last action of `resource` is a start that has failed.
+  /// Returns those of `nodes` where the last action of `resource` is a failed start.
   virtual Names start_failed_on(const Names& nodes, const std::string& resource) = 0;
-  /// Of the nodes in `since`, those that were fenced after that, are online again, and run no o2member yet:
-  /// the life that they had then is over.
+  /// Returns the nodes that were fenced after their time in `since`, are online again, and run no o2member
+  /// resource yet. Their previous incarnation has therefore ended.
   virtual Names rebooted_since(const Timestamps& since) = 0;
-  /// What has to be true before `resource` may start, by its meta attribute `requires`, wherever that is set;
-  /// empty where it is not, or no cluster manager runs here. Throws Failure where that cannot be known.
+  /// Returns the effective meta attribute `requires` of `resource`. Returns an empty string if it is not set
+  /// or no cluster manager runs here. Throws Failure if the query fails.
   virtual std::string requires_attribute(const std::string& resource) = 0;
 };
 
-/// Pacemaker, asked with crm_mon and, of nodes that are offline, with cibadmin.
+/// Implements ClusterManager with crm_mon (node states) and cibadmin (resource history).
 class Pacemaker : public ClusterManager {
  public:
-  /// `resource`: whose history proves an orderly end; empty: that of any o2member.
+  /// The history of `resource` shows whether a node stopped cleanly. Empty: that of any o2member resource.
   explicit Pacemaker(Host& host, std::string resource = "") : host_(host), resource_(std::move(resource)) {}
   using ClusterManager::states_of;
   std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& since) override;
@@ -63,24 +64,24 @@ class Pacemaker : public ClusterManager {
   Names start_failed_on(const Names& nodes, const std::string& resource) override;
   Names rebooted_since(const Timestamps& since) override;
   std::string requires_attribute(const std::string& resource) override;
-  /// Of all nodes that what crm_mon --output-as=xml has printed tells of.
+  /// Parses the states of all nodes from the output of crm_mon --output-as=xml.
   static std::map<std::string, NodeState> parse_node_states(const Xml& crm_mon_xml);
-  /// The nodes that have no manager and of which `status`, that section of the CIB, remembers no o2member
-  /// that runs: the history of `resource` there ends with a stop or with a probe that found nothing. Fencing
-  /// erases it, but so does a cluster manager that is stopped everywhere: none at all counts where the node
-  /// is among the `fenced`.
+  /// Returns the offline nodes on which no o2member resource runs, according to the CIB's `status` section.
+  /// The history of `resource` must end with a stop, or with a probe that returned "not running". Fencing
+  /// erases the history, but so does stopping Pacemaker on all nodes. A missing history therefore counts only
+  /// for nodes in `fenced`.
   static Names parse_inactive_nodes(const Xml& status, const Names& fenced, const std::string& resource = "");
 
  private:
   Names fenced_since(const Xml& crm_mon_xml, const Timestamps& since);
-  /// An empty element, and said why, when the tool fails.
+  /// Runs a Pacemaker tool. If the tool fails, logs the error and returns an empty element.
   Xml query(const std::vector<std::string>& argv);
   Host& host_;
   const std::string resource_;
 };
 
-/// When each node was last fenced with success, in seconds since 1970, by what crm_mon --output-as=xml has
-/// printed; 0 where the time cannot be read.
+/// Parses the time of each node's last successful fencing from the output of crm_mon --output-as=xml. Times
+/// are seconds since 1970, or 0 if the format is unknown.
 std::map<std::string, std::time_t> parse_fence_times(const Xml& crm_mon_xml);
 
 }  // namespace o2member

@@ -35,8 +35,8 @@ TEST_F(PacemakerState, ParsesOnlineDownAndUnclean) {
   EXPECT_EQ(states.at("node1"), NodeState::online);
   EXPECT_EQ(states.at("node10"), NodeState::down);
   EXPECT_EQ(states.at("node2"), NodeState::unclean);
-  EXPECT_EQ(states.at("node3"), NodeState::unclean) << "in the membership, but with a failed stop";
-  EXPECT_EQ(states.size(), 4U) << "the names as they are, no part of one";
+  EXPECT_EQ(states.at("node3"), NodeState::unclean) << "a cluster member whose stop has failed";
+  EXPECT_EQ(states.size(), 4U) << "node1 and node10 are distinct";
   EXPECT_TRUE(Pacemaker::parse_node_states(Xml("")).empty());
 }
 
@@ -107,7 +107,7 @@ TEST_F(PacemakerState, DetachedNodeIsNotReportedAsDown) {
   EXPECT_EQ(manager.state_of("fenced"), NodeState::unknown);
 }
 
-// As of one who was fenced, came back, and was detached: it may still write.
+// node2 was fenced, rejoined, and was then detached, so it may still write.
 TEST_F(PacemakerState, IgnoresFencingOfAnEarlierIncarnation) {
   host.clock_set_to = 1'797'607'800;  // 15:30:00 on the day of event()
   host.pause(std::chrono::minutes(30));
@@ -126,7 +126,7 @@ TEST_F(PacemakerState, IgnoresFencingOfAnEarlierIncarnation) {
   EXPECT_EQ(manager.rebooted_since({{"node3", later}}), Names{});
   host.command_results["cibadmin"].output =
       "<status>" + history("node3", operation("start", 11, 0), "online") + "</status>";
-  EXPECT_EQ(manager.rebooted_since({{"node3", before}}), Names{}) << "it has the volume mounted";
+  EXPECT_EQ(manager.rebooted_since({{"node3", before}}), Names{}) << "node3 has the volume mounted";
 }
 
 TEST_F(PacemakerState, StartCountsAsFailedUntilTheNextActionBegins) {
@@ -162,7 +162,7 @@ TEST_F(PacemakerState, OnlineNodeIsStoppedOnlyIfItsHistoryShowsIt) {
   EXPECT_EQ(manager.stopped_on(all, "volume"), Names{});
 }
 
-// As Pacemaker 2.1.5 and 3.0 answer.
+// The outputs are those of Pacemaker 2.1.5 and 3.0.
 TEST_F(PacemakerState, ReadsTheRequiresAttribute) {
   const auto requirement_for = [&](int status, const std::string& output) {
     host.command_results["crm_resource --resource volume --meta --get-parameter requires"] = {status, output};
@@ -176,17 +176,18 @@ TEST_F(PacemakerState, ReadsTheRequiresAttribute) {
       requirement_for(
           105, "crm_resource: Resource 'volume' not found\nError performing operation: No such object\n"),
       "");
-  EXPECT_EQ(requirement_for(102, "Error performing operation: Not connected\n"), "") << "called by hand";
+  EXPECT_EQ(requirement_for(102, "Error performing operation: Not connected\n"), "")
+      << "a manual call without Pacemaker";
   EXPECT_THROW(requirement_for(124, "Error performing operation: Timeout occurred\n"), Failure);
-  EXPECT_EQ(manager.requires_attribute(""), "") << "called by hand";
+  EXPECT_EQ(manager.requires_attribute(""), "") << "a manual call without a resource id";
 }
 
 TEST_F(PacemakerState, QueriesAllNodesWithOneCommand) {
   host.command_results["crm_mon"] = {102, ""};
   EXPECT_EQ(manager.states_of({"node1", "node2"}).size(), 2U);
-  EXPECT_EQ(host.logged.size(), 1U) << "each look that fails says so";
+  EXPECT_EQ(host.logged.size(), 1U) << "one failed query logs one line";
   EXPECT_TRUE(manager.states_of({}).empty());
-  EXPECT_EQ(host.logged.size(), 1U) << "nobody is asked about nobody";
+  EXPECT_EQ(host.logged.size(), 1U) << "an empty node set needs no query";
 }
 
 TEST(FenceHistory, ParsesTheLastSuccessOfEachNodeInAllTimeFormats) {
@@ -203,7 +204,7 @@ TEST(FenceHistory, ParsesTheLastSuccessOfEachNodeInAllTimeFormats) {
   EXPECT_TRUE(parse_fence_times(Xml("no XML")).empty());
 }
 
-// What `crm_resource --refresh` leaves of a node in maintenance.
+// `crm_resource --refresh` leaves this history for a node in maintenance mode.
 TEST_F(PacemakerState, StopOfAnotherVolumeOrOldFencingDoesNotMeanDown) {
   host.command_results["cibadmin"] = {0,
                                       "<status>" + history("node2", operation("stop", 20, 0)) + "</status>"};

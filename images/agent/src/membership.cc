@@ -9,7 +9,7 @@ namespace {
 
 constexpr uint32_t kMagic = 0x6f326d31;  // "o2m1"
 constexpr Milliseconds kFenceRetryInterval{1000};
-constexpr uint32_t kFailuresPerFencer = 3;  // then the next node asks, too
+constexpr uint32_t kFailuresPerFencer = 3;  // after this many failures, the next node also starts fencing
 constexpr Milliseconds kQueryInterval{1000};
 constexpr Milliseconds kActiveTickInterval{100};
 constexpr Milliseconds kSendRetryInterval{10};
@@ -62,15 +62,18 @@ void MembershipProtocol::on_view_change(const NodeSet& view, const NodeSet& join
     if (left.test(node) || lost.test(node) || joined.test(node)) {
       for (NodeSet* set : {&suspected_, &link_pending_, &ack_pending_, &members_, &announced_, &acked_by_})
         set->reset(node);
-      // Of a life that is over, or that goes on.
+      // Queued messages about this node are stale: they concern an incarnation that has ended, or one that
+      // has turned out to be alive.
       for (const auto type :
            {Message::Type::join_ack, Message::Type::fence_succeeded, Message::Type::fence_failed})
         discard_queued(type, node);
     }
     if (left.test(node)) remove_node(node);
-    // Linked here or not: the others may have let it in, and whoever asks for fencing has to know.
+    // The node counts as lost even if it is not linked here. Other nodes may have admitted it, and this node
+    // may be the one that has to fence it.
     if (lost.test(node)) mark_lost(node, now, timeouts_.rejoin);
-    // Of an earlier run: it has gone meanwhile, and how, only the others can tell, or its own next watch.
+    // The link is from an earlier run of the watch, and the node has left the group since. Only the peers or
+    // the node's own next watch can report whether it still uses the volume.
     if (!has_view_ && linked_.test(node) && !view.test(node)) {
       mark_lost(node, now, timeouts_.rejoin);
       suspected_.set(node);
@@ -122,12 +125,13 @@ void MembershipProtocol::on_message(uint32_t from, const Message& message, Clock
       if (linked_.test(from)) {
         lost_.reset(from);
       } else if (linked_.test(self_)) {
-        mark_lost(from, now, Milliseconds(0));  // it was taken for dead, and uses the volume
+        mark_lost(from, now, Milliseconds(0));  // it uses the volume although it was considered dead
       } else {
         lost_.reset(from);
         link_pending_.set(from);
       }
-      // Whom another member has taken away after an end that was proven, while this watch was not there.
+      // Remove the lost nodes that the sender no longer lists. The sender saw them leave or get fenced while
+      // this watch was not in the group.
       for (size_t node = 0; node < kMaxNodes; ++node)
         if (lost_.test(node) && node != from && !view_.test(node) && !message.possible_members.test(node))
           remove_node(node);
@@ -146,7 +150,8 @@ void MembershipProtocol::on_message(uint32_t from, const Message& message, Clock
   tick(now);
 }
 
-// A node may be back, and in use again, before all have heard that its former life was ended.
+// A node may reboot and use the volume again before the fence result for its previous incarnation is
+// delivered.
 bool MembershipProtocol::is_about_current_incarnation(const Message& message) const {
   const uint64_t known_session = sessions_[message.subject];
   if (known_session != 0 && message.session != 0) return known_session == message.session;
@@ -156,7 +161,8 @@ bool MembershipProtocol::is_about_current_incarnation(const Message& message) co
 void MembershipProtocol::on_quorum_change(bool quorate, Clock::time_point now) {
   if (!quorate_) quorate_since_ = now;
   quorate_ = quorate;
-  // What others do meanwhile is not heard here.
+  // Without quorum this node cannot see what the other partition does, so it discards what it knew about
+  // inactive nodes.
   if (!quorate) {
     known_inactive_.reset();
     ++query_id_;
@@ -166,10 +172,11 @@ void MembershipProtocol::on_quorum_change(bool quorate, Clock::time_point now) {
 
 void MembershipProtocol::on_fence_result(uint32_t node, uint32_t request_id, bool success,
                                          Clock::time_point now) {
-  // Of a life that is over: the node has come back since.
+  // Ignore the result of a request that is obsolete because the node has rejoined.
   if (!fence_in_progress_.test(node) || request_ids_[node] != request_id) return;
   fence_in_progress_.reset(node);
-  // Its own copy of the message makes this node act, at the same place in the order as all others.
+  // This node acts only when its own message is delivered, so that all nodes unlink at the same point in the
+  // total order.
   send(success ? Message::Type::fence_succeeded : Message::Type::fence_failed, node, 0, sessions_[node]);
   fence_at_[node] = now + kFenceRetryInterval;
   tick(now);
@@ -207,7 +214,7 @@ void MembershipProtocol::on_not_in_use(uint32_t node, uint64_t query_id, Clock::
   tick(now);
 }
 
-// Only for a node whose end is proven.
+// The caller must have evidence that the node does not use the volume.
 void MembershipProtocol::remove_node(size_t node) {
   if (linked_.test(node) && !actions_.unlink(static_cast<uint32_t>(node))) return;
   linked_.reset(node);
@@ -249,27 +256,29 @@ void MembershipProtocol::try_to_join(Clock::time_point now) {
   send(Message::Type::member_announce, self_, 0, session_);
 }
 
-// The lowest alone at first. One after the other joins in when it fails: the way to the fencing device may be
-// broken on just that node. None ever stops, as one that has begun anew has not counted with the others.
+// At first only the lowest-numbered candidate fences. After repeated failures the next ones join in, because
+// the path to the fence device may be broken on just one node. No candidate ever stops trying, because a
+// restarted watch has a different failure count than its peers.
 bool MembershipProtocol::is_fencer_for(size_t node, Clock::time_point now) const {
   NodeSet candidates = view_ & members_;
   candidates.set(self_, is_member());
   if (candidates.none()) candidates = view_;
   uint32_t rank = 0;
   for (size_t other = 0; other < self_; ++other) rank += candidates.test(other) ? 1 : 0;
-  // A watch that hangs stays in the group, and tells of no failure.
+  // A hung watch stays in the group but reports no failure, so an overdue result also adds a fencer.
   const auto overdue = (now - std::max(first_fence_at_[node], quorate_since_)) / timeouts_.fence_result;
   return candidates.test(self_) && (rank <= fence_failures_[node] / kFailuresPerFencer || rank <= overdue);
 }
 
 void MembershipProtocol::fence_lost_nodes(Clock::time_point now) {
-  // After an outage of the whole network the nodes come back one by one, and quorum before the last.
+  // After an outage of the whole network the nodes return one by one, and quorum is regained before the last
+  // one is back. The rejoin timeout therefore restarts with quorum.
   if (!quorate_ || lost_.none() || now < quorate_since_ + timeouts_.rejoin) return;
   for (size_t node = 0; node < kMaxNodes; ++node) {
     if (!lost_.test(node) || fence_in_progress_.test(node) || now < fence_at_[node] ||
         !is_fencer_for(node, now))
       continue;
-    // Back, but has not said yet whether it went on meanwhile.
+    // The node has rejoined the group, but has not yet reported whether it kept the volume mounted.
     if (view_.test(node) && !members_.test(node)) continue;
     fence_in_progress_.set(node);
     request_ids_[node] = ++last_request_id_;
@@ -286,7 +295,8 @@ Milliseconds MembershipProtocol::tick_interval() const {
 }
 
 void MembershipProtocol::send(Message::Type type, size_t subject, uint32_t sequence, uint64_t session) {
-  // A later one of the same says all that the earlier did, and a hello or here what the node is now.
+  // A new message supersedes a queued one with the same type and subject. join_request and member_announce
+  // also supersede each other, since both report the sender's current state.
   discard_queued(type, subject);
   if (type == Message::Type::member_announce) discard_queued(Message::Type::join_request, subject);
   if (type == Message::Type::join_request) discard_queued(Message::Type::member_announce, subject);
@@ -298,7 +308,7 @@ void MembershipProtocol::send(Message::Type type, size_t subject, uint32_t seque
   flush_send_queue();
 }
 
-// In their order: an answer must not come before what it answers to.
+// Stops at the first message that cannot be sent, so that a later message never overtakes an earlier one.
 void MembershipProtocol::flush_send_queue() {
   size_t sent = 0;
   for (; sent < send_queue_size_; ++sent) {

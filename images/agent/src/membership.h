@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The membership and fencing protocol of `o2member watch`, as a state machine without I/O. ../PROTOCOL.md
+// describes its failure model, states, messages, safety property and timeouts.
 #pragma once
 
 #include <array>
@@ -11,97 +13,99 @@
 
 namespace o2member {
 
-/// Nodes by number, which is their id in corosync and their num in configfs.
+/// A NodeSet is indexed by node number, which is both the corosync nodeid and `num` in configfs.
 inline constexpr size_t kMaxNodes = 255;
 using NodeSet = std::bitset<kMaxNodes>;
 
-/// What the watches of one volume tell each other, in one order for all (corosync's cpg).
+/// A message between the watches of one volume. Corosync delivers these to all nodes in the same order.
 struct Message {
   enum class Type : uint8_t {
-    join_request = 1,  ///< the sender has no link of its own here: it uses the volume no more, or not yet
-    member_announce =
-        2,  ///< the sender has one, and knows no end of `members`: who is not among them needs no fencing
-    join_ack = 3,         ///< the sender has linked `subject`, as its hello number `sequence` asked for
-    fence_succeeded = 4,  ///< `subject` is proven dead
-    fence_failed = 5,     ///< the sender's fencing of `subject` has failed
+    join_request = 1,     ///< the sender has not linked itself, so it does not use the volume
+    member_announce = 2,  ///< the sender has linked itself; nodes not in `possible_members` need no fencing
+    join_ack = 3,         ///< the sender has linked `subject`, in reply to its join request `sequence`
+    fence_succeeded = 4,  ///< `subject` is confirmed dead
+    fence_failed = 5,     ///< the sender's attempt to fence `subject` has failed
   };
   Type type = Type::join_request;
   uint32_t subject = 0;
   uint32_t sequence = 0;
-  uint64_t session =
-      0;  ///< one run of the sender's watch; with linked and fenced of the subject's, 0 if nobody knows it
-  NodeSet possible_members;
+  /// The session id of the subject's watch, or 0 if the sender does not know it. The subject of join_request
+  /// and member_announce is the sender.
+  uint64_t session = 0;
+  NodeSet possible_members;  ///< the nodes that the sender has linked or considers lost
 
   static constexpr size_t kSize = 4 + 1 + 4 + 4 + 8 + 32;
   using Bytes = std::array<uint8_t, kSize>;
   Bytes encode() const;
-  /// False for what is no such message.
+  /// Returns false if the data is not a valid Message.
   static bool decode(const void* data, size_t size, Message& message);
 };
 
-/// What the core can do; the calls come from its inputs and do not call back.
+/// The side effects of the protocol. Implementations must not call back into MembershipProtocol.
 class MembershipActions {
  public:
   virtual ~MembershipActions() = default;
-  /// Membership in the kernel, of others and of this node; true when it is as asked for afterwards.
+  /// These add or remove a member (a peer or this node) in configfs. They return true on success.
   virtual bool link(uint32_t node) = 0;
   virtual bool unlink(uint32_t node) = 0;
-  /// Whether its journal is still being recovered here.
+  /// Returns whether this machine is still recovering the journal of `node`.
   virtual bool in_recovery(uint32_t node) = 0;
-  /// False where it cannot be sent at the moment: corosync takes nothing while it changes the membership.
+  /// Returns false if the message cannot be sent now. Corosync accepts none during a membership change.
   virtual bool send(const Message& message) = 0;
-  /// Asks all watches whether they keep this volume; WatchCore::not_kept_by() gets the answer of each that
-  /// does not, with this number, and is called by no other way.
+  /// Asks all watches whether their nodes use this volume. Each negative reply must be passed to
+  /// MembershipProtocol::on_not_in_use(), which must not be called for any other reason.
   virtual void send_usage_query(uint64_t query_id) = 0;
-  /// Asks for fencing of a node that is missed since then; WatchCore::fence_ended() gets the answer, with
-  /// this ticket. False where it cannot be asked for: then there is no answer, and it is tried again.
+  /// Starts fencing a node that was lost at `lost_at`. The result goes to
+  /// MembershipProtocol::on_fence_result() with the same `request_id`. Returns false if fencing cannot be
+  /// started; no result follows then, and the protocol retries.
   virtual bool fence(uint32_t node, uint32_t request_id, Clock::time_point lost_at) = 0;
 };
 
-/// Membership of one volume as this node sees it, without a cluster manager beyond corosync. Its rules:
-/// - a node comes in by hello: all who are there link it and say so; it links them; then it links itself;
-/// - who leaves by cpg_leave has unmounted and taken its own link away: it is unlinked at once;
-/// - who vanishes stays linked until its fencing is confirmed, to all, by one message; only a quorate group
-///   asks for fencing, and the lowest of those who are in asks, with one more after every third failure or
-///   overdue answer;
-/// - a hello from a node that is linked proves that its former life is over: with the volume in use its own
-///   link would be there, and taking that away fences;
-/// - whoever comes in where nobody is in has nobody to vouch for the configured nodes that are not there:
-///   they may be cut off and use the volume, and are fenced first, but for those whose watch answers that it
-///   does not keep this volume;
-/// - nobody comes in while a lost node is not resolved, or while its own recovery is under way.
-/// After it is made nothing here allocates memory.
+/// This node's view of the membership of one volume. The rules are:
+/// - A node joins by sending join_request. All peers in the group link it and send join_ack. The node links
+///   the peers, and links itself last.
+/// - A node that leaves the group cleanly has unmounted and unlinked itself, so it is unlinked immediately.
+/// - A node that disappears from the group is lost. It stays linked until fence_succeeded is delivered.
+/// - Only a quorate partition fences. The lowest-numbered member starts, and one more member joins in after
+///   every third failure or overdue result.
+/// - A join_request from a linked node proves that its previous incarnation has ended. A node that still used
+///   the volume would have its own link, because removing that link resets the machine.
+/// - If the group has no member, absent configured nodes are suspected: they may be partitioned away and use
+///   the volume. They are fenced before the first node joins, unless they reply that they do not use it.
+/// - No node is admitted while any node is lost, or while its own journal is being recovered.
+/// The class allocates no memory after construction.
 class MembershipProtocol {
  public:
-  /// How long a node that has vanished may take to come back before it is fenced.
   struct Timeouts {
-    Milliseconds rejoin{2000};
-    Milliseconds startup{20'000};        ///< of one that was not there when the first came
-    Milliseconds fence_result{120'000};  ///< with a watch that should fence and says nothing
+    Milliseconds rejoin{2000};           ///< how long a lost node may take to rejoin before it is fenced
+    Milliseconds startup{20'000};        ///< how long to wait for nodes that are absent at the first join
+    Milliseconds fence_result{120'000};  ///< how long to wait for a fencer before the next one joins in
   };
   MembershipProtocol(MembershipActions& actions, uint32_t self, const Timeouts& timeouts)
       : actions_(actions), self_(self), timeouts_(timeouts) {}
 
-  /// Begins anew with corosync: `linked` is what configfs has now, from an earlier run or none; `configured`
-  /// is who there can be; `session` is a random number that is not 0.
+  /// Resets the state for a new connection to corosync. `linked` holds the links that are in configfs now,
+  /// possibly from an earlier run. `session` is a random number other than 0.
   void start(const NodeSet& linked, const NodeSet& configured, uint64_t session);
-  /// Who is configured has changed, or is known only now.
+  /// Updates the set of nodes in corosync's configuration.
   void configure(const NodeSet& configured) { configured_ = configured; }
-  /// The group has changed. `left` have said good-bye, `lost` have not.
+  /// Handles a change of the process group. The nodes in `left` have left cleanly, and those in `lost` have
+  /// not.
   void on_view_change(const NodeSet& view, const NodeSet& joined, const NodeSet& left, const NodeSet& lost,
                       Clock::time_point now);
   void on_message(uint32_t from, const Message& message, Clock::time_point now);
   void on_quorum_change(bool quorate, Clock::time_point now);
   void on_fence_result(uint32_t node, uint32_t request_id, bool success, Clock::time_point now);
-  /// The watch of `node` keeps other volumes, and its machine does not use this one, as it has answered to
-  /// `inquiry`. Before it could, it would have to join the group.
+  /// Handles the reply of `node` that it does not use this volume. The node would have to join the volume's
+  /// group before it could start to use the volume.
   void on_not_in_use(uint32_t node, uint64_t query_id, Clock::time_point now);
-  /// Does what has become due. To be called again within next_look().
+  /// Performs all actions that are due. Must be called again within tick_interval().
   void tick(Clock::time_point now);
   Milliseconds tick_interval() const;
 
   const NodeSet& lost() const { return lost_; }
-  /// Linked, and not heard of since it vanished or this watch began.
+  /// Returns the linked nodes that are lost or have not announced their state. Their links may belong to an
+  /// earlier incarnation.
   NodeSet unconfirmed() const { return linked_ & (lost_ | ~announced_); }
   bool is_member() const { return linked_.test(self_); }
 
@@ -127,42 +131,43 @@ class MembershipProtocol {
   uint32_t sequence_ = 0;
   bool quorate_ = false;
   Clock::time_point quorate_since_{};
-  uint64_t query_id_ = 0;  ///< what an answer must name to be of now
+  uint64_t query_id_ = 0;  ///< replies with any other id are stale
   Clock::time_point next_query_at_{};
   bool has_view_ = false;
-  bool join_request_delivered_ =
-      false;  ///< the own hello has come back: everybody has it, and nothing older is under way
+  /// This node's latest join request has been delivered back to it. By total order, all peers have received
+  /// the request, and no older message is in flight.
+  bool join_request_delivered_ = false;
   NodeSet configured_;
-  NodeSet known_inactive_;  ///< known not to use the volume when last seen
+  NodeSet known_inactive_;  ///< nodes known not to use the volume when last seen
   NodeSet view_;
   NodeSet linked_;
-  NodeSet lost_;       ///< vanished, and not known to be dead
-  NodeSet suspected_;  ///< of these, absent when they were looked for, and not seen in the group since
-  NodeSet fence_in_progress_;  ///< asked for
-  NodeSet link_pending_;       ///< to be linked
-  NodeSet ack_pending_;        ///< wait for a `linked`
-  NodeSet members_;            ///< have their own link, as they say
-  NodeSet announced_;          ///< have said hello or here since they joined
-  NodeSet acked_by_;           ///< have linked this node
+  NodeSet lost_;               ///< nodes that may use the volume and are not confirmed dead
+  NodeSet suspected_;          ///< lost nodes that were found absent and have not been in the view since
+  NodeSet fence_in_progress_;  ///< nodes that this node is fencing
+  NodeSet link_pending_;       ///< nodes waiting to be linked
+  NodeSet ack_pending_;        ///< nodes waiting for this node's join_ack
+  NodeSet members_;            ///< peers whose last announcement was member_announce
+  NodeSet announced_;  ///< peers that have sent join_request or member_announce since they joined the group
+  NodeSet acked_by_;   ///< peers that have acknowledged this node's latest join request
   std::array<uint64_t, kMaxNodes> sessions_{};
   std::array<uint32_t, kMaxNodes> sequences_{};
   std::array<Clock::time_point, kMaxNodes> lost_at_{};
   std::array<Clock::time_point, kMaxNodes> fence_at_{};
   std::array<Clock::time_point, kMaxNodes> first_fence_at_{};
   std::array<uint32_t, kMaxNodes> request_ids_{};
-  std::array<uint32_t, kMaxNodes> fence_failures_{};  ///< of its fencing since it was lost, by whomever
+  std::array<uint32_t, kMaxNodes> fence_failures_{};  ///< failed attempts by any node since the loss
   uint32_t last_request_id_ = 0;
-  /// What could not be sent yet, in order; of a kind and subject only the newest. Their members are filled in
-  /// as they are sent: who is not among them counts as known to be gone.
+  /// Messages that corosync has not accepted yet, in order. Only the newest of each type and subject is kept.
+  /// `possible_members` is filled in at send time, because receivers treat every node outside it as inactive.
   std::array<Message, 2 + 3 * kMaxNodes> send_queue_{};
   size_t send_queue_size_ = 0;
 };
 
 namespace wire {
 
-static_assert(std::endian::native == std::endian::little, "the order of bytes in messages");
+static_assert(std::endian::native == std::endian::little, "the wire format is little-endian");
 
-/// One value after another, without gaps; both return where the next is.
+/// put() and get() copy values to and from a packed buffer. Both return the position after the last value.
 template <typename... Values>
 uint8_t* put(uint8_t* at, const Values&... values) {
   ((std::memcpy(at, &values, sizeof values), at += sizeof values), ...);

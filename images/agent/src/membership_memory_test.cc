@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Memory may be short just when a node is lost, and what would give some back may wait for the volume: from
-// the loss to the removal of the link nothing is allocated.
+// Checks that nothing is allocated between the loss of a node and the removal of its link. Memory may be low
+// at that moment, and reclaim may be waiting for the blocked volume.
 
 #include <atomic>
 #include <new>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One watch, what it is told in an order that is rare among several, and what it says to that.
+// Feeds rare event orders to a single MembershipProtocol and checks its reactions.
 
 #include "test/testing.h"
 
@@ -44,7 +44,7 @@ class MembershipMessages : public testing::Test {
   MembershipProtocol protocol{recorder, 1, {.rejoin = Milliseconds(0), .startup = Milliseconds(1000)}};
   static constexpr uint64_t kOwnSession = 100;
 
-  /// With `present` in the group from the start.
+  /// Starts the protocol with `present` in the group.
   void start(const NodeSet& linked, const NodeSet& present = {}) {
     recorder.links = linked;
     protocol.start(linked, set_of({1, 2, 3}), kOwnSession);
@@ -90,7 +90,7 @@ TEST_F(MembershipMessages, FenceSucceededAppliesOnlyToTheMatchingSession) {
   receive(2, Type::join_request, 2, 1, 5);
   ASSERT_TRUE(recorder.links.test(2));
   receive(1, Type::fence_succeeded, 2, 0, 4);
-  EXPECT_TRUE(recorder.links.test(2)) << "that was an earlier life";
+  EXPECT_TRUE(recorder.links.test(2)) << "session 4 belongs to an earlier incarnation";
   receive(1, Type::fence_succeeded, 2, 0, 5);
   EXPECT_FALSE(recorder.links.test(2));
 }
@@ -140,7 +140,7 @@ TEST_F(MembershipMessages, FencesAnUnlinkedNodeThatAnnouncesMembership) {
 TEST_F(MembershipMessages, AnnouncementListsLostNodesAsPossibleMembers) {
   start(set_of({1}), set_of({1, 2}));
   lose(set_of({1}), set_of({2}));
-  ASSERT_EQ(recorder.fenced, std::vector<uint32_t>{2}) << "it may have been let in by others";
+  ASSERT_EQ(recorder.fenced, std::vector<uint32_t>{2}) << "other nodes may have admitted node 2";
   join(set_of({1, 3}), set_of({3}));
   ASSERT_EQ(recorder.sent.back().type, Type::member_announce);
   EXPECT_TRUE(recorder.sent.back().possible_members.test(2));
@@ -148,7 +148,7 @@ TEST_F(MembershipMessages, AnnouncementListsLostNodesAsPossibleMembers) {
 
 TEST_F(MembershipMessages, QuorumLossMakesInactiveNodesSuspectedAgain) {
   start_with_node2();
-  protocol.on_view_change(set_of({1}), {}, set_of({2}), {}, {});  // has said good-bye
+  protocol.on_view_change(set_of({1}), {}, set_of({2}), {}, {});  // node 2 leaves cleanly
   protocol.on_quorum_change(false, {});
   protocol.on_quorum_change(true, {});
   protocol.tick(Clock::time_point{} + Milliseconds(999));
@@ -167,12 +167,13 @@ TEST_F(MembershipMessages, NotInUseReplyCountsOnlyForTheCurrentQueryAndASuspecte
   receive(1, Type::join_request, 1, 2, kOwnSession);
   lose(set_of({1}), set_of({3}));
   protocol.on_not_in_use(3, kOwnSession, {});
-  EXPECT_EQ(protocol.lost(), set_of({2, 3})) << "not asked for, and of before it came";
+  EXPECT_EQ(protocol.lost(), set_of({2, 3}))
+      << "the reply of node 2 has the wrong id, and that of node 3 predates its join";
   protocol.on_quorum_change(false, {});
   protocol.on_not_in_use(2, kOwnSession, {});
   protocol.on_quorum_change(true, {});
   protocol.on_not_in_use(2, kOwnSession, {});
-  EXPECT_TRUE(protocol.lost().test(2)) << "of before what others did unheard";
+  EXPECT_TRUE(protocol.lost().test(2)) << "the replies predate the loss of quorum";
   protocol.tick(Clock::time_point{} + Milliseconds(1000));
   ASSERT_EQ(recorder.queries, (std::vector<uint64_t>{kOwnSession, kOwnSession + 1}));
   protocol.on_not_in_use(2, kOwnSession + 1, {});
@@ -191,7 +192,7 @@ TEST_F(MembershipMessages, QueuesMessagesInOrderWhileCorosyncIsBusy) {
   ASSERT_EQ(recorder.sent.size(), 2U);
   EXPECT_EQ(recorder.sent[0].type, Type::join_ack);
   EXPECT_EQ(recorder.sent[1].type, Type::join_request);
-  EXPECT_EQ(recorder.sent[1].sequence, 2U) << "the newest, and no other";
+  EXPECT_EQ(recorder.sent[1].sequence, 2U) << "only the newest join request is sent";
   protocol.tick({});
   EXPECT_EQ(recorder.sent.size(), 2U);
 }
@@ -218,7 +219,8 @@ TEST_F(MembershipMessages, QueuedAnnouncementListsTheMembersAtSendTime) {
   recorder.busy = false;
   protocol.tick({});
   ASSERT_EQ(recorder.sent.front().type, Type::member_announce);
-  EXPECT_EQ(recorder.sent.front().possible_members, set_of({1, 2})) << "who is not named counts as gone";
+  EXPECT_EQ(recorder.sent.front().possible_members, set_of({1, 2}))
+      << "receivers treat unlisted nodes as inactive";
 }
 
 TEST_F(MembershipMessages, RetriesFencingThatCouldNotBeStarted) {

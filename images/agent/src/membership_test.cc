@@ -41,7 +41,7 @@ TEST_F(MembershipTest, MessageEncodingRoundTrips) {
   EXPECT_FALSE(Message::decode(bytes.data(), bytes.size() - 1, got));
   Message::Bytes other = bytes;
   other[0] ^= 1;
-  EXPECT_FALSE(Message::decode(other.data(), other.size(), got)) << "not ours";
+  EXPECT_FALSE(Message::decode(other.data(), other.size(), got)) << "wrong magic number";
   other = bytes;
   other[4] = 6;
   EXPECT_FALSE(Message::decode(other.data(), other.size(), got)) << "no such type";
@@ -76,7 +76,7 @@ TEST_F(MembershipTest, LostNodeIsUnlinkedAfterFencing) {
   EXPECT_LT(position(cluster, "1!2"), dead);
   EXPECT_GT(position(cluster, "1-2"), dead);
   EXPECT_GT(position(cluster, "3-2"), dead);
-  EXPECT_EQ(std::count(cluster.log.begin(), cluster.log.end(), "3!2"), 0) << "one asks";
+  EXPECT_EQ(std::count(cluster.log.begin(), cluster.log.end(), "3!2"), 0) << "only the lowest node fences";
 }
 
 TEST_F(MembershipTest, FailedFencingRemovesNoLink) {
@@ -85,7 +85,7 @@ TEST_F(MembershipTest, FailedFencingRemovesNoLink) {
   cluster.isolate(2);
   for (int i = 0; i < 500; ++i) cluster.step();
   EXPECT_EQ(cluster.node(1).links, set_of({1, 2, 3}));
-  EXPECT_GT(std::count(cluster.log.begin(), cluster.log.end(), "1!2"), 3) << "tried again and again";
+  EXPECT_GT(std::count(cluster.log.begin(), cluster.log.end(), "1!2"), 3) << "fencing is retried";
   cluster.fencing_works = true;
   cluster.settle();
   EXPECT_EQ(cluster.node(1).links, set_of({1, 3}));
@@ -151,7 +151,7 @@ TEST_F(MembershipTest, RestartedWatchKeepsItsMembership) {
   with_timeout.kill_watch(2);
   with_timeout.start(2);
   with_timeout.settle();
-  EXPECT_EQ(with_timeout.log_text(), "kill 2 start 2 ") << "no link changed, nobody fenced";
+  EXPECT_EQ(with_timeout.log_text(), "kill 2 start 2 ") << "no link changes and no node is fenced";
   ASSERT_TRUE(with_timeout.node(2).protocol);
   EXPECT_TRUE(with_timeout.node(2).protocol->is_member());
 }
@@ -182,17 +182,17 @@ TEST_F(MembershipTest, JoinRequestEndsThePreviousIncarnation) {
 TEST_F(MembershipTest, LateFenceResultDoesNotRemoveANewIncarnation) {
   start_all();
   cluster.crash(2);
-  for (int i = 0; i < 3; ++i) cluster.step();  // asked for
+  for (int i = 0; i < 3; ++i) cluster.step();  // fencing has been requested
   cluster.fencing_works = false;
   cluster.power_on(2);
   for (int i = 0; i < 200; ++i) cluster.step();
   ASSERT_TRUE(cluster.node(2).uses_volume());
-  cluster.node(1).protocol->on_fence_result(2, 2, true, {});  // the answer comes at last
+  cluster.node(1).protocol->on_fence_result(2, 2, true, {});  // the result arrives late
   cluster.settle();
   EXPECT_TRUE(cluster.node(1).links.test(2));
 }
 
-// Nodes 1 to 3 keep one volume, 1 and 2 another: each is a bus.
+// Nodes 1 to 3 share one volume, and nodes 1 and 2 share another. Each volume is a separate simulation.
 TEST(MembershipOfVolumes, NodeThatWatchesOtherVolumesIsNotFenced) {
   SimulatedCluster first(3, 1, {});
   SimulatedCluster second(3, 1, {});
@@ -247,12 +247,12 @@ TEST(MembershipOfOneNode, JoinsOnlyAfterItsOwnJoinRequestIsDelivered) {
   cluster.start(1);
   cluster.step();
   EXPECT_FALSE(cluster.node(1).uses_volume())
-      << "somebody may have joined before the hello, and would take it for a later one";
+      << "another node may join the group before the join request is delivered";
   cluster.step();
   EXPECT_TRUE(cluster.node(1).uses_volume());
 }
 
-// Anything in any order, and at the end everybody who runs is a member everywhere, and nobody else.
+// Applies random faults in random order. At the end, all nodes must be members on all nodes.
 TEST(MembershipRandom, NeverUnlinksALiveMemberAndConverges) {
   for (uint32_t seed = 1; seed <= 150; ++seed) {
     constexpr uint32_t kNodes = 4;
@@ -271,7 +271,7 @@ TEST(MembershipRandom, NeverUnlinksALiveMemberAndConverges) {
           cluster.start_for_other_volumes(number);
         }
       } else if (!node.reachable) {
-        // until it is fenced
+        // stays isolated until it is fenced
       } else if (!node.protocol) {
         if (chance < 2) {
           cluster.start_for_other_volumes(number);
@@ -300,7 +300,7 @@ TEST(MembershipRandom, NeverUnlinksALiveMemberAndConverges) {
         } else if (cluster.node(number).reachable && !cluster.node(number).protocol) {
           cluster.start(number);
         } else if (!cluster.node(number).reachable && !cluster.is_linked_by_others(number)) {
-          cluster.start(number);  // heard again
+          cluster.start(number);  // the partition heals
         }
     }
     cluster.settle();

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The XML for the OCF action meta-data, which describes the resource agent's parameters and actions.
 #include "agent.h"
 
 namespace o2member {
 
 namespace {
 
-/// `otherwise`: its default; none: it is required, and no two resources have the same.
+/// Returns the XML for one parameter. A parameter without a default value is required and unique.
 std::string parameter(const std::string& name, const std::string& type, const char* default_value,
                       const std::string& short_description, const std::string& long_description) {
   const std::string required = default_value == nullptr ? "1" : "0";
@@ -24,38 +25,37 @@ std::string meta_data() {
 <resource-agent name="o2member" version="1.0">
 <version>1.0</version>
 <longdesc lang="en">
-Mounts an OCFS2 volume on the nodes of a cluster and tells the kernel which of them have it mounted. Use it as a
+Mounts an OCFS2 volume on the nodes of a cluster and tells the kernel which of them have it mounted. Configure a
 clone with notify=true and interleave=true. Fencing must work, and requires must stay at its default, fencing:
 a lost node's locks and journal are recovered when its fencing has succeeded, and not before.
 
-The nodes that OCFS2 uses come from corosync by "o2member sync"; their names there and in Pacemaker are the same.
+OCFS2's node list is taken from corosync, as by "o2member sync". Node names must be the same in corosync and Pacemaker.
 </longdesc>
 <shortdesc lang="en">OCFS2 volume with membership from the cluster manager</shortdesc>
 <parameters>
 )" +
          parameter("device", "string", nullptr, "block device",
-                   "Block device of the volume, by a name that is the same on every node.") +
+                   "Block device of the volume, as a path that is the same on every node.") +
          parameter("directory", "string", nullptr, "mount point",
-                   "Where to mount it. Made if it is not there.") +
+                   "Mount point of the volume. It is created if it does not exist.") +
          parameter(
              "fstype", "string", "ocfs2", "file system type",
              "Type of the file system. Only ocfs2 can be shared by this agent; anything else is refused.") +
          parameter("options", "string", "", "mount options", "Options for mount, comma-separated.") +
          parameter("cluster", "string", "", "cluster name",
-                   "Name of the cluster in configfs, where it is not the cluster_name of corosync.conf.") +
+                   "Name of the cluster in configfs, if it differs from cluster_name in corosync.conf.") +
          parameter("configfs", "string", kConfigfs, "configfs directory",
-                   "Where the node manager's clusters are in configfs.") +
-         parameter(
-             "link", "integer", "0", "number of the link",
-             "Link of corosync's network whose addresses OCFS2 connects to, the same for every volume.") +
+                   "The configfs directory that contains the o2cb clusters.") +
+         parameter("link", "integer", "0", "number of the link",
+                   "The corosync link whose addresses OCFS2 uses. Must be the same for every volume.") +
          parameter("port", "integer", "7777", "TCP port",
                    "TCP port that OCFS2 connects to, the same on every node and for every volume.") +
          parameter(
-             "force_unmount", "boolean", "false", "end what uses the volume",
-             "Whether stop kills the processes and detaches the loop devices that use the volume. Without it such a stop fails, and the node is fenced.") +
+             "force_unmount", "boolean", "false", "kill users of the volume on stop",
+             "Whether stop kills the processes and detaches the loop devices that use the volume. If false, the stop of a busy volume fails, and the node is fenced.") +
          parameter(
-             "stall_timeout", "integer", "120", "limit for a disk or connection that hangs",
-             "Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. Must be longer than storage and network take to fail over. 0: they are not checked.") +
+             "stall_timeout", "integer", "120", "timeout for a hung disk or connection",
+             "Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. Must be longer than storage and network take to fail over. 0 disables the checks.") +
          R"(</parameters>
 <actions>
 <action name="start" timeout="120s"/>

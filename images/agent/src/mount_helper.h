@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The external helpers mount.o2member and umount.ocfs2, which turn mount(8) and umount(8) into requests to
+// Pacemaker.
 #pragma once
 
 #include "crm.h"
@@ -7,42 +9,43 @@
 
 namespace o2member {
 
-/// What mount(8) asks of its helper: mount.TYPE spec dir [-sfnv] [-N ns] [-o options] [-t type].
+/// The arguments that mount(8) passes: mount.TYPE spec dir [-sfnv] [-N ns] [-o options] [-t type].
 struct MountRequest {
   std::string device;
   std::string directory;
   std::vector<std::string> options;
-  bool fake = false;  ///< everything but the mount itself
+  bool fake = false;  ///< -f: validate the request, but do not mount
   bool verbose = false;
   bool other_namespace = false;
 };
 
-/// What umount(8) asks of its helper: umount.TYPE {dir|device} [-flnrv] [-N ns] [-t type].
+/// The arguments that umount(8) passes: umount.TYPE {dir|device} [-flnrv] [-N ns] [-t type].
 struct UmountRequest {
   std::string target;
   bool force = false;
   bool lazy = false;
-  bool read_only = false;  ///< if it fails, remount read-only: never done to a managed volume
+  bool read_only = false;  ///< -r: remount read-only if umount fails; ignored for a managed volume
   bool verbose = false;
   bool other_namespace = false;
 };
 
-/// mount and umount of a volume by hand, done by asking Pacemaker for it on this node.
+/// Mounts or unmounts a volume on this node by making Pacemaker start or stop its resource.
 ///
-/// A node is asked for, or left out, by a node attribute that ends with the node's manager (ManagedVolume::
-/// wish); a location constraint with a rule on it turns that into what runs where.
+/// The request is a transient node attribute (ManagedVolume::request_attribute). A location constraint with a
+/// rule on that attribute decides where the resource runs.
 class MountHelper {
  public:
   explicit MountHelper(Host& host) : host_(host), crm_(host) {}
 
-  /// Returns when the volume is mounted here; throws Failure otherwise, and then nothing is asked for.
+  /// Returns when the volume is mounted on this node. Otherwise withdraws the request and throws Failure.
   void mount(const MountRequest& request);
-  /// Returns when the volume is unmounted here and this node no member of it; the status for umount(8).
+  /// Waits until the volume is unmounted and this node is no longer a member. Returns the exit status for
+  /// umount(8).
   int umount(const UmountRequest& request);
 
-  /// How long Pacemaker may take for what it is asked for. Longer than any start or stop should be given.
+  /// How long to wait for Pacemaker. This is longer than any reasonable start or stop timeout.
   static constexpr Milliseconds kPacemakerTimeout{600'000};
-  /// The resource that is made for a volume that none mounts; the administrator's own goes first.
+  /// Templates of the resource for a volume that has none yet. The first file that exists is used.
   static constexpr const char* kTemplates[] = {"/etc/o2member/volume.xml", "/usr/share/o2member/volume.xml"};
 
  private:
@@ -58,7 +61,7 @@ class MountHelper {
   bool is_mounted(const std::string& directory, dev_t number);
   void wait_mounted(const ManagedVolume& volume, const std::string& node, const std::string& directory,
                     dev_t number);
-  /// Until `done`. In between it calls `look`, which asks Pacemaker and is told whether the patience is over.
+  /// Waits until `done` returns true. Calls `poll_pacemaker` periodically, which must throw if `timed_out`.
   void wait_until(const std::function<bool()>& done,
                   const std::function<void(bool timed_out)>& poll_pacemaker);
 
@@ -73,11 +76,12 @@ class MountHelper {
   Crm crm_;
 };
 
-/// The arguments of a helper, as mount(8) and umount(8) tell in EXTERNAL HELPERS; nothing when they are none.
+/// These parse a helper's arguments (EXTERNAL HELPERS in mount(8) and umount(8)). They return nullopt for
+/// invalid arguments.
 std::optional<MountRequest> parse_mount_request(const std::vector<std::string>& arguments);
 std::optional<UmountRequest> parse_umount_request(const std::vector<std::string>& arguments);
 
-/// The helpers. `called` is what messages begin with.
+/// The entry points of the helpers. `program` is the prefix of error messages.
 int mount_command(const std::string& program, const std::vector<std::string>& arguments);
 int umount_command(const std::string& program, const std::vector<std::string>& arguments);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The command lines of the helpers for mount(8) and umount(8).
+// Argument parsing and entry points of the helpers for mount(8) and umount(8).
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,12 +12,12 @@ namespace o2member {
 
 namespace {
 
-constexpr int kUsageError = 1;  // exit status of mount(8), also for who is not root
+constexpr int kUsageError = 1;  // mount(8)'s exit status for incorrect invocation or permissions
 constexpr int kFailed = 32;
 
-/// By option, the values that it was given.
+/// Maps each option letter to its values.
 using Options = std::map<int, std::vector<std::string>>;
-constexpr int kOperands = 1;  // as getopt(3) has them
+constexpr int kOperands = 1;  // getopt(3) returns operands as option 1 if optstring starts with '-'
 
 std::optional<Options> parse_options(std::vector<std::string> arguments, const char* optstring,
                                      size_t operands) {
@@ -40,10 +40,10 @@ int run_helper(const std::string& program, const char* usage, bool arguments_val
     return kUsageError;
   }
   if (::geteuid() != 0) {
-    std::fprintf(stderr, "%s: only root may do that\n", program.c_str());
+    std::fprintf(stderr, "%s: only root may mount or unmount a cluster volume\n", program.c_str());
     return kUsageError;
   }
-  // What is asked of Pacemaker holds its configuration, which is for nobody else to read.
+  // The input file for crm_simulate contains Pacemaker's configuration, which other users must not read.
   ::umask(077);
   // mount(8) may have been called with no PATH at all.
   const char* path = std::getenv("PATH");

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// MountHelper::mount: finds or creates the volume's Pacemaker resource and starts it on this node.
 #include <algorithm>
 
 #include "mount_helper.h"
@@ -7,14 +8,14 @@ namespace o2member {
 
 namespace {
 
-/// The option that asks for the volume on all nodes, for good.
+/// The mount option that enables the volume permanently on all nodes.
 constexpr const char* kEverywhere = "everywhere";
-/// How often to look at the mounts, and at Pacemaker: crm_mon takes seconds of a busy node's time, which what
-/// is waited for needs more.
+/// Pacemaker is polled less often than the mount table. On a busy node crm_mon takes seconds of CPU time,
+/// which delays the operation that the helper is waiting for.
 constexpr Milliseconds kMountPollInterval{200};
 constexpr Milliseconds kPacemakerPollInterval{2000};
 
-/// Those that say something about the mount itself; mount(8) passes on a few that only concern itself.
+/// Returns the options that affect the file system. mount(8) also passes some that concern only itself.
 Names significant_options(const std::vector<std::string>& options) {
   static const Names kIgnored = {"rw",   "defaults", "_netdev", "nofail", "auto",      "noauto",
                                  "user", "users",    "owner",   "group",  kEverywhere, ""};
@@ -24,12 +25,12 @@ Names significant_options(const std::vector<std::string>& options) {
   return significant;
 }
 
-/// As udev names the link below /dev/disk/by-uuid.
+/// Formats a UUID as udev does for the links in /dev/disk/by-uuid.
 std::string format_udev_uuid(const std::string& uuid) {
   return to_lower(uuid).insert(20, "-").insert(16, "-").insert(12, "-").insert(8, "-");
 }
 
-// What keeps a new clone from starting anywhere until its constraint is there.
+// Returns the meta attributes that keep a new clone stopped until its constraint exists.
 std::string start_block_xml(const ManagedVolume& volume) {
   const std::string id = volume.start_block_id();
   return "<meta_attributes id=\"" + id + "\"><nvpair id=\"" + id +
@@ -41,15 +42,15 @@ std::string start_block_xml(const ManagedVolume& volume) {
 void MountHelper::mount(const MountRequest& request) {
   if (request.other_namespace) fail("Pacemaker mounts in its own mount namespace, not in another");
   if (std::ranges::count(request.options, "remount") > 0)
-    fail("a volume of the cluster manager's is not remounted by it; mount -i -o remount is for that");
+    fail("Pacemaker cannot remount a volume; use mount -i -o remount");
   const auto number = host_.block_device(request.device);
-  if (!number) fail(request.device + " is no block device on this machine");
+  if (!number) fail(request.device + " is not a block device on this machine");
   const auto volume = Volume::read(host_, request.device);
   if (!volume) fail("no OCFS2 volume can be read from " + request.device);
   volume->check(request.device, "");
   const std::string directory = host_.real_path(request.directory);
   if (!host_.is_directory(directory)) fail("mount point " + request.directory + " does not exist");
-  if (is_mounted(directory, *number)) fail(request.device + " is mounted on " + directory + " already");
+  if (is_mounted(directory, *number)) fail(request.device + " is already mounted on " + directory);
 
   const std::string node =
       require_node("mount -t ocfs2 " + request.device + " " + directory + " mounts without it");
@@ -59,23 +60,23 @@ void MountHelper::mount(const MountRequest& request) {
   if (request.fake) return;
   if (managed && managed->start_blocked) enable_resource(*managed);
   if (!managed) {
-    if (request.verbose) host_.log("no resource mounts " + request.device + " yet: one is made");
+    if (request.verbose) host_.log("no resource mounts " + request.device + " yet; creating one");
     managed = create_resource(request, directory, *volume);
   }
   if (std::ranges::count(request.options, kEverywhere) > 0) crm_.remove(managed->opt_in_constraint());
-  if (request.verbose) host_.log("asks Pacemaker for " + managed->id + " on " + node);
+  if (request.verbose) host_.log("asking Pacemaker to start " + managed->id + " on " + node);
   wait_mounted(*managed, node, directory, *number);
 }
 
 std::string MountHelper::require_node(const std::string& alternative) {
   const auto node = crm_.own_node();
-  if (!node) fail("Pacemaker, which would have to do it, does not run here; " + alternative);
+  if (!node) fail("this operation needs Pacemaker, which does not run here; " + alternative);
   return *node;
 }
 
 Lock MountHelper::lock(const std::string& directory) {
   auto guard = host_.lock("hand" + StateFile::key(directory), kPacemakerTimeout);
-  if (!guard) fail("another mount or umount of " + directory + " does not end");
+  if (!guard) fail("timed out waiting for another mount or umount of " + directory);
   return guard;
 }
 
@@ -104,18 +105,18 @@ void MountHelper::check_matches_resource(const ManagedVolume& managed, const Mou
   const Names options = significant_options(split(managed.options, ", "));
   if (!wanted.empty() && wanted != options)
     fail(managed.id + " mounts " + request.device + " with the options " +
-         (options.empty() ? "that are the default" : joined(options, ",")) + ", not with " +
-         joined(wanted, ","));
+         (options.empty() ? "defaults" : joined(options, ",")) + ", not with " + joined(wanted, ","));
   if (!managed.cloned)
-    fail(managed.id + " is no clone, so that it runs on one node at a time: crm_resource --move --resource " +
+    fail(managed.id + " is not a clone, so it runs on one node at a time: crm_resource --move --resource " +
          managed.id + " moves it here");
 }
 
-// mount(8) has followed links to the device's own name, which may be another on another node.
+// Returns a path that names the device on every node. mount(8) has resolved the user's path to the kernel's
+// device name, which may differ between nodes.
 std::string MountHelper::stable_device_name(const std::string& device, const Volume& volume) {
   const auto number = host_.block_device(device);
   const auto is_same_device = [&](const std::string& path) { return host_.block_device(path) == number; };
-  // By a worldwide name of the disk first: udev gives the link by UUID to a snapshot that appears later.
+  // Prefer a worldwide name, because udev moves the by-uuid link to a snapshot that appears later.
   const auto ids = host_.list_or_empty("/dev/disk/by-id");
   for (const char* kind : {"dm-uuid-", "wwn-", "nvme-eui.", "scsi-3"})
     for (const std::string& name : ids)
@@ -131,16 +132,16 @@ std::string MountHelper::stable_device_name(const std::string& device, const Vol
   return device;
 }
 
-// Of nodes that do this at the same time one makes the clone, and the others find it. It is held back until
-// the constraint is there, which cannot come first: it has to name something that exists. Whoever comes
-// next completes what was left half done.
+// If several nodes run this concurrently, one creates the clone and the others find it. A constraint must
+// refer to an existing resource, so the clone is created stopped and is enabled once the constraint exists.
+// If this is interrupted, the next mount completes the remaining steps.
 ManagedVolume MountHelper::create_resource(const MountRequest& request, const std::string& directory,
                                            const Volume& volume) {
   std::optional<std::string> text;
   std::string file;
   for (const char* path : kTemplates)
     if (!text) text = host_.read(file = path);
-  if (!text) fail(std::string("there is no template ") + kTemplates[1] + " to make a resource from");
+  if (!text) fail(std::string("there is no template ") + kTemplates[1] + " to create a resource from");
   ManagedVolume managed{.id = "volume-" + volume.uuid,
                         .primitive = {},
                         .device = stable_device_name(request.device, volume),
@@ -158,23 +159,24 @@ ManagedVolume MountHelper::create_resource(const MountRequest& request, const st
   const size_t start = text->find("<clone");
   if (volumes.size() != 1 || volumes[0].id != managed.id || !volumes[0].cloned ||
       volumes[0].device != managed.device || start == std::string::npos)
-    fail(file + " does not hold one clone with the id @ID@ of an ocf:o2lab:o2member for @DEVICE@");
+    fail(file +
+         " must contain one clone with the id @ID@, with one ocf:o2lab:o2member resource for @DEVICE@");
   managed.primitive = volumes[0].primitive;
 
   for (const ManagedVolume& other : crm_.volumes())
     if (other.directory == directory && other.id != managed.id)
-      fail(directory + " is where " + other.id + " mounts " + other.device);
+      fail(directory + " is already used by resource " + other.id + " for " + other.device);
   text->insert(text->find('>', start) + 1, start_block_xml(managed));
   crm_.create("resources", text->substr(start));
   enable_resource(managed);
 
-  // Another node may have made it, from what was asked for there.
+  // Another node may have created the clone first, with a different directory or options.
   for (const ManagedVolume& configured : crm_.volumes())
     if (configured.id == managed.id) {
       check_matches_resource(configured, request, directory);
       return configured;
     }
-  fail("Pacemaker has taken " + managed.id + ", and does not have it");
+  fail("Pacemaker accepted the resource " + managed.id + ", but it is missing from the CIB");
 }
 
 void MountHelper::enable_resource(const ManagedVolume& volume) {
@@ -200,14 +202,14 @@ void MountHelper::wait_mounted(const ManagedVolume& volume, const std::string& n
     try {
       status = crm_.query_status(volume.primitive, node, before);
     } catch (const Failure& failure) {
-      status.blocker = failure.what();  // it may tell at the next look
+      status.blocker = failure.what();  // the next poll may succeed
     }
     for (const FailedAction& action : status.failures)
       give_up(volume.id + " could not be started on " + node + ": " + action.reason);
     if (timed_out)
       give_up(volume.id + " is not mounted after " + std::to_string(kPacemakerTimeout.count() / 1000) +
               " s; " +
-              (status.blocker.empty() ? "crm_mon, and crm_simulate -L -s, tell what Pacemaker waits for"
+              (status.blocker.empty() ? "crm_mon and crm_simulate -L -s show what Pacemaker is waiting for"
                                       : status.blocker));
   };
   wait_until([&] { return is_mounted(directory, number); }, poll_pacemaker);

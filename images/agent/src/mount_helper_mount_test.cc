@@ -13,8 +13,8 @@ TEST_F(MountHelperMount, StartsAnExistingResourceOnThisNode) {
   simulate_agent();
   EXPECT_EQ(mount(), "");
   EXPECT_EQ(crm.attributes, (std::map<std::string, std::string>{{"o2member-vol-clone", "mounted"}}));
-  EXPECT_EQ(crm.constraints, "") << "an administrator's clone runs where he says";
-  EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount -"))) << "the agent mounts, nobody else";
+  EXPECT_EQ(crm.constraints, "") << "the placement of an administrator's clone is not changed";
+  EXPECT_THAT(host.calls_text(), Not(HasSubstr("mount -"))) << "only the resource agent runs mount";
 }
 
 TEST_F(MountHelperMount, CreatesAResourceThatRunsOnlyOnThisNode) {
@@ -29,11 +29,11 @@ TEST_F(MountHelperMount, CreatesAResourceThatRunsOnlyOnThisNode) {
   const auto volumes = managed_volumes(Xml(cib_at_request));
   ASSERT_EQ(volumes.size(), 1U) << cib_at_request;
   EXPECT_EQ(volumes[0].id, id);
-  EXPECT_EQ(volumes[0].device, "/dev/shared0") << "the disk's own name may be another on another node";
+  EXPECT_EQ(volumes[0].device, "/dev/shared0") << "the kernel's device name may differ between nodes";
   EXPECT_EQ(volumes[0].directory, "/mnt");
   EXPECT_EQ(volumes[0].options, "");
   EXPECT_TRUE(volumes[0].has_constraint);
-  EXPECT_THAT(cib_at_request, Not(HasSubstr("target-role"))) << "it was held back for good";
+  EXPECT_THAT(cib_at_request, Not(HasSubstr("target-role"))) << "the resource was left stopped";
   EXPECT_THAT(crm.constraints, HasSubstr("operation=\"not_defined\""));
   EXPECT_EQ(crm.attributes["o2member-" + id], "mounted");
 }
@@ -41,9 +41,10 @@ TEST_F(MountHelperMount, CreatesAResourceThatRunsOnlyOnThisNode) {
 TEST_F(MountHelperMount, EverywhereOptionRemovesTheConstraint) {
   simulate_agent();
   EXPECT_EQ(mount({.device = "/dev/sda", .directory = "/mnt", .options = {"rw", "everywhere"}}), "");
-  EXPECT_EQ(crm.constraints, "") << "it runs on all nodes, also after a boot";
+  EXPECT_EQ(crm.constraints, "") << "the clone runs on all nodes, also after a reboot";
   const std::string made = crm.resources;
-  EXPECT_THAT(made, HasSubstr("name=\"options\" value=\"\"")) << "the kernel knows no such option";
+  EXPECT_THAT(made, HasSubstr("name=\"options\" value=\"\""))
+      << "'everywhere' must not be passed to the kernel";
   EXPECT_THAT(made, Not(HasSubstr("target-role")));
 }
 
@@ -65,7 +66,7 @@ TEST_F(MountHelperMount, UsesAResourceThatAnotherNodeCreatedConcurrently) {
   const auto pacemaker = host.on_run;
   std::string first;
   host.on_run = [&](const Argv& argv) {
-    // Another node makes it between this one's look and its try.
+    // Another node creates the clone between this node's query and its own create.
     if (first.empty() && argv[0] == "cibadmin" && argv[1] == "--create") {
       first = "made";
       pacemaker(argv);
@@ -94,7 +95,7 @@ TEST_F(MountHelperMount, CompletesAHalfCreatedResource) {
 TEST_F(MountHelperMount, PrefersTheTemplateInEtc) {
   simulate_agent();
   host.files["/etc/o2member/volume.xml"] = clone_xml("@ID@", "@DEVICE@", "@DIRECTORY@");
-  EXPECT_THAT(mount(), HasSubstr("/etc/o2member/volume.xml does not hold one clone with the id @ID@"));
+  EXPECT_THAT(mount(), HasSubstr("/etc/o2member/volume.xml must contain one clone with the id @ID@"));
   EXPECT_EQ(crm.resources, "");
   std::string& text = host.files["/etc/o2member/volume.xml"];
   text = host.files["/usr/share/o2member/volume.xml"];
@@ -121,7 +122,7 @@ TEST_F(MountHelperMount, RefusesDirectoryOrOptionsThatDifferFromTheResource) {
 
 TEST_F(MountHelperMount, ADirectoryOfAnotherVolumeIsRefused) {
   crm.resources = clone_xml("other", "/dev/shared1", "/mnt");
-  EXPECT_EQ(mount(), "/mnt is where other-clone mounts /dev/shared1");
+  EXPECT_EQ(mount(), "/mnt is already used by resource other-clone for /dev/shared1");
   EXPECT_THAT(crm.resources, Not(HasSubstr(kUuid)));
 }
 
@@ -135,7 +136,7 @@ TEST_F(MountHelperMount, RefusesAResourceThatIsNotAClone) {
   const std::string clone = clone_xml("vol", "/dev/shared0", "/mnt");
   const size_t begin = clone.find("<primitive");
   crm.resources = clone.substr(begin, clone.find("</clone>") - begin);
-  EXPECT_THAT(mount(), StartsWith("vol is no clone"));
+  EXPECT_THAT(mount(), StartsWith("vol is not a clone"));
 }
 
 TEST_F(MountHelperMount, ReportsAFailedStartAndWithdrawsTheRequest) {
@@ -153,7 +154,7 @@ TEST_F(MountHelperMount, CleansUpAndIgnoresAnOlderFailure) {
   crm.fail("vol_start", "long ago");
   crm.fail("volume2_start", "of another resource");
   host.on_pause = [&] {
-    // It stays visible for a while.
+    // The old failure stays visible for a while after the cleanup.
     if (crm.attributes.contains("o2member-vol-clone") && host.now() > Clock::time_point(Milliseconds(5000)))
       mount_as_agent();
   };
@@ -167,7 +168,7 @@ TEST_F(MountHelperMount, CleansUpAndIgnoresAnOlderFailure) {
 TEST_F(MountHelperMount, TimesOutAndWithdrawsTheRequest) {
   crm.resources = clone_xml("vol", "/dev/shared0", "/mnt");
   EXPECT_THAT(mount(), HasSubstr("is not mounted after 600 s"));
-  EXPECT_TRUE(crm.attributes.empty()) << "or it would be mounted whenever that becomes possible";
+  EXPECT_TRUE(crm.attributes.empty()) << "a remaining request would mount the volume at some later time";
 }
 
 TEST_F(MountHelperMount, KeepsWaitingAfterAFailedStatusQuery) {
@@ -197,23 +198,23 @@ TEST_F(MountHelperMount, SuggestsADirectMountWithoutPacemaker) {
   crm.running = false;
   EXPECT_EQ(
       mount(),
-      "Pacemaker, which would have to do it, does not run here; mount -t ocfs2 /dev/sda /mnt mounts without it");
+      "this operation needs Pacemaker, which does not run here; mount -t ocfs2 /dev/sda /mnt mounts without it");
 }
 
 TEST_F(MountHelperMount, RefusesInvalidRequestsBeforeQueryingPacemaker) {
   EXPECT_EQ(mount({.device = "/dev/none", .directory = "/mnt", .options = {}}),
-            "/dev/none is no block device on this machine");
+            "/dev/none is not a block device on this machine");
   host.superblocks["/dev/sda"] = std::string(512, '\0');
   EXPECT_EQ(mount(), "no OCFS2 volume can be read from /dev/sda");
   host.superblocks["/dev/sda"] = Superblock{.incompat = 0x4008}.bytes();
-  EXPECT_THAT(mount(), HasSubstr("was made for one node only"));
+  EXPECT_THAT(mount(), HasSubstr("was formatted for a single node"));
   host.superblocks["/dev/sda"] = Superblock().bytes();
   EXPECT_EQ(mount({.device = "/dev/sda", .directory = "/none", .options = {}}),
             "mount point /none does not exist");
   EXPECT_THAT(mount({.device = "/dev/sda", .directory = "/mnt", .options = {"remount"}}),
               HasSubstr("mount -i -o remount"));
   mount_as_agent();
-  EXPECT_EQ(mount(), "/dev/sda is mounted on /mnt already");
+  EXPECT_EQ(mount(), "/dev/sda is already mounted on /mnt");
   EXPECT_EQ(crm.resources + host.calls_text(), "");
 }
 

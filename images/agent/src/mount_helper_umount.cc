@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// MountHelper::umount: stops the volume's Pacemaker resource on this node, or unmounts an unmanaged volume
+// directly.
 #include <algorithm>
 
 #include "health.h"
@@ -13,7 +15,7 @@ int MountHelper::umount(const UmountRequest& request) {
   const std::string bypass = "umount -i " + mount->point;
   if (request.lazy)
     fail(mount->point +
-         " is a volume of the cluster manager's, which cannot stop it while it is in use: no -l");
+         " is managed by Pacemaker, which cannot stop a volume that is in use: -l is not supported");
   if (request.other_namespace) fail("Pacemaker unmounts in its own mount namespace, not in another");
   const std::string node = require_node(bypass + " unmounts, and leaves this node a member of the volume");
   const auto guard = lock(*directory);
@@ -21,11 +23,13 @@ int MountHelper::umount(const UmountRequest& request) {
   const auto all = crm_.volumes();
   const auto found = std::ranges::find(all, *directory, &ManagedVolume::directory);
   if (found == all.end()) {
-    host_.log("no resource of Pacemaker's has " + *directory + " any more: it is only unmounted");
+    host_.log("Pacemaker no longer has a resource for " + *directory + "; unmounting it directly");
     return unmount_only(request);
   }
   if (!found->cloned)
-    fail(found->id + " is no clone, and would be started on another node: crm_resource --ban, or " + bypass);
+    fail(found->id +
+         " is not a clone, so Pacemaker would start it on another node: use crm_resource --ban, or " +
+         bypass);
 
   const CrmStatus before = crm_.query_status(found->primitive, node);
   if (!before.blocker.empty())
@@ -33,12 +37,12 @@ int MountHelper::umount(const UmountRequest& request) {
   if (!request.force) {
     refuse_if_used(*found, *mount, node);
     if (const std::string error = disk_error(host_, *mount); !error.empty())
-      fail(error + ": bring it back, or have this node fenced by `stonith_admin --reboot " + node + "`");
+      fail(error + ": restore the disk, or fence this node with `stonith_admin --reboot " + node + "`");
   }
   const bool constraint_created =
       !found->has_constraint && crm_.create("constraints", found->opt_out_constraint());
-  // Asked whether it is in use, the kernel alone has the answer, and gives it by unmounting: a stop that
-  // found the volume in use would fail, and this node be fenced for it.
+  // Unmount before requesting the stop, because only umount itself shows reliably whether the volume is busy.
+  // A stop that found the volume busy would fail, and Pacemaker would fence this node.
   if (!request.force) {
     const CommandResult result = host_.run({"umount", "-i", mount->point});
     if (result.status != 0) {
@@ -46,7 +50,7 @@ int MountHelper::umount(const UmountRequest& request) {
       fail(trimmed(result.output));
     }
   }
-  if (request.verbose) host_.log("asks Pacemaker to stop " + found->id + " on " + node);
+  if (request.verbose) host_.log("asking Pacemaker to stop " + found->id + " on " + node);
   crm_.set_attribute(node, found->request_attribute(), "unmounted");
   wait_stopped(*found, node, *mount, before);
   return 0;
@@ -58,7 +62,7 @@ std::optional<Mount> MountHelper::find_mount(const std::string& target) {
     const auto at = std::find_if(mounts.rbegin(), mounts.rend(), wanted);
     return at == mounts.rend() ? std::nullopt : std::optional(*at);
   };
-  // As it is first: to look behind a name can take as long as the volume stands still.
+  // Try the literal path first, because resolving a path blocks while the volume is stalled.
   if (auto mount = top([&](const Mount& m) { return m.point == target; })) return mount;
   if (const auto number = host_.block_device(target))
     return top([&, text = format_device_number(*number)](const Mount& m) {
@@ -67,7 +71,7 @@ std::optional<Mount> MountHelper::find_mount(const std::string& target) {
   return top([&, real = host_.real_path(target)](const Mount& m) { return m.point == real; });
 }
 
-// The agent notes the volume of each directory that it mounts.
+// The agent writes a state file for each directory that it mounts.
 std::optional<std::string> MountHelper::managed_directory(const Mount& mount) {
   if (mount.fstype != "ocfs2") return std::nullopt;
   if (const auto state = StateFile::read(host_, mount.point); state && state->number == mount.device)
@@ -92,12 +96,13 @@ int MountHelper::unmount_only(const UmountRequest& request) {
 }
 
 void MountHelper::refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& node) {
-  const std::string force = ": umount -f takes these down too";
+  const std::string force = ": umount -f stops these too";
   Names others;
   for (const Mount& other :
        unmount_order(read_mounts(host_), {.device = mount.source, .number = mount.device}))
     if (other.point != mount.point || other.fstype != "ocfs2") others.insert(other.point);
-  if (!others.empty()) fail(mount.point + " is in use by what is mounted at " + joined(others, ", ") + force);
+  if (!others.empty())
+    fail(mount.point + " is in use by file systems mounted at " + joined(others, ", ") + force);
   Names clients;
   for (const Export& exported : exports_within(host_, mount.point)) clients.insert(exported.client);
   if (!clients.empty()) fail(mount.point + " is exported to " + joined(clients, ", ") + force);
@@ -116,12 +121,12 @@ void MountHelper::wait_stopped(const ManagedVolume& volume, const std::string& n
     for (const FailedAction& action : status.failures)
       if (action.task == "stop")
         fail(volume.id + " could not be stopped on " + node +
-             ", which may be fenced for it: " + action.reason);
+             ", which may be fenced as a result: " + action.reason);
     if (timed_out)
       fail(volume.id + " is not stopped after " + std::to_string(kPacemakerTimeout.count() / 1000) + " s; " +
-           (status.blocker.empty() ? "crm_mon tells what Pacemaker waits for" : status.blocker));
+           (status.blocker.empty() ? "crm_mon shows what Pacemaker is waiting for" : status.blocker));
   });
-  // Between the umount and the stop the agent's monitor may have missed the mount.
+  // A monitor that ran between the umount and the stop may have recorded a failure.
   if (!crm_.query_status(volume.primitive, node, before).failures.empty())
     crm_.cleanup(volume.primitive, node);
 }

@@ -4,7 +4,7 @@
 namespace o2member {
 namespace {
 
-/// A clone of an administrator's that runs here.
+/// A clone that the administrator has configured is running on this node.
 class MountHelperUmount : public MountHelperTest {
  protected:
   MountHelperUmount() {
@@ -54,28 +54,29 @@ TEST_F(MountHelperUmount, BusyVolumeFailsBeforeTheStopIsRequested) {
   host.busy = {"/mnt"};
   EXPECT_EQ(umount(), "umount: /mnt: target is busy.");
   EXPECT_TRUE(host.mounted("/mnt"));
-  EXPECT_TRUE(crm.attributes.empty()) << "a stop that fails has this node fenced";
-  EXPECT_EQ(crm.constraints, "") << "and nothing has changed";
+  EXPECT_TRUE(crm.attributes.empty()) << "a failed stop would get this node fenced";
+  EXPECT_EQ(crm.constraints, "") << "the constraint is removed again";
 }
 
 TEST_F(MountHelperUmount, RefusesWhileTheDiskHangs) {
   host.disk_hangs = true;
-  EXPECT_THAT(umount(), HasSubstr("does not answer: bring it back, or have this node fenced"));
+  EXPECT_THAT(umount(), HasSubstr("does not answer: restore the disk, or fence this node"));
   expect_untouched();
 }
 
 TEST_F(MountHelperUmount, SubmountsRequireForce) {
   host.mounts.push_back({"0:50", "/mnt/a", "tmpfs", "tmpfs", "rw"});
-  EXPECT_EQ(umount(), "/mnt is in use by what is mounted at /mnt/a: umount -f takes these down too");
+  EXPECT_EQ(umount(), "/mnt is in use by file systems mounted at /mnt/a: umount -f stops these too");
   expect_untouched();
   EXPECT_EQ(umount({.target = "/mnt", .force = true}), "");
   EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_THAT(host.calls_text(), Not(HasSubstr("umount"))) << "all of it is the agent's to unmount";
+  EXPECT_THAT(host.calls_text(), Not(HasSubstr("umount")))
+      << "with -f the resource agent does all unmounting";
 }
 
 TEST_F(MountHelperUmount, NfsExportsRequireForce) {
   host.files["/var/lib/nfs/etab"] = "/mnt/a\tclient.example(rw)\n/mntx\t*(ro)\n";
-  EXPECT_EQ(umount(), "/mnt is exported to client.example: umount -f takes these down too");
+  EXPECT_EQ(umount(), "/mnt is exported to client.example: umount -f stops these too");
   expect_untouched();
   EXPECT_EQ(umount({.target = "/mnt", .force = true}), "");
 }
@@ -88,7 +89,7 @@ TEST_F(MountHelperUmount, DependentResourcesRequireForce) {
       "<rsc_action action=\"stop\" resource=\"elsewhere\" node=\"node2\"/>"
       "<rsc_action action=\"start\" resource=\"comes\" node=\"node1\"/>"
       "<rsc_action resource=\"late\" op=\"stop\" node=\"node1\"/>";
-  EXPECT_EQ(umount(), "/mnt is needed here by db, web: umount -f takes these down too");
+  EXPECT_EQ(umount(), "/mnt is needed here by db, web: umount -f stops these too");
   EXPECT_THAT(crm.simulated_cib, HasSubstr("rsc=\"vol-clone\" node=\"node1\" score=\"-INFINITY\""));
   EXPECT_TRUE(Xml(crm.simulated_cib));
   EXPECT_FALSE(host.files.contains("/run/o2member/vol-clone.question"));
@@ -112,7 +113,8 @@ TEST_F(MountHelperUmount, ReportsAFailedStop) {
     crm.fail("vol_monitor", "missed it", 1);
     crm.fail("vol_stop", "stop: it hangs", 2);
   };
-  EXPECT_EQ(umount(), "vol-clone could not be stopped on node1, which may be fenced for it: stop: it hangs");
+  EXPECT_EQ(umount(),
+            "vol-clone could not be stopped on node1, which may be fenced as a result: stop: it hangs");
 }
 
 TEST_F(MountHelperUmount, CleansUpAMonitorFailureCausedByTheUmount) {
@@ -144,14 +146,14 @@ TEST_F(MountHelperUmount, UnmountsDirectlyIfTheResourceWasDeleted) {
   crm.resources = "";
   EXPECT_EQ(umount(), "");
   EXPECT_FALSE(host.mounted("/mnt"));
-  EXPECT_THAT(host.log_text(), HasSubstr("no resource of Pacemaker's has /mnt any more"));
+  EXPECT_THAT(host.log_text(), HasSubstr("Pacemaker no longer has a resource for /mnt"));
 }
 
 TEST_F(MountHelperUmount, SuggestsADirectUmountWithoutPacemaker) {
   crm.running = false;
   EXPECT_EQ(
       umount(),
-      "Pacemaker, which would have to do it, does not run here; umount -i /mnt unmounts, and leaves this node a member of the volume");
+      "this operation needs Pacemaker, which does not run here; umount -i /mnt unmounts, and leaves this node a member of the volume");
   expect_untouched();
 }
 
@@ -162,7 +164,7 @@ TEST_F(MountHelperUmount, FailsImmediatelyIfPacemakerCannotStopResources) {
 }
 
 TEST_F(MountHelperUmount, RefusesLazyUmount) {
-  EXPECT_THAT(umount({.target = "/mnt", .lazy = true}), HasSubstr("no -l"));
+  EXPECT_THAT(umount({.target = "/mnt", .lazy = true}), HasSubstr("-l is not supported"));
   expect_untouched();
 }
 
@@ -171,7 +173,7 @@ TEST_F(MountHelperUmount, AcceptsTheDeviceAsTarget) {
   EXPECT_EQ(crm.attributes["o2member-vol-clone"], "unmounted");
 }
 
-// As mount(8) and umount(8) 2.38 call their helpers.
+// These arguments are the ones that mount(8) and umount(8) 2.38 pass to their helpers.
 TEST(MountArguments, ParsesArgumentsPassedByMount) {
   const auto request = parse_mount_request({"/dev/sda", "/mnt", "-v", "-o", "rw,noatime"});
   ASSERT_TRUE(request);

@@ -10,7 +10,7 @@ namespace o2member {
 
 namespace {
 
-// A partition of a loop device has the file in the directory above its own.
+// For a partition of a loop device, sysfs has the backing file in the parent directory.
 std::string backing_file(Host& host, const std::string& device) {
   const std::string directory = "/sys/dev/block/" + device;
   for (const char* attribute : {"/loop/backing_file", "/../loop/backing_file"})
@@ -48,8 +48,9 @@ std::string format_device_number(dev_t number) {
 
 std::vector<Mount> unmount_order(const std::vector<Mount>& mounts, const VolumeDevice& volume_dev) {
   std::vector<size_t> chosen;
-  std::vector<long> layers(
-      mounts.size());  // 0: the volume and what lies on top, 1: what is made of a file there…
+  // The number of loop devices between each mount and the volume: 0 for the volume and the mounts on top of
+  // it.
+  std::vector<long> layers(mounts.size());
   for (size_t i = 0; i < mounts.size(); ++i) {
     const Mount& mount = mounts[i];
     bool selected = volume_dev.matches(mount);
@@ -61,7 +62,7 @@ std::vector<Mount> unmount_order(const std::vector<Mount>& mounts, const VolumeD
     }
     if (selected) chosen.push_back(i);
   }
-  // What is made of another's file first; then the deeper; of one place, what was mounted last.
+  // Sort by the highest loop layer, then by the deepest path, then by the most recent mount.
   std::ranges::sort(chosen, std::greater{}, [&](size_t i) {
     return std::tuple(layers[i], std::ranges::count(mounts[i].point, '/'), i);
   });

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The mount table, NFS exports, the processes that keep a volume busy, and the agent's state file for a mount
+// point.
 #pragma once
 
 #include "host.h"
@@ -11,35 +13,35 @@ struct Mount {
   std::string point;
   std::string fstype;
   std::string source;
-  std::string super_options;  ///< comma-separated, of the file system as a whole
-  std::string backing = {};   ///< file that the device is a loop device of; empty: it is none
+  std::string super_options;  ///< comma-separated options of the superblock
+  std::string backing = {};   ///< the backing file if the device is a loop device, else empty
   bool read_only() const { return super_options == "ro" || super_options.starts_with("ro,"); }
 };
 
-/// In the order of the kernel: a later mount on the same point covers an earlier one. Throws `generic` when
-/// it cannot be read: not knowing is not the same as not mounted.
+/// Returns the mounts in the kernel's order, in which a later mount covers an earlier one on the same point.
+/// Throws Failure if the table cannot be read, because that must not be mistaken for "not mounted".
 std::vector<Mount> read_mounts(Host& host, const std::string& process = "/proc/self");
 
-/// Which of the mounts are of the volume.
+/// Identifies the mounts of one volume in the mount table.
 struct VolumeDevice {
-  std::string device;  ///< as the resource names it
-  std::string number;  ///< MAJOR:MINOR; empty when nobody knows any more
+  std::string device;  ///< the resource's device parameter
+  std::string number;  ///< MAJOR:MINOR, or empty if unknown
   bool matches(const Mount& mount) const;
 };
 
 std::string format_device_number(dev_t number);
 
-/// What has to be unmounted for the volume to be in use nowhere, in the order in which that can be done:
-/// whatever is made of a file in it or lies on top first, then the volume's own mounts, the latest first.
+/// Returns all mounts that keep the volume in use, in an order in which they can be unmounted. Loop mounts of
+/// its files and mounts on top of it come before the volume's own mounts.
 std::vector<Mount> unmount_order(const std::vector<Mount>& mounts, const VolumeDevice& volume_dev);
 
-/// A directory that the NFS server exports, and to whom (exports(5)).
+/// A directory that the NFS server exports, and the client that may use it (exports(5)).
 struct Export {
   std::string path;
   std::string client;
 };
 
-/// Those at or below `directory`, from the table that exportfs(8) keeps.
+/// Returns the exports at or below `directory`, from the table that exportfs(8) maintains.
 std::vector<Export> exports_within(Host& host, const std::string& directory);
 
 struct Process {
@@ -50,37 +52,38 @@ struct Process {
 
 std::vector<Process> processes(Host& host);
 
-/// What keeps a volume from being unmounted. Found in /proc and /sys alone: the volume may stand still.
+/// Everything that keeps a volume from being unmounted. The search uses only /proc and /sys, because an
+/// access to the volume may block.
 struct Holders {
-  std::vector<Process> users;  ///< with an open or mapped file, or their directory, in it
-  Names loops;                 ///< loop devices of its files
-  Names elsewhere;             ///< its mounts in other mount namespaces, each with a process there
+  std::vector<Process> users;  ///< processes with an open file, a mapping or a directory on the volume
+  Names loops;                 ///< loop devices backed by files on the volume
+  Names elsewhere;             ///< mounts in other mount namespaces, each with a pid in that namespace
 
   static Holders of(Host& host, const VolumeDevice& volume_dev);
-  /// "bash (pid 12), /dev/loop0"; empty when there are none.
+  /// Returns a list such as "bash (pid 12), /dev/loop0", or an empty string.
   std::string text() const;
 };
 
-/// What stop has to know when the device is gone and can no longer be asked. Lives in /run: a reboot ends
-/// mounts and memberships with it.
+/// Records which volume is mounted on a directory, so that stop works after the device has disappeared. The
+/// file is in /run, because a reboot also ends mounts and memberships.
 struct StateFile {
   std::string uuid;
   std::string number;  ///< MAJOR:MINOR of the device
 
   static std::optional<StateFile> read(Host& host, const std::string& directory);
-  /// 0 or an errno. What was there before stays until all of it is written.
+  /// Replaces the file atomically. Returns 0 or an errno.
   int write(Host& host, const std::string& directory) const;
   static void remove(Host& host, const std::string& directory) { host.remove_file(path(directory)); }
   static std::string path(const std::string& directory, const char* kind = ".state") {
     return kRunDir + key(directory) + kind;
   }
-  /// The directories of all there are, sorted.
+  /// Returns the mount directories of all state files, sorted.
   static std::vector<std::string> directories(Host& host);
-  /// A file name that stands for this directory and no other.
+  /// Encodes a directory as a unique file name.
   static std::string key(const std::string& directory) {
     return replaced(replaced(directory, "%", "%%"), "/", "%-");
   }
-  /// Name of the lock that a umount by hand of this directory holds.
+  /// Returns the name of the lock that the umount helper holds for this directory.
   static std::string umount_lock_name(const std::string& directory) { return "leave" + key(directory); }
 };
 

@@ -49,7 +49,7 @@ bool is_address(const std::string& text) {
 bool cmap_key_exists(int error, const std::string& key) {
   if (error == CS_OK) return true;
   if (error == CS_ERR_NOT_EXIST) return false;
-  fail("corosync does not tell " + key + ": " + cs_strerror(static_cast<cs_error_t>(error)));
+  fail("cannot read the corosync cmap key " + key + ": " + cs_strerror(static_cast<cs_error_t>(error)));
 }
 
 ClusterNodes corosync_nodes(int link) {
@@ -65,7 +65,7 @@ ClusterNodes corosync_nodes(int link) {
     ClusterNode entry{.name = cmap.text(node + "name"),
                       .id = *id,
                       .address = cmap.text(node + "ring" + std::to_string(link) + "_addr")};
-    // Pacemaker names a node in the same way: by its name, else by an address that is a name.
+    // Like Pacemaker, use ring0_addr as the node's name if it has no name and ring0_addr is a host name.
     const std::string first = cmap.text(node + "ring0_addr");
     if (entry.name.empty() && !is_address(first)) entry.name = first;
     entry.joined = cmap.text("runtime.members." + std::to_string(*id) + ".status") == "joined";

@@ -82,21 +82,22 @@ void Parameters::check(const Environment& environment) const {
   if (fstype != "ocfs2")
     fail_misconfigured(
         fstype +
-        " is not a file system that several nodes may mount by this agent, only ocfs2 is; use ocf:heartbeat:Filesystem, without a clone, for others");
+        " is not supported: this agent mounts only ocfs2; for other file systems use ocf:heartbeat:Filesystem without a clone");
   if (cluster.find('/') != std::string::npos)
-    fail_misconfigured("parameter cluster is a name, not " + cluster);
+    fail_misconfigured("parameter cluster must be a name, not " + cluster);
 
-  if (link < 0) fail_misconfigured("parameter link is a number from 0 to " + std::to_string(kMaxLink));
-  if (port < 1) fail_misconfigured("parameter port is a number from 1 to " + std::to_string(kMaxPort));
-  if (stall_timeout < 0) fail_misconfigured("parameter stall_timeout is a number of seconds from 0 to 3600");
+  if (link < 0) fail_misconfigured("parameter link must be a number from 0 to " + std::to_string(kMaxLink));
+  if (port < 1) fail_misconfigured("parameter port must be a number from 1 to " + std::to_string(kMaxPort));
+  if (stall_timeout < 0)
+    fail_misconfigured("parameter stall_timeout must be a number of seconds from 0 to 3600");
   if (!force_unmount && !is_false(value_of(environment, "OCF_RESKEY_force_unmount", "false")))
-    fail_misconfigured("parameter force_unmount is true or false");
+    fail_misconfigured("parameter force_unmount must be true or false");
 
-  // Not a clone: the one node that has it mounted is its only member.
+  // A resource that is not a clone needs no notifications, because its node is the only member.
   const long instances = parse_number(meta_attribute(environment, "clone_max", "1"), 1 << 20);
   if (instances > 1 && !is_true(meta_attribute(environment, "notify")))
     fail_misconfigured(
-        "a clone of this resource needs the meta attribute notify=true: its instances hear of each other by no other way");
+        "a clone of this resource needs the meta attribute notify=true: notifications are the only way for its instances to learn about each other");
   if (is_true(meta_attribute(environment, "globally_unique")))
     fail_misconfigured("a clone of this resource needs globally-unique=false");
   if (parse_number(meta_attribute(environment, "clone_node_max", "1"), 1 << 20) != 1)
@@ -107,7 +108,8 @@ Notification Notification::from(const Environment& environment) {
   Notification notification;
   notification.type = meta_attribute(environment, "notify_type");
   notification.operation = meta_attribute(environment, "notify_operation");
-  // A resource for one node at a time gets no lists; only Pacemaker's controller sets on_node.
+  // A resource that runs on one node at a time gets no lists. Only Pacemaker's controller sets on_node, which
+  // distinguishes this case from a manual call.
   const bool is_single_instance =
       !is_true(meta_attribute(environment, "notify")) && !meta_attribute(environment, "on_node").empty();
   notification.is_manual_call =
@@ -120,7 +122,7 @@ Notification Notification::from(const Environment& environment) {
 
 Names Notification::members() const {
   Names names = minus(active, stop);
-  // Stops come before starts in a transition: what stops and starts again is not there in between.
+  // A transition runs stops before starts, so a restarting node is not a member during the stop phase.
   if (operation != "stop") names.insert(start.begin(), start.end());
   return names;
 }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the environment that Pacemaker passes to the resource agent: parameters, meta attributes and clone
+// notifications.
 #pragma once
 
 #include "host.h"
@@ -9,62 +11,61 @@ inline constexpr const char* kConfigfs = "/sys/kernel/config/cluster";
 inline constexpr int kO2netPort = 7777;
 inline constexpr int kMaxLink = 7;
 inline constexpr int kMaxPort = 65535;
-/// Longer than storage and switches usually take to fail over.
+/// The default stall timeout is longer than storage and switches usually take to fail over.
 inline constexpr int kDefaultStallSeconds = 120;
 
-/// Environment of this process.
 Environment environment_of_process();
-/// Pacemaker's meta attribute of this name, which it hands to agents as OCF_RESKEY_CRM_meta_NAME.
+/// Returns a meta attribute, which Pacemaker passes to agents as OCF_RESKEY_CRM_meta_NAME.
 std::string meta_attribute(const Environment& environment, const std::string& name,
                            const std::string& fallback = "");
-/// The limit that Pacemaker has set for this action, which it names in milliseconds.
+/// Returns the timeout that Pacemaker has set for the current action.
 Milliseconds action_timeout(const Environment& environment, Milliseconds fallback);
 
-/// Where the kernel has the nodes, and how they connect.
+/// The location of the cluster in configfs, and the network settings of o2net.
 struct SyncOptions {
   std::string configfs = kConfigfs;
-  std::string cluster;    ///< empty: the cluster manager's name of it, or the one that there is
-  int link = 0;           ///< of the cluster manager's network: where o2net's addresses come from
-  int port = kO2netPort;  ///< of o2net, the same everywhere
+  std::string cluster;    ///< empty: corosync's cluster name, or the only cluster in configfs
+  int link = 0;           ///< the corosync link whose addresses o2net uses
+  int port = kO2netPort;  ///< o2net's TCP port, the same on all nodes
 };
 
-/// What the resource is, from OCF_RESKEY_*. A number is -1 where what was given is none.
+/// The resource parameters, from OCF_RESKEY_*. A numeric parameter is -1 if its value is invalid.
 struct Parameters : SyncOptions {
   std::string device;
-  std::string directory;  ///< without a slash at the end
+  std::string directory;  ///< without a trailing slash
   std::string fstype = "ocfs2";
   std::string options;
   int stall_timeout = kDefaultStallSeconds;  ///< see Health
-  bool force_unmount = false;                ///< stop ends what uses the volume
+  bool force_unmount = false;                ///< stop kills the processes that use the volume
 
   static Parameters from(const Environment& environment);
-  /// Throws `configured` unless device, directory and configfs are absolute paths.
+  /// Throws Ocf::configured unless device, directory and configfs are absolute paths.
   void check_paths() const;
-  /// The same for all that can be right on no node: a file system that is not shared, a clone that does not
-  /// hear of its members.
+  /// Throws Ocf::configured for any setting that is invalid on every node, such as a file system other than
+  /// ocfs2 or a clone without notify=true.
   void check(const Environment& environment) const;
 };
 
-/// What Pacemaker tells the instances of a clone about each other (OCF_RESKEY_CRM_meta_notify_*), with notify
-/// actions and with start and stop themselves.
+/// The node lists that Pacemaker passes to the instances of a clone (OCF_RESKEY_CRM_meta_notify_*) with
+/// notify, start and stop actions.
 struct Notification {
   std::string type;             ///< "pre", "post"; empty outside notify
   std::string operation;        ///< "start", "stop", …
-  bool is_manual_call = false;  ///< Pacemaker has not sent the lists; an empty list is one
-  Names active;                 ///< where it was active before the transition
-  Names start;                  ///< where it is or was started in this transition
-  Names stop;                   ///< where it is or was stopped, nodes that were fenced included
+  bool is_manual_call = false;  ///< Pacemaker's lists are missing; an empty list counts as present
+  Names active;                 ///< nodes where the resource was active before the transition
+  Names start;                  ///< nodes where this transition starts the resource
+  Names stop;                   ///< nodes where this transition stops the resource, including fenced nodes
 
   static Notification from(const Environment& environment);
 
   bool is(const std::string& expected_type, const std::string& expected_operation) const {
     return type == expected_type && operation == expected_operation;
   }
-  /// Who is a member now, or is about to be one.
+  /// Returns the nodes that are members or are about to become members.
   Names members() const;
-  /// Who is none any more: only what a post-stop notification names. That a node is missing from the active
-  /// list is no reason: the notification that follows a fencing carries no such list at all, and others may
-  /// be sent while a lost node is not fenced yet.
+  /// Returns the stop list of a post-stop notification. Absence from the active list does not mean that a
+  /// node has stopped: the notification after a fencing has no active list, and other notifications may
+  /// arrive before a lost node is fenced.
   Names stopped_nodes() const { return is("post", "stop") ? stop : Names{}; }
 };
 

@@ -32,8 +32,8 @@ cs_error_t retry_while_busy(Host& host, Milliseconds timeout, const std::functio
   }
 }
 
-// No exception may go through corosync's C. What was told is lost then, so that the connection ends, too: the
-// next begins with what configfs has.
+// An exception must not propagate through corosync's C code. The event is lost in that case, so dispatch()
+// fails and the watch reconnects, starting again from the links in configfs.
 template <typename Work>
 void ProcessGroup::call_guarded(cpg_handle_t handle, const Work& work) {
   void* context = nullptr;
@@ -60,7 +60,7 @@ void ProcessGroup::confchg_callback(cpg_handle_t handle, const cpg_name* /*group
   NodeSet lost;
   for (size_t i = 0; i < gone_count; ++i)
     if (gone[i].nodeid < kMaxNodes) (gone[i].reason == CPG_REASON_LEAVE ? left : lost).set(gone[i].nodeid);
-  // A watch that was started again may be back before the end of the last one is told.
+  // A restarted watch may rejoin before the departure of its predecessor is reported.
   call_guarded(handle, [&](ProcessGroup& group) {
     group.on_view_change(view, to_node_set(joined, joined_count), left & ~view, lost & ~view);
   });
@@ -84,7 +84,7 @@ void ProcessGroup::disconnect() {
 uint32_t ProcessGroup::open() {
   cpg_callbacks_t callbacks{.cpg_deliver_fn = deliver_callback, .cpg_confchg_fn = confchg_callback};
   if (const cs_error_t error = cpg_initialize(&handle_, &callbacks); error != CS_OK)
-    fail(std::string("corosync's process groups: ") + cs_strerror(error));
+    fail(std::string("cannot connect to corosync's process group service: ") + cs_strerror(error));
   connected_ = true;
   failed_ = false;
   cpg_context_set(handle_, this);
@@ -105,7 +105,7 @@ bool ProcessGroup::leave_group() {
          retry_while_busy(host_, kLeaveTimeout, [this] { return cpg_leave(handle_, &name_); }) == CS_OK;
 }
 
-// A connection that is lost is noticed elsewhere.
+// dispatch() detects a lost connection, so this function need not report one.
 bool ProcessGroup::multicast(const void* data, size_t size) {
   const iovec part{const_cast<void*>(data), size};
   return connected_ && cpg_mcast_joined(handle_, CPG_TYPE_AGREED, &part, 1) == CS_OK;
@@ -132,7 +132,7 @@ void WatchGroup::connect() {
   join(kWatchGroupName);
 }
 
-// One that is lost is asked for again.
+// A send error is ignored, because the protocol repeats its query.
 void WatchGroup::send(const UsageQuery& query) {
   const UsageQuery::Bytes bytes = query.encode();
   multicast(bytes.data(), bytes.size());

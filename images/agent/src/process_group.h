@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Wraps corosync's closed process groups (CPG), the transport of the membership protocol.
 #pragma once
 
 #include <corosync/cpg.h>
@@ -7,35 +8,36 @@
 
 namespace o2member {
 
-/// Asks corosync again as long as it answers that it is busy, which it is while the membership changes; the
-/// last answer.
+/// Repeats `call` while it returns CS_ERR_TRY_AGAIN, which corosync does during a membership change. Returns
+/// the last result.
 cs_error_t retry_while_busy(Host& host, Milliseconds timeout, const std::function<cs_error_t()>& call);
 
-/// One of corosync's closed process groups: everything that is sent in it, and every change of who is in it,
-/// reaches all in one order. What comes calls message() and changed() from dispatch(), on its thread.
+/// A corosync process group, which delivers messages and view changes to all members in the same order.
+/// dispatch() calls on_message() and on_view_change() on the calling thread.
 class ProcessGroup : NonCopyable {
  public:
   explicit ProcessGroup(Host& host) : host_(host) {}
   ~ProcessGroup() override { disconnect(); }
 
-  /// -1 while there is no connection.
+  /// Returns the descriptor to poll, or -1 while disconnected.
   int descriptor() const;
-  /// Handles what has come; false when corosync is gone, or something that it told could not be handled.
+  /// Handles pending events. Returns false if the connection to corosync is lost or a handler has thrown.
   bool dispatch();
   void disconnect();
 
  protected:
-  /// Connects to corosync; the nodeid that this machine has there. Throws Failure.
+  /// Connects to corosync and returns this machine's nodeid. Throws Failure.
   uint32_t open();
-  /// Throws Failure.
+  /// Joins the named group. Throws Failure.
   void join(const std::string& name);
-  /// What the others then see as `left`; false where corosync does not take it within seconds.
+  /// Leaves the group cleanly, so that the peers see this node in `left`. Returns false if corosync does not
+  /// accept the request within 10 s.
   bool leave_group();
-  /// False where it cannot be sent at the moment. Does not block and allocates nothing.
+  /// Returns false if corosync does not accept the message now. Does not block or allocate.
   bool multicast(const void* data, size_t size);
 
   virtual void on_message(uint32_t from, const void* data, size_t size) = 0;
-  /// `left` have said good-bye, `lost` have not.
+  /// The nodes in `left` have called cpg_leave. The nodes in `lost` have disappeared without it.
   virtual void on_view_change(const NodeSet& members, const NodeSet& joined, const NodeSet& left,
                               const NodeSet& lost) = 0;
 
@@ -56,36 +58,37 @@ class ProcessGroup : NonCopyable {
   bool failed_ = false;
 };
 
-/// What all watches of a cluster tell each other, whatever volumes they keep.
+/// A query whether a node uses a volume, or the reply. It is sent in the group of all watches, so that it
+/// also reaches the watches that do not handle this volume.
 struct UsageQuery {
   enum class Type : uint8_t {
-    query = 1,       ///< who does not keep this volume, and is no member of it?
-    not_in_use = 2,  ///< the sender
+    query = 1,       ///< asks every watch whether its node uses the volume
+    not_in_use = 2,  ///< the sender neither watches the volume nor is a member of it
   };
   Type type = Type::query;
-  uint64_t id = 0;   ///< an answer's is that of its question
-  std::string uuid;  ///< 32 capital hexadecimal digits
+  uint64_t id = 0;   ///< a reply repeats the id of its query
+  std::string uuid;  ///< 32 uppercase hexadecimal digits
 
   static constexpr size_t kSize = 4 + 1 + 8 + 32;
   using Bytes = std::array<uint8_t, kSize>;
   Bytes encode() const;
-  /// False for what is no such message.
+  /// Returns false if the data is not a valid UsageQuery.
   static bool decode(const void* data, size_t size, UsageQuery& query);
 };
 
-/// The group that every watch is in.
+/// The process group that every watch joins, regardless of its volumes. It carries UsageQuery messages.
 class WatchGroup : public ProcessGroup {
  public:
   using Handler = std::function<void(uint32_t from, const UsageQuery&)>;
   WatchGroup(Host& host, Handler handler) : ProcessGroup(host), handler_(std::move(handler)) {}
 
-  /// Throws Failure.
+  /// Connects to corosync and joins the group. Throws Failure.
   void connect();
   void send(const UsageQuery& query);
 
  private:
   void on_message(uint32_t from, const void* data, size_t size) override;
-  /// Who is in a volume's group counts, not who is in this one.
+  /// Membership depends only on the view of each volume's group, so the view of this group is ignored.
   void on_view_change(const NodeSet&, const NodeSet&, const NodeSet&, const NodeSet&) override {}
 
   const Handler handler_;

@@ -17,7 +17,7 @@ std::string only_cluster(const Names& clusters, const std::string& root) {
     throw Failure(
         Ocf::installed,
         "no cluster below " + root +
-            ": `o2member sync` makes it from corosync's nodes; keep the volume off remote nodes by a location constraint");
+            ": `o2member sync` creates it from corosync's nodes; keep the volume off remote nodes by a location constraint");
   return *clusters.begin();
 }
 
@@ -34,7 +34,7 @@ std::string heartbeat_mode(Host& host) {
   throw Failure(
       Ocf::installed,
       std::string(kHeartbeatMode) +
-          " is missing: the module ocfs2_nodemanager is not loaded, or this kernel takes no membership from userspace; `o2member check` says what to install");
+          " is missing: the module ocfs2_nodemanager is not loaded, or this kernel does not support membership from userspace; `o2member check` shows what to install");
 }
 
 Names clusters_below(Host& host, const std::string& root) {
@@ -51,18 +51,17 @@ ClusterTree ClusterTree::find(Host& host, const std::string& root, const std::st
   tree.root_ = root;
   tree.name_ = wanted.empty() ? only_cluster(clusters, root) : wanted;
   if (!clusters.contains(tree.name_))
-    throw Failure(Ocf::installed, "no cluster " + tree.name_ + " below " + root +
-                                      "; there is: " + (clusters.empty() ? "none" : joined(clusters, ", ")));
+    throw Failure(Ocf::installed, "no cluster " + tree.name_ + " below " + root + "; existing clusters: " +
+                                      (clusters.empty() ? "none" : joined(clusters, ", ")));
   for (const std::string& node : directories_in(host, tree.path() + "/node")) {
     const auto number = host.read(tree.node_path(node) + "/num");
-    if (!number) continue;  // removed meanwhile
+    if (!number) continue;  // the node was removed concurrently
     tree.nodes_[node] = parse_number(trimmed(*number), kMaxNodeNumber);
     if (host.read_trimmed(tree.node_path(node) + "/local") == "1") tree.own_ = node;
   }
   if (tree.own_.empty())
-    throw Failure(Ocf::installed,
-                  "no node in " + tree.path() +
-                      "/node has 1 in local: which one is this machine? `o2member sync` says");
+    throw Failure(Ocf::installed, "no node in " + tree.path() +
+                                      "/node is marked as local; run `o2member sync` to mark this machine");
   return tree;
 }
 
@@ -100,14 +99,14 @@ Timestamps Region::alive_since() const {
 
 void Region::create() {
   const int error = host_.make_directory(path());
-  if (error != 0 && error != EEXIST) fail("cannot make " + path() + ": " + errno_text(error));
+  if (error != 0 && error != EEXIST) fail("cannot create " + path() + ": " + errno_text(error));
 }
 
 void Region::join(const Names& others) {
   const int error = try_remove();
   if (error != ENOENT && error != ENOTEMPTY && error != 0) fail(path() + ": " + errno_text(error));
   create();
-  // What an earlier try has left: this node must come last, and members that are not any more must not stay.
+  // Clean up after an earlier attempt: this node must be linked last, and stale members must not stay.
   remove(tree_.local_node());
   for (const std::string& node : minus(members(), others)) remove(node);
   for (const std::string& node : minus(others, members()))
@@ -118,19 +117,19 @@ void Region::join(const Names& others) {
 std::map<std::string, std::string, std::less<>> Region::take_over() {
   auto existing = links();
   if (!existing.contains(tree_.local_node()) && try_remove() == EBUSY)
-    fail(path() + " is in use, and the link of this node is not to be seen in it");
+    fail(path() + " is in use, but contains no link for this node");
   create();
   return existing;
 }
 
 void Region::add(const std::string& node) {
   if (!tree_.has(node))
-    throw Failure(Ocf::installed, "node " + node + " is not configured in " + tree_.path() +
-                                      "/node; is that " +
-                                      "the name that corosync has for it? `o2member sync` fills it");
+    throw Failure(Ocf::installed,
+                  "node " + node + " is not configured in " + tree_.path() +
+                      "/node; check that corosync uses the same name, and run `o2member sync`");
   const int error = host_.make_link(tree_.node_path(node), path() + "/" + node);
   if (error != 0) fail("the kernel refuses to link " + node + " into " + path() + ": " + errno_text(error));
-  // Where this fails any fencing of the node counts.
+  // If this write fails, any fencing of the node counts as confirmation, regardless of its time.
   const auto since = std::chrono::duration_cast<Milliseconds>(since_.time_since_epoch());
   host_.write(link_time_path(node), std::to_string(since.count()) + "\n");
   host_.log("member of " + uuid_ + ": " + node);
@@ -150,8 +149,9 @@ void Region::leave() {
   const int error = try_remove();
   if (error == 0 || error == ENOENT) return;
   if (error == EBUSY)
-    fail(path() + " is still in use, by another mount of the volume or of another mount " +
-         "namespace, or a DLM domain: membership left as it is");
+    fail(
+        path() +
+        " is still in use by another mount of the volume (possibly in another mount namespace) or by a DLM domain; membership is unchanged");
   if (error != ENOTEMPTY) fail("cannot remove " + path() + ": " + errno_text(error));
   remove(tree_.local_node());
   for (const std::string& node : members()) remove(node);
@@ -168,7 +168,7 @@ std::optional<std::string> fs_state(Host& host, const std::string& uuid) {
 }
 
 bool in_recovery(Host& host, const std::string& uuid, long node) {
-  // Recovery => Pid: 77  Nodes: 1 3
+  // The line looks like this: "Recovery => Pid: 77  Nodes: 1 3".
   if (const auto state = fs_state(host, uuid))
     return std::ranges::any_of(split_rows(*state, 2), [&](const auto& words) {
       return words[0] == "Recovery" &&
@@ -176,7 +176,7 @@ bool in_recovery(Host& host, const std::string& uuid, long node) {
     });
   if (host.read_trimmed("/proc/2/comm") != "kthreadd")
     fail(
-        "whether a journal is being recovered cannot be seen, and until then nobody may come in: mount debugfs on /sys/kernel/debug, or run o2member where it sees the kernel's threads");
+        "cannot determine whether a journal is being recovered, so no node may join: mount debugfs on /sys/kernel/debug, or run o2member where kernel threads are visible");
   // When memory is short the kernel keeps only the first 15 characters of a thread's name.
   return std::ranges::any_of(processes(host), [&](const Process& process) {
     return process.name.size() >= 15 && ("ocfs2rec-" + uuid).starts_with(process.name);

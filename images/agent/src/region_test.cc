@@ -47,7 +47,7 @@ TEST_F(RegionTest, RecordsTheLinkTimeUntilTheMemberIsRemoved) {
   host.add_links({"node3"});
   later.join({"node2", "node3"});
   const Timestamps both = {{"node1", begun}, {"node2", begun}};
-  EXPECT_EQ(region.alive_since(), both) << "who was linked by something else may have lived at any time";
+  EXPECT_EQ(region.alive_since(), both) << "node3 was linked by another tool and has no recorded time";
   later.remove("node2");
   host.add_links({"node2"});
   EXPECT_FALSE(region.alive_since().contains("node2"));

@@ -16,7 +16,7 @@ constexpr Milliseconds kPollInterval{1000};
 constexpr Milliseconds kWriteTimeout{20'000};  // sbd gives a disk 3 s for each access, and makes several
 constexpr long kMaxTimeoutSeconds = 24L * 3600;
 
-/// Of what `sbd list` prints; a fourth is the sender.
+/// The columns of `sbd list`. A fourth column, the sender, is optional.
 enum Column { kNumber, kNode, kMessage, kColumns };
 
 /// The slots of one node on all disks.
@@ -27,7 +27,7 @@ class Slots {
     for (const std::string& disk : disks) slots_.emplace_back().disk = disk;
   }
 
-  /// The longest that any disk says.
+  /// Returns the largest value of the named timeout in any disk's header.
   Milliseconds timeout(const std::string& name) {
     long longest = 0;
     for (Slot& slot : slots_) {
@@ -41,7 +41,7 @@ class Slots {
     return seconds(longest);
   }
 
-  // In the background: sbd waits for msgwait itself, and says nothing that could be relied on.
+  // Runs in the background, because `sbd message` blocks for msgwait and its result is unreliable.
   void send(const std::string& message) {
     std::vector<std::string> argv = {"sh", "-c", "sbd \"$@\" >/dev/null 2>&1 &", "sh"};
     for (const Slot& slot : slots_) argv.insert(argv.end(), {"-d", slot.disk});
@@ -63,7 +63,7 @@ class Slots {
       if (std::exchange(slot.message, message) != message) slot.since = host_.now();
     }
   }
-  /// What they say now has been there for so long, as far as it was looked at.
+  /// Returns whether a majority of the disks has held an unchanged fence message for at least `time`.
   bool majority_holds_message(Milliseconds time = Milliseconds(0)) const {
     return is_majority([&](const Slot& slot) {
       return slot.read && !slot.message.empty() && host_.now() - slot.since >= time;
@@ -82,13 +82,14 @@ class Slots {
  private:
   struct Slot {
     std::string disk;
-    std::string output;  ///< by sbd, the last time
+    std::string output;  ///< the output of the last sbd command
     bool read;
     std::string message;
     Clock::time_point since;
   };
 
-  /// A node outside the cluster reads more than half of the disks, or its watchdog resets it.
+  /// A majority is enough: a node outside the cluster that cannot read a majority of the disks is reset by
+  /// its watchdog.
   bool is_majority(const std::function<bool(const Slot&)>& predicate) const {
     return 2 * static_cast<size_t>(std::ranges::count_if(slots_, predicate)) > slots_.size();
   }
@@ -98,7 +99,7 @@ class Slots {
   std::vector<Slot> slots_;
 };
 
-// The words of a variable in sbd's configuration file, unless `value` has some.
+// Returns the words of `value`, or else those of the variable `name` in sbd's configuration file.
 std::vector<std::string> sbd_setting(Host& host, const std::string& name, std::string value = "") {
   for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
     if (!value.empty()) break;
@@ -109,7 +110,7 @@ std::vector<std::string> sbd_setting(Host& host, const std::string& name, std::s
   return split(value, " \t\r\n\"';");
 }
 
-// The name that sbd takes at its next start.
+// Returns the node name that sbd will use at its next start.
 std::string configured_name(Host& host) {
   std::string name = host.read_trimmed("/proc/sys/kernel/hostname");
   const std::vector<std::string> options = sbd_setting(host, "SBD_OPTS");
@@ -119,7 +120,8 @@ std::string configured_name(Host& host) {
   return to_lower(name);
 }
 
-// By disk, from the titles of sbd's processes: "sbd: watcher: DISK - slot: NUMBER - uuid: ...".
+// Maps each disk to the slot that the local sbd reads, from the process titles: "sbd: watcher: DISK - slot:
+// NUMBER - uuid: ...".
 Environment slots_being_read(Host& host) {
   Environment slots;
   for (const Process& process : processes(host)) {
@@ -150,8 +152,8 @@ void check_own_slot(Host& host, const std::string& own) {
       if (read.empty())
         throw Failure(
             Ocf::installed,
-            "no sbd runs here, so that a fence by " + disk +
-                " would succeed and not reset this node: `systemctl enable sbd` and restart corosync, or remove SBD_DEVICE from /etc/default/sbd");
+            "no sbd runs here, so fencing through " + disk +
+                " would report success without resetting this node: `systemctl enable sbd` and restart corosync, or remove SBD_DEVICE from /etc/default/sbd");
     }
 }
 
@@ -167,7 +169,7 @@ Names sbd_nodes(Host& host, const std::vector<std::string>& disks) {
     for (const auto& words : split_rows(list.status == 0 ? list.output : "", kColumns))
       nodes.insert(words[kNode]);
   }
-  if (nodes.empty()) fail("sbd has no slot of any node on its disks");
+  if (nodes.empty()) fail("no node has a slot on sbd's disks");
   return nodes;
 }
 
@@ -179,19 +181,21 @@ void fence_by_sbd(Host& host, const std::vector<std::string>& disks, const std::
   const Clock::time_point start_time = host.now();
   Slots slots(host, disks, node);
   const Milliseconds msgwait = slots.timeout("msgwait");
-  if (msgwait.count() == 0) fail("sbd tells no msgwait: " + slots.text());
+  if (msgwait.count() == 0) fail("cannot read msgwait from sbd's disks: " + slots.text());
   if (msgwait + kWriteTimeout > timeout)
     throw Failure(Ocf::configured, "sbd needs " + std::to_string((msgwait + kWriteTimeout).count()) +
-                                       " ms to end a node, and has " + std::to_string(timeout.count()));
+                                       " ms to fence a node, but the timeout is " +
+                                       std::to_string(timeout.count()));
   const Milliseconds watchdog = slots.timeout("watchdog");
 
   slots.send(message);
-  bool message_seen = false;     // the message, which was sent last
-  bool sbd_was_running = false;  // an sbd that was running when it was sent
+  bool message_seen = false;     // the latest message has been read back
+  bool sbd_was_running = false;  // sbd was running on the target when the latest message was sent
   Clock::time_point sent_at = host.now();
-  // An sbd that has lost its disks reads no message, and feeds the watchdog for as long as its node is in the
-  // cluster (sbd(8), "Pacemaker integration").
-  bool in_cluster = host.read("/etc/corosync/corosync.conf").has_value();  // until corosync answers
+  // An sbd that has lost its disks reads no message, and keeps feeding the watchdog while its node is in the
+  // cluster (sbd(8), "Pacemaker integration"). If corosync is configured, the node therefore counts as a
+  // member until corosync reports otherwise.
+  bool in_cluster = host.read("/etc/corosync/corosync.conf").has_value();
   bool warned = false;
   Clock::time_point last_in_cluster = start_time;
   for (;; host.pause(kPollInterval)) {
@@ -204,19 +208,19 @@ void fence_by_sbd(Host& host, const std::vector<std::string>& disks, const std::
     if (slots.majority_holds_message(msgwait) && in_cluster && !std::exchange(warned, true))
       host.log(
           node +
-          " has not obeyed sbd's message and is still in corosync: can it read sbd's disks? Switch it off");
+          " has not reacted to the sbd message and is still in corosync: it may be unable to read sbd's disks; power it off");
     if (!message_seen && now - sent_at >= kWriteTimeout)
       fail("the message to " + node + " is not on the disk: " + slots.text());
-    if (now - start_time >= timeout) fail("no proof of the end of " + node);
+    if (now - start_time >= timeout) fail("timed out without confirmation that sbd has fenced " + node);
     if (message_seen && slots.majority_is_clear()) {
-      // sbd clears its slot when it starts: after a reset, but also when it was just started again, and then
-      // it has missed the message. What it is sent now it cannot miss, so that the next start is another
-      // life's.
+      // sbd clears its slot when it starts. That happens after a reset, but also after a mere restart of sbd,
+      // which then misses the message. The restarted sbd cannot miss a second message, so when the slot is
+      // cleared again, the node has rebooted.
       if (sbd_was_running && now - sent_at >= watchdog) return;
-      // A node that boots faster than its watchdog expires would be reset for ever.
-      host.log("sbd has started anew on " + node + " before msgwait was over: " +
-               (sbd_was_running ? "it is switched off now; set SBD_DELAY_START=yes there"
-                                : "the message is sent again"));
+      // A node that boots faster than its watchdog expires would be reset forever, so it is powered off.
+      host.log("sbd has restarted on " + node + " before msgwait was over: " +
+               (sbd_was_running ? "powering the node off; set SBD_DELAY_START=yes there"
+                                : "sending the message again"));
       slots.send(sbd_was_running ? "off" : message);
       sent_at = now;
       sbd_was_running = true;

@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Fencing through sbd(8) poison pills, with a check that the message really reached the disks.
 #pragma once
 
 #include "node_source.h"
 
 namespace o2member {
 
-/// The disks of sbd(8) on this machine: SBD_DEVICE in `environment`, or in sbd's configuration file.
+/// Returns sbd's disks: SBD_DEVICE from `environment`, or else from sbd's configuration file.
 std::vector<std::string> sbd_disks(Host& host, const Environment& environment);
 
-/// Whether this fencing command takes the exit status of `sbd message` for a proof: that is 0 also when the
+/// Returns whether a fence command relies on the exit status of `sbd message`. That status is 0 even if the
 /// message could not be written (sbd 1.5.2, slot_msg() in src/sbd-md.c).
 bool trusts_sbd_message(const std::string& command);
 
-/// The nodes that have a slot on any of the disks. Throws Failure where there is none.
+/// Returns the nodes that have a slot on any of the disks. Throws Failure if there is none.
 Names sbd_nodes(Host& host, const std::vector<std::string>& disks);
 
-/// Has `node` ended by its sbd, with the message "reset" or "off", and returns when that is proven: the
-/// message was read back from more than half of the disks, and still stands there when msgwait is over.
-/// For all that time corosync, which calls it `member`, must not have had the node. Throws Failure where it
-/// is not proven within `limit`.
+/// Sends `message` ("reset" or "off") to `node` and returns once the fencing is confirmed. The message must
+/// be read back from a majority of the disks and remain there for msgwait. During that time the node, named
+/// `corosync_name` in corosync, must not be a corosync member. Throws Failure if there is no confirmation
+/// within `timeout`.
 void fence_by_sbd(Host& host, const std::vector<std::string>& disks, const std::string& node,
                   const std::string& message, Milliseconds timeout, const std::string& corosync_name,
                   const GetMembers& members);
 
-/// Throws where the disks have a slot of the name `own` and no sbd of this machine reads it: a message
-/// there would stand unread, and pass for the proof of this node's death.
+/// Throws Failure if the disks have a slot named `own` that no local sbd reads. A message in that slot would
+/// be ignored, but would still count as confirmation that this node is dead.
 void check_own_slot(Host& host, const std::string& own);
 
-/// The fence agent fence_o2sbd for Pacemaker: ends nodes by sbd as `o2member sbd` does. `options` is what
-/// Pacemaker writes to its stdin, NAME=VALUE lines. Returns the exit code; `output` is for stdout.
+/// Implements the Pacemaker fence agent fence_o2sbd with fence_by_sbd(). `options` holds the NAME=VALUE lines
+/// that Pacemaker writes to stdin. Sets `output` to the text for stdout and returns the exit code.
 int fence_agent(Host& host, const std::string& options, std::string& output, const GetMembers& members);
 
 }  // namespace o2member

@@ -9,7 +9,8 @@ namespace {
 constexpr seconds kMsgwait{30};
 constexpr seconds kWatchdog{15};
 
-/// sbd's tools over disks in memory, and the sbd of node2, with msgwait 30 s and a watchdog of 15 s.
+/// Simulates the sbd tool on in-memory disks, and the sbd daemon of node2. msgwait is 30 s, and the watchdog
+/// timeout is 15 s.
 class Sbd : public testing::Test {
  protected:
   Sbd() {
@@ -19,18 +20,18 @@ class Sbd : public testing::Test {
 
   FakeHost host;
   std::vector<std::string> disks{"/dev/sbd"};
-  std::map<std::string, std::string> slots;       ///< what the slot of node2 says, by disk
-  Names unwritable;                               ///< disks
-  Names unreadable;                               ///< the same
-  std::optional<Names> members = Names{"node1"};  ///< of corosync
+  std::map<std::string, std::string> slots;       ///< the content of node2's slot, by disk
+  Names unwritable;                               ///< disks that drop writes
+  Names unreadable;                               ///< disks that fail reads
+  std::optional<Names> members = Names{"node1"};  ///< corosync's members
   int sent = 0;
-  bool running = true;  ///< sbd on node2
-  /// Of the machine; nothing: it stays off.
+  bool running = true;  ///< sbd is running on node2
+  /// The time that node2 takes to reboot. With nullopt it stays off.
   std::optional<seconds> boots_in;
   int boots = 1;
   bool alive = true;
 
-  /// What it fails with; empty: the reset is proven.
+  /// Fences node2. Returns the error text, or an empty string on success.
   std::string reset(Milliseconds limit = seconds(600)) {
     begun_ = host.now();
     return error_of(
@@ -64,7 +65,7 @@ class Sbd : public testing::Test {
     return CommandResult{0, "0\tnode1\tclear\t\n1\tnode2\t" + message + "\n2\tnode20\treset\tnode1\n"};
   }
 
-  // Obeys at once, and comes back with an sbd that clears its slot.
+  // node2 obeys a message immediately. After a reboot its sbd clears the slot.
   void simulate_node2() {
     const auto has_message = [&](const char* message) {
       return std::ranges::any_of(slots, [&](const auto& slot) { return slot.second.starts_with(message); });
@@ -102,7 +103,7 @@ TEST_F(Sbd, FailsIfTheMessageWasNotWritten) {
 
 TEST_F(Sbd, FailsIfTheMessageCannotBeReadBack) {
   on_second = [&] { unreadable = {"/dev/sbd"}; };
-  EXPECT_THAT(reset(seconds(100)), HasSubstr("no proof"));
+  EXPECT_THAT(reset(seconds(100)), HasSubstr("without confirmation"));
 }
 
 TEST_F(Sbd, RequiresTheMessageOnAMajorityOfDisks) {
@@ -122,7 +123,7 @@ TEST_F(Sbd, ResendsTheMessageAfterSbdRestarts) {
   };
   EXPECT_EQ(reset(), "");
   EXPECT_EQ(sent, 2);
-  EXPECT_FALSE(alive) << "the second message has ended it";
+  EXPECT_FALSE(alive) << "the second message has reset the node";
   EXPECT_GE(elapsed(), kMsgwait + seconds(2));
 }
 
@@ -133,7 +134,7 @@ TEST_F(Sbd, FailsIfSbdKeepsRestarting) {
     start_sbd();
     running = false;
   };
-  EXPECT_THAT(reset(seconds(300)), HasSubstr("no proof"));
+  EXPECT_THAT(reset(seconds(300)), HasSubstr("without confirmation"));
   EXPECT_TRUE(alive);
 }
 
@@ -142,7 +143,7 @@ TEST_F(Sbd, ANodeThatBootsFasterThanMsgwaitIsResetTwiceAtMost) {
   EXPECT_EQ(reset(), "");
   EXPECT_EQ(sent, 2);
   EXPECT_EQ(boots, 3);
-  EXPECT_TRUE(alive) << "and stays up";
+  EXPECT_TRUE(alive) << "the node stays up after the second reset";
 }
 
 TEST_F(Sbd, ANodeThatBootsFasterThanItsWatchdogIsSwitchedOff) {
@@ -154,7 +155,7 @@ TEST_F(Sbd, ANodeThatBootsFasterThanItsWatchdogIsSwitchedOff) {
 }
 
 TEST_F(Sbd, FailsImmediatelyIfTheTimeoutIsTooShort) {
-  EXPECT_THAT(reset(seconds(40)), HasSubstr("sbd needs 50000 ms to end a node, and has 40000"));
+  EXPECT_THAT(reset(seconds(40)), HasSubstr("sbd needs 50000 ms to fence a node, but the timeout is 40000"));
   EXPECT_EQ(sent, 0);
 }
 
@@ -175,10 +176,11 @@ TEST_F(Sbd, DetectsCommandsThatRelyOnSbdMessage) {
 TEST_F(Sbd, FailsWhileTheNodeIsACorosyncMember) {
   running = false;
   members = Names{"node1", "Node2"};
-  EXPECT_THAT(reset(), HasSubstr("no proof"));
+  EXPECT_THAT(reset(), HasSubstr("without confirmation"));
   EXPECT_THAT(host.log_text(), HasSubstr("still in corosync"));
   on_second = [&] { members.reset(); };
-  EXPECT_THAT(reset(), HasSubstr("no proof")) << "a corosync that stops answering has lost nobody";
+  EXPECT_THAT(reset(), HasSubstr("without confirmation"))
+      << "a corosync that stops responding does not show that the node has left";
 }
 
 TEST_F(Sbd, MsgwaitCountsFromWhenCorosyncLosesTheNode) {
@@ -194,7 +196,7 @@ TEST_F(Sbd, MsgwaitCountsFromWhenCorosyncLosesTheNode) {
 TEST_F(Sbd, FailsIfCorosyncNeverResponds) {
   host.files["/etc/corosync/corosync.conf"] = "";
   members.reset();
-  EXPECT_THAT(reset(), HasSubstr("no proof"));
+  EXPECT_THAT(reset(), HasSubstr("without confirmation"));
 }
 
 class FenceAgent : public testing::Test {
@@ -231,13 +233,13 @@ TEST_F(FenceAgent, ListsNodesThatHaveASlot) {
   EXPECT_EQ(run("action=list\n"), 0);
   EXPECT_EQ(output, "node1\nnode2\n");
   EXPECT_EQ(run("action=monitor\n"), 0);
-  EXPECT_EQ(run("action=monitor\ndevices=/dev/other\n"), 1) << "that cannot be read";
+  EXPECT_EQ(run("action=monitor\ndevices=/dev/other\n"), 1) << "that disk cannot be read";
 }
 
 TEST_F(FenceAgent, RejectsUnsupportedActionAndMissingNode) {
   EXPECT_EQ(run("action=on\nport=node2\n"), 1);
   EXPECT_EQ(run("action=off\n"), 1);
-  EXPECT_THAT(host.log_text(), HasSubstr("off: which node?"));
+  EXPECT_THAT(host.log_text(), HasSubstr("off: no target node"));
 }
 
 }  // namespace

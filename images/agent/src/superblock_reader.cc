@@ -34,13 +34,13 @@ struct SuperblockReader::Superblock {
 std::shared_ptr<SuperblockReader::Superblock[]> SuperblockReader::map_shared(size_t count) {
   const size_t size = std::max<size_t>(count, 1) * sizeof(Superblock);
   void* all = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  if (all == MAP_FAILED) fail("no shared memory: " + errno_text(errno));
+  if (all == MAP_FAILED) fail("cannot map shared memory: " + errno_text(errno));
   return {static_cast<Superblock*>(all), [size](Superblock* first) { ::munmap(first, size); }};
 }
 
 SuperblockReader::SuperblockReader(const std::vector<std::string>& volumes, const Read& read)
     : superblocks_(map_shared(volumes.size())),
-      // By number: a name may be longer than the helper takes.
+      // The job gets the device's index, because a path may exceed the name length that JobRunner accepts.
       runner_(
           [volumes, read, all = superblocks_.get()](const char* at) {
             const size_t number = std::strtoul(at, nullptr, 10);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads the superblocks of the volumes given to `o2member watch` in the background.
 #pragma once
 
 #include "job_runner.h"
@@ -6,24 +7,24 @@
 
 namespace o2member {
 
-/// The volumes of a watch whose superblocks are still to be read. A device may be missing, or hang whoever
-/// reads it: it keeps no other back, nor the watch.
+/// Reads each device in its own process and retries until it succeeds. A missing or hung device therefore
+/// blocks neither the other devices nor the watch.
 class SuperblockReader {
  public:
   struct Found {
-    std::string name;  ///< as it was given
+    std::string name;  ///< the value of --volume
     Volume volume;
   };
   using Read = std::function<std::optional<Volume>(const std::string& device)>;
 
-  /// Paths of devices, or UUIDs, which need no reading. `read` is called in a process of its own.
+  /// Each of `volumes` is a device path, or a UUID that needs no read. `read` runs in a child process.
   SuperblockReader(const std::vector<std::string>& volumes, const Read& read);
 
   bool has_pending() const;
   int descriptor() const { return runner_.descriptor(); }
-  /// Those that were read since the last look.
+  /// Starts the reads that are due. Returns the volumes that were identified since the last call.
   std::vector<Found> update(Clock::time_point now);
-  /// What was found there is of no use, and may be changed: it is read again a moment later.
+  /// Reads a device again after a delay. Used if its superblock was rejected, which the user may fix.
   void retry(const std::string& name, Clock::time_point now);
 
  private:
@@ -33,7 +34,7 @@ class SuperblockReader {
     bool error_logged = false;
     Clock::time_point retry_at{};
   };
-  /// What the helper passes on, one for each device.
+  /// The result for one device, in memory shared with the child process.
   struct Superblock;
   static std::shared_ptr<Superblock[]> map_shared(size_t count);
 

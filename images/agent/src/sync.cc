@@ -21,46 +21,48 @@ void check_nodes(const ClusterNodes& wanted) {
     if (node.name.empty() || node.name.find('/') != std::string::npos)
       throw Failure(Ocf::configured, label + " needs a name: set nodelist.node.name in corosync.conf");
     if (node.id > kMaxNodeNumber)
-      throw Failure(Ocf::configured,
-                    label + " has nodeid " + std::to_string(node.id) +
-                        ", and OCFS2's numbers end at 254: set nodelist.node.nodeid in corosync.conf");
+      throw Failure(
+          Ocf::configured,
+          label + " has nodeid " + std::to_string(node.id) +
+              ", but the highest OCFS2 node number is 254: set nodelist.node.nodeid in corosync.conf");
     if (node.id == wanted.own) own = node.name;
   }
-  if (own.empty()) throw Failure(Ocf::args, "this machine is none of corosync's nodes");
+  if (own.empty()) throw Failure(Ocf::args, "this machine is not in corosync's nodelist");
   if (wanted.cluster.empty())
     throw Failure(Ocf::configured, "the cluster has no name: set totem.cluster_name in corosync.conf");
 }
 
 void ConfigfsSync::run(const ClusterNodes& wanted) {
   check_nodes(wanted);
-  // Before the lock: a resolver may take long, and others start meanwhile.
+  // Resolve names before taking the lock, because DNS may be slow and other agents may be waiting.
   std::vector<std::string> addresses;
   for (const ClusterNode& node : wanted.nodes) addresses.push_back(resolve_(node.address));
-  // Volumes start side by side when a machine boots: each would take the node that another has half made for
-  // one that is out of step.
+  // Volumes start in parallel at boot. Without the lock, one agent would mistake a node that another agent
+  // has half created for an outdated node.
   const auto guard = host_.lock("sync", kLockTimeout);
-  if (!guard) fail("another o2member is filling configfs and does not end");
+  if (!guard) fail("timed out waiting for another o2member process that is updating configfs");
   prepare_kernel();
   cluster_path_ = options_.configfs + "/" + (options_.cluster.empty() ? wanted.cluster : options_.cluster);
   if (!host_.is_directory(cluster_path_)) {
     const int error = host_.make_directory(cluster_path_);
     if (error != 0)
-      fail("cannot make " + cluster_path_ + ": " + errno_text(error) +
-           "; the kernel has one cluster at a time, and there is: " +
+      fail("cannot create " + cluster_path_ + ": " + errno_text(error) +
+           "; the kernel supports only one cluster, and already has: " +
            joined(clusters_below(host_, options_.configfs)));
   }
   Names names;
   for (const ClusterNode& node : wanted.nodes) names.insert(node.name);
-  // First who has left: a number may go from one name to another.
+  // Remove old nodes first, because a new node may reuse the number of an old one.
   for (const std::string& name : host_.list_or_empty(cluster_path_ + "/node"))
     if (!names.contains(name) && remove_node(name) != 0)
-      host_.log(name + " is no node of corosync's any more; it is kept until no volume is mounted here");
+      host_.log(name +
+                " is no longer in corosync's nodelist; it stays in configfs until no volume is mounted here");
   std::string failed;
   for (size_t i = 0; i < wanted.nodes.size(); ++i) {
     const ClusterNode& node = wanted.nodes[i];
     if (!sync_node(node, addresses[i], node.id == wanted.own)) failed += " " + node.name;
   }
-  if (!failed.empty()) fail("not in step with corosync:" + failed);
+  if (!failed.empty()) fail("these nodes in configfs do not match corosync:" + failed);
 }
 
 void ConfigfsSync::prepare_kernel() {
@@ -70,12 +72,14 @@ void ConfigfsSync::prepare_kernel() {
     if (!host_.is_directory(options_.configfs))
       host_.run({"mount", "-t", "configfs", "none", "/sys/kernel/config"});
     if (!host_.is_directory(options_.configfs))
-      throw Failure(Ocf::installed,
-                    "no " + options_.configfs + ": can ocfs2_nodemanager be loaded, is configfs mounted?");
+      throw Failure(
+          Ocf::installed,
+          options_.configfs +
+              " does not exist: check that ocfs2_nodemanager can be loaded and that configfs is mounted");
   }
   const std::string stack = trimmed(host_.read(kClusterStack).value_or("o2cb"));
   if (stack != "o2cb" && !write_attribute(kClusterStack, "o2cb"))
-    fail(std::string(kClusterStack) + " is " + stack + " and cannot be made o2cb");
+    fail(std::string(kClusterStack) + " is " + stack + " and cannot be changed to o2cb");
   if (const std::string mode = heartbeat_mode(host_);
       mode != "user" && !write_attribute(kHeartbeatMode, "user"))
     throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + mode +
@@ -90,7 +94,7 @@ bool ConfigfsSync::sync_node(const ClusterNode& node, const std::string& address
         (node.address.empty()
              ? "no address on link " + std::to_string(options_.link)
              : node.address +
-                   " has no IPv4 address, and o2net no other: set the parameter link (or --link) to a link of corosync that has one"));
+                   " has no IPv4 address, which o2net requires: set the parameter link (or --link) to a corosync link that uses IPv4"));
     return false;
   }
   const std::string path = node_path(node.name);
@@ -102,10 +106,10 @@ bool ConfigfsSync::sync_node(const ClusterNode& node, const std::string& address
   if (number == std::to_string(node.id) && current == wanted)
     return host_.read_trimmed(path + "/local") == (is_local ? "1" : "0") ||
            write_attribute(path + "/local", is_local ? "1" : "0");
-  // Made by somebody else, or changed in corosync.
+  // The node was created by another tool, or its corosync configuration has changed.
   const int error = remove_node(node.name);
   if (error == 0) return create_node(node, address, is_local);
-  host_.log(node.name + " has number " + number + " and address " + current + ", and corosync says " +
+  host_.log(node.name + " has number " + number + " and address " + current + ", but corosync has " +
             std::to_string(node.id) + " and " + wanted +
             "; it can be changed when no volume is mounted here: " + errno_text(error));
   return false;
@@ -115,10 +119,11 @@ bool ConfigfsSync::create_node(const ClusterNode& node, const std::string& addre
   const std::string path = node_path(node.name);
   const int error = host_.make_directory(path);
   if (error != 0) {
-    host_.log("cannot make " + path + ": " + errno_text(error));
+    host_.log("cannot create " + path + ": " + errno_text(error));
     return false;
   }
-  // The kernel takes a number only with an address, and begins to listen with local.
+  // The order matters: the kernel accepts `num` only after the address, and starts listening when `local` is
+  // set.
   if (write_attribute(path + "/ipv4_port", std::to_string(options_.port)) &&
       write_attribute(path + "/ipv4_address", address) &&
       write_attribute(path + "/num", std::to_string(node.id)) &&
@@ -134,9 +139,10 @@ int ConfigfsSync::remove_node(const std::string& name) {
 
 bool ConfigfsSync::write_attribute(const std::string& path, const std::string& value) {
   const int error = host_.write(path, value);
-  // Some stores drop what they do not like without a word.
+  // Read the value back, because some attributes silently ignore invalid values.
   const bool stored = error == 0 && host_.read_trimmed(path) == value;
-  if (!stored) host_.log(path + " does not take " + value + (error == 0 ? "" : ": " + errno_text(error)));
+  if (!stored)
+    host_.log(path + " does not accept the value " + value + (error == 0 ? "" : ": " + errno_text(error)));
   return stored;
 }
 

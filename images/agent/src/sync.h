@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Creates and updates the o2cb nodes in configfs from corosync's node list (`o2member sync`).
 #pragma once
 
 #include "node_source.h"
@@ -6,30 +7,30 @@
 
 namespace o2member {
 
-/// Throws Failure where OCFS2 cannot have these nodes, whatever the kernel says.
+/// Throws Failure if OCFS2 cannot use the node list, for example because a name is missing or an id is too
+/// large.
 void check_nodes(const ClusterNodes& wanted);
 
-/// Keeps the node manager's tree in configfs in step with the cluster manager's list of nodes. A node's
-/// number is its id there, and so the same on every node and for ever. What is in use is never changed: a
-/// node that has left the list stays as long as there is any region, so that its number goes to no other node
-/// meanwhile.
+/// Makes the nodes in configfs match corosync's node list. A node's number is its corosync nodeid, so it is
+/// stable and equal on all nodes. Existing nodes are not changed while any region exists. In particular, a
+/// node that was removed from the list stays, so that no other node can take its number.
 class ConfigfsSync {
  public:
   using Resolve = std::function<std::string(const std::string&)>;
   ConfigfsSync(Host& host, SyncOptions options, Resolve resolve = resolve_ipv4)
       : host_(host), options_(std::move(options)), resolve_(std::move(resolve)) {}
 
-  /// One at a time on this machine. Throws Failure with what could not be done; what could has been done
-  /// then.
+  /// Applies all changes that are possible, under a machine-wide lock. Then throws Failure if any node could
+  /// not be updated.
   void run(const ClusterNodes& wanted);
 
  private:
   void prepare_kernel();
-  /// False, and said why, when the node could not be brought into step. `address` is that of its address, or
-  /// empty.
+  /// Creates or updates one node. `address` is its resolved IPv4 address, or empty. Logs the error and
+  /// returns false on failure.
   bool sync_node(const ClusterNode& node, const std::string& address, bool is_local);
   bool create_node(const ClusterNode& node, const std::string& address, bool is_local);
-  /// 0 or an errno: possible only where nobody can have it in use.
+  /// Returns 0 or an errno. Fails with EBUSY while any region exists, because the node may be in use.
   int remove_node(const std::string& name);
   std::string node_path(const std::string& name) const { return cluster_path_ + "/node/" + name; }
   bool write_attribute(const std::string& path, const std::string& value);

@@ -13,7 +13,7 @@ class SyncTest : public testing::Test {
   SyncOptions options;
   ClusterNodes wanted{.cluster = "lab", .nodes = {{"a", 1, "10.77.0.1"}, {"b", 2, "b.example"}}, .own = 1};
 
-  // What went wrong, or "".
+  // Runs a sync. Returns the error text, or an empty string on success.
   std::string sync() {
     host.calls.clear();
     const auto resolve = [](const std::string& name) { return name == "b.example" ? "10.77.0.2" : name; };
@@ -46,7 +46,7 @@ TEST_F(SyncTest, TakesTheLockButNotWhileResolvingNames) {
     held_locks = host.held_locks;
     return name == "b.example" ? "10.77.0.2" : name;
   }).run(wanted);
-  EXPECT_TRUE(held_locks.empty()) << "a resolver may hang, and others start meanwhile";
+  EXPECT_TRUE(held_locks.empty()) << "name resolution may hang, so it must not hold the lock";
   EXPECT_TRUE(host.held_locks.empty());
 }
 
@@ -74,8 +74,8 @@ TEST_F(SyncTest, KeepsARemovedNodeWhileARegionExists) {
   EXPECT_EQ(sync(), "");
   EXPECT_EQ(node("b"), "2 10.77.0.2 7777 0 ");
   wanted.nodes.push_back({"c", 2, "10.77.0.3"});
-  EXPECT_THAT(sync(), HasSubstr("not in step with corosync: c"));
-  EXPECT_EQ(node("c"), "none") << "number 2 is b's as long as a volume may be mounted";
+  EXPECT_THAT(sync(), HasSubstr("these nodes in configfs do not match corosync: c"));
+  EXPECT_EQ(node("c"), "none") << "number 2 stays with b while a volume may be mounted";
   ASSERT_EQ(host.remove_file(std::string(kRoot) + "/lab/heartbeat/" + kUuid + "/a"), 0);
   ASSERT_EQ(host.remove_directory(std::string(kRoot) + "/lab/heartbeat/" + kUuid), 0);
   EXPECT_EQ(sync(), "");
@@ -86,9 +86,9 @@ TEST_F(SyncTest, KeepsARemovedNodeWhileARegionExists) {
 TEST_F(SyncTest, KeepsNumberAndAddressWhileARegionExists) {
   host.add_links({"a"});
   wanted.nodes[1] = {"b", 5, "10.77.0.5"};
-  EXPECT_THAT(sync(), HasSubstr("not in step with corosync: b"));
+  EXPECT_THAT(sync(), HasSubstr("these nodes in configfs do not match corosync: b"));
   EXPECT_THAT(host.log_text(),
-              HasSubstr("b has number 2 and address 10.77.0.2:7777, and corosync says 5 and 10.77.0.5"));
+              HasSubstr("b has number 2 and address 10.77.0.2:7777, but corosync has 5 and 10.77.0.5"));
   EXPECT_EQ(host.calls_text(), "");
 }
 
@@ -101,9 +101,9 @@ TEST_F(SyncTest, UpdatesNumberAndAddressIfNoRegionExists) {
 TEST_F(SyncTest, OneFailedNodeDoesNotBlockOthers) {
   wanted.nodes = {{"a", 1, "10.77.0.1"}, {"b", 2, "10.77.0.2"}, {"c", 3, ""}, {"d", 4, "10.77.0.4"}};
   host.injected_errors = {{"set d/num 4", EIO}};
-  EXPECT_EQ(sync(), "not in step with corosync: c d");
+  EXPECT_EQ(sync(), "these nodes in configfs do not match corosync: c d");
   EXPECT_THAT(host.log_text(), HasSubstr("c: no address on link 0"));
-  EXPECT_EQ(node("d"), "none") << "half a node is none";
+  EXPECT_EQ(node("d"), "none") << "a partly created node is removed";
 }
 
 TEST_F(SyncTest, RejectsAnInvalidNodeListBeforeAnyChange) {
@@ -113,7 +113,7 @@ TEST_F(SyncTest, RejectsAnInvalidNodeListBeforeAnyChange) {
   EXPECT_THAT(sync(), HasSubstr("node 3 needs a name"));
   wanted.nodes.pop_back();
   wanted.own = 9;
-  EXPECT_THAT(sync(), HasSubstr("none of corosync's nodes"));
+  EXPECT_THAT(sync(), HasSubstr("not in corosync's nodelist"));
   wanted.own = 1;
   wanted.cluster = "";
   EXPECT_THAT(sync(), HasSubstr("totem.cluster_name"));
@@ -123,7 +123,7 @@ TEST_F(SyncTest, RejectsAnInvalidNodeListBeforeAnyChange) {
 TEST_F(SyncTest, ReportsAnExistingClusterWithAnotherName) {
   wanted.cluster = "other";
   EXPECT_THAT(sync(), HasSubstr("ENOSPC"));
-  EXPECT_THAT(sync(), HasSubstr("there is: lab"));
+  EXPECT_THAT(sync(), HasSubstr("already has: lab"));
   options.cluster = "lab";
   EXPECT_EQ(sync(), "");
 }
@@ -156,7 +156,7 @@ TEST_F(SyncAtStart, CreatesANewNodeBeforeLinkingIt) {
   EXPECT_EQ(Agent(host, manager, environment, add).run("start"), Ocf::success) << host.log_text();
   EXPECT_EQ(host.members(), (Names{"node1", "node4"}));
   for (const std::string action : {"monitor", "stop"}) Agent(host, manager, environment, add).run(action);
-  EXPECT_EQ(synced, 1) << "only where somebody may come in";
+  EXPECT_EQ(synced, 1) << "only start syncs, not monitor or stop";
 }
 
 TEST_F(SyncAtStart, LogsAFailureAndUsesTheExistingTree) {

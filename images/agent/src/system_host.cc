@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The implementation of Host (host.h) with Linux system calls.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -24,8 +25,8 @@ namespace o2member {
 
 namespace {
 
-constexpr timeval kConnectTimeout{3, 0};  // for a TCP connection
-constexpr size_t kSector = 4096;          // the largest that disks have
+constexpr timeval kConnectTimeout{3, 0};
+constexpr size_t kSector = 4096;  // the largest sector size, for O_DIRECT alignment
 constexpr Milliseconds kLogWriteTimeout{1000};
 
 class Fd : public NonCopyable {
@@ -50,11 +51,11 @@ int errno_of(int call) {
   return call == 0 ? 0 : errno;
 }
 
-/// Lost when nobody reads it within `patience`: what is told must not hold back what is done.
+/// Drops the text if stderr is not writable within `timeout`, because logging must not block the agent.
 void to_stderr(const char* text, size_t size, Milliseconds timeout) {
   pollfd ready{2, POLLOUT, 0};
   if (::poll(&ready, 1, static_cast<int>(timeout.count())) != 1) return;
-  // Nobody is left to tell when this fails.
+  // A write error on stderr cannot be reported anywhere.
   [[maybe_unused]] const ssize_t written = ::write(2, text, size);
 }
 
@@ -70,7 +71,7 @@ class SystemHost : public Host {
   std::optional<std::string> link_target(const std::string& path) override {
     std::string target(4096, '\0');
     const ssize_t size = ::readlink(path.c_str(), target.data(), target.size());
-    if (size < 0 && errno == EINVAL) return std::nullopt;  // no link
+    if (size < 0 && errno == EINVAL) return std::nullopt;  // not a symbolic link
     if (size < 0) return absent_or_throw(path);
     target.resize(static_cast<size_t>(size));
     return target;
@@ -94,7 +95,8 @@ class SystemHost : public Host {
 
   std::optional<std::string> read_at(const std::string& path, long offset, size_t size,
                                      ReadFrom from) override {
-    // The page cache may have what was there before another node wrote; not every file can be read past it.
+    // The page cache may be stale after another node has written. Fall back to it only if the file does not
+    // support O_DIRECT.
     int raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (from == ReadFrom::disk ? O_DIRECT : 0));
     if (raw < 0 && errno == EINVAL) raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     const Fd fd(raw);
@@ -109,10 +111,10 @@ class SystemHost : public Host {
     return std::string(data.get() + skip, size);
   }
 
-  // In a process of its own, which may hang for ever and so must hold no pipe or lock of the caller's.
+  // The read runs in a child process. The child may hang forever, so it closes all inherited pipes and locks.
   bool disk_responds(const std::string& path, Milliseconds timeout) override {
     const pid_t pid = ::fork();
-    if (pid < 0) fail("no process to read " + path + ": " + errno_text(errno));
+    if (pid < 0) fail("cannot fork a process to read " + path + ": " + errno_text(errno));
     if (pid == 0) {
       ::close_range(0, ~0U, 0);
       ::_exit(read_at(path, 0, kSector, ReadFrom::disk) ? 0 : 1);
@@ -209,7 +211,8 @@ class SystemHost : public Host {
             kRunDir + name + ".lock cannot be locked: " + errno_text(error)};
   }
 
-  /// What is not there is nothing; what cannot be looked at may be anything.
+  /// Returns nullopt if errno means that the path does not exist. Throws for any other error, because the
+  /// path may exist.
   static std::nullopt_t absent_or_throw(const std::string& path) {
     for (const int absent : {ENOENT, ENOTDIR, ENODEV, ENXIO, ESRCH})
       if (errno == absent) return std::nullopt;
@@ -223,7 +226,7 @@ class SystemHost : public Host {
     return static_cast<size_t>(written) == text.size() ? 0 : EIO;
   }
 
-  /// Appends what can be read; true at the end of the file, else errno says why not.
+  /// Appends all available data to `text`. Returns true at end of file; otherwise errno is set.
   static bool drain(int fd, std::string& text) {
     for (char buffer[4096];;) {
       const ssize_t size = ::read(fd, buffer, sizeof buffer);
@@ -232,13 +235,14 @@ class SystemHost : public Host {
     }
   }
 
-  // Ends with the program: what it leaves in the background may hold the pipe for as long as it likes.
+  // Returns when the program exits, not when the pipe closes, because a background child may keep the pipe
+  // open.
   static CommandResult collect(pid_t pid, int from, const std::function<void()>& while_waiting) {
     ::fcntl(from, F_SETFL, O_NONBLOCK);
     for (std::string output;; while_waiting()) {
       pollfd ready{from, POLLIN, 0};
       ::poll(&ready, 1, 20);
-      // A closed pipe is always ready.
+      // A closed pipe always polls as ready, so block in waitpid in that case instead of spinning.
       const bool closed = drain(from, output);
       int raw = 0;
       const pid_t ended = ::waitpid(pid, &raw, closed ? 0 : WNOHANG);
@@ -296,7 +300,7 @@ std::string connect_error(const std::string& address, int port) {
   if (!fd) return errno_text(errno);
   ::setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &kConnectTimeout, sizeof kConnectTimeout);
   const int error = errno_of(::connect(fd.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to));
-  // Nothing listens there before the node has had its first volume.
+  // A refused connection is normal, because o2net listens only after the node's first volume has started.
   return error == 0 || error == ECONNREFUSED ? "" : errno_text(error == EINPROGRESS ? ETIMEDOUT : error);
 }
 

@@ -26,7 +26,7 @@ TEST_F(SystemHostTest, MissingPathReturnsNoValue) {
   EXPECT_FALSE(host_->list(dir_ + "/none"));
   EXPECT_FALSE(host_->read(dir_ + "/none"));
   EXPECT_FALSE(host_->link_target(dir_ + "/none"));
-  EXPECT_FALSE(host_->link_target(dir_)) << "no link";
+  EXPECT_FALSE(host_->link_target(dir_)) << "a directory is not a link";
   EXPECT_FALSE(host_->is_directory(dir_ + "/none"));
   EXPECT_TRUE(host_->list(dir_)->empty());
 }
@@ -49,7 +49,7 @@ TEST_F(SystemHostTest, UnreadablePathThrows) {
 }
 
 TEST_F(SystemHostTest, LockThrowsIfTheLockFileCannotBeOpened) {
-  // Not by the fixture: UBSan needs a descriptor for its first look at a class.
+  // Avoids the fixture's members, because UBSan needs a file descriptor the first time it checks a class.
   without_descriptors([] { EXPECT_THROW(system_host().lock("test", Milliseconds(0)), Failure); });
 }
 
@@ -69,7 +69,7 @@ TEST_F(SystemHostTest, LoggingDoesNotBlockOnAFullPipe) {
   ::fcntl(ends[1], F_SETFL, 0);
   const int before = ::dup(2);
   ::dup2(ends[1], 2);
-  ::alarm(60);  // else this would never end
+  ::alarm(60);  // ends the test if logging blocks
   log_nonblocking("nobody reads this\n");
   host_->log("nor this");
   ::alarm(0);
@@ -82,7 +82,7 @@ TEST_F(SystemHostTest, ReplaceIsAtomic) {
   ASSERT_EQ(host_->replace(path, "first"), 0);
   ASSERT_EQ(host_->replace(path, "second"), 0);
   EXPECT_EQ(host_->read(path), "second");
-  std::filesystem::create_directory(path + ".new");  // nothing can be written there
+  std::filesystem::create_directory(path + ".new");  // makes the write of the temporary file fail
   EXPECT_NE(host_->replace(path, "third"), 0);
   EXPECT_EQ(host_->read(path), "second");
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Small string and path utilities.
 #pragma once
 
 #include <map>
@@ -9,21 +10,21 @@
 
 namespace o2member {
 
-/// Node names. Always compared whole: node1 is no part of node10.
+/// A set of names, usually of nodes. A set avoids substring matches, such as node1 in node10.
 using Names = std::set<std::string, std::less<>>;
 
-/// Values by name.
+/// Maps variable or option names to their values.
 using Environment = std::map<std::string, std::string, std::less<>>;
 
-/// Without empty parts.
+/// Splits at any of the `separators` and drops empty parts.
 std::vector<std::string> split(std::string_view text, std::string_view separators);
-/// Words separated by blanks, tabs, newlines.
+/// Splits at whitespace.
 std::vector<std::string> split_words(std::string_view text);
 Names split_names(std::string_view text);
 std::vector<std::string> split_lines(std::string_view text);
-/// The words of each line that has at least `columns` of them.
+/// Splits each line into words, and drops lines with fewer than `columns` words.
 std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t columns);
-/// Without blanks and newlines at both ends.
+/// Removes leading and trailing whitespace.
 std::string trimmed(std::string_view text);
 std::string to_lower(std::string text);
 std::string replaced(std::string text, std::string_view what, std::string_view by);
@@ -33,19 +34,19 @@ std::string joined(const Parts& parts, std::string_view separator = " ") {
   for (const std::string& part : parts) text.append(separator).append(part);
   return text.erase(0, separator.size());
 }
-/// What is in `all` and not in `without`.
+/// Returns the set difference of `all` and `without`.
 Names minus(Names all, const Names& without);
-/// Value, or `otherwise` where the variable is not set or empty.
+/// Returns the value of a variable, or `fallback` if it is unset or empty.
 std::string value_of(const Environment& environment, const std::string& name,
                      const std::string& fallback = "");
 std::string last_component(const std::string& path);
-/// A path without slashes at its end.
+/// Removes all trailing slashes, but keeps "/".
 std::string strip_trailing_slash(std::string path);
-/// With \ooo replaced by the byte, as /proc/self/mountinfo and NFS's etab write blanks (proc(5)).
+/// Decodes the octal escapes (\ooo) that /proc/self/mountinfo and NFS's etab use for whitespace (proc(5)).
 std::string unescaped(std::string_view text);
-/// Whether `path` is `directory` or below it; both absolute, without a slash at the end.
+/// Returns whether `path` is `directory` or is below it. Both must be absolute, without a trailing slash.
 bool is_within(std::string_view path, std::string_view directory);
-/// Decimal number from 0 to `limit`; -1 for anything else.
+/// Parses a decimal number from 0 to `max`. Returns -1 for anything else.
 long parse_number(std::string_view text, long max);
 
 }  // namespace o2member

@@ -47,7 +47,8 @@ Volume parse(const std::string& data) {
   return volume;
 }
 
-// The same for all paths to one disk; empty for a part of another device: multipath, RAID.
+// Returns an id that is equal for all paths to one disk. Returns an empty string for a component of another
+// device, such as multipath or RAID.
 std::string disk_identity(Host& host, dev_t number) {
   const std::string sysfs_path = "/sys/dev/block/" + format_device_number(number);
   const auto partition = host.read(sysfs_path + "/partition");
@@ -57,7 +58,7 @@ std::string disk_identity(Host& host, dev_t number) {
   for (const char* attribute : {"/wwid", "/device/wwid"}) try {
       if (const auto id = host.read(disk + attribute)) return *id + partition.value_or("");
     } catch (const Failure&) {
-      break;  // EINVAL: the disk has none
+      break;  // EINVAL: the disk has no WWID
     }
   return sysfs_path;
 }
@@ -67,7 +68,8 @@ std::string disk_identity(Host& host, dev_t number) {
 std::optional<Volume> Volume::read(Host& host, const std::string& device, Host::ReadFrom from) {
   for (long bits = 9; bits <= 12; ++bits) {
     const auto data = host.read_at(device, kSuperblockBlock << bits, kReadSize, from);
-    // An old superblock of another block size may be left at another place: this one must be of its place.
+    // An earlier format with another block size may have left a superblock here, so the block size must match
+    // the location.
     if (data && data->compare(0, 6, "OCFSV2") == 0 &&
         le32_at(*data, kBlockSizeBits) == static_cast<uint32_t>(bits))
       return parse(*data);
@@ -78,18 +80,19 @@ std::optional<Volume> Volume::read(Host& host, const std::string& device, Host::
 void Volume::check(const std::string& device, const std::string& cluster_name) const {
   const auto refuse = [&](const std::string& text) { throw Failure(Ocf::args, device + text); };
   if (local)
-    refuse(" was made for one node only; make it anew, or `tunefs.ocfs2 -M cluster` it, to share it");
+    refuse(" was formatted for a single node; to share it, run `tunefs.ocfs2 -M cluster` or format it again");
   if (other_stack)
     refuse(
-        " belongs to another cluster stack than o2cb; `tunefs.ocfs2 --update-cluster-stack` binds it to this one");
+        " belongs to a cluster stack other than o2cb; `tunefs.ocfs2 --update-cluster-stack` binds it to this one");
   if (global_heartbeat)
-    refuse(" wants global disk heartbeat; `tunefs.ocfs2 --update-cluster-stack` changes that");
+    refuse(" requires global disk heartbeat; `tunefs.ocfs2 --update-cluster-stack` changes that");
   if (!cluster.empty() && !cluster_name.empty() && cluster != cluster_name)
-    refuse(" belongs to cluster " + cluster + ", and this is " + cluster_name +
+    refuse(" belongs to cluster " + cluster + ", but this cluster is " + cluster_name +
            "; `tunefs.ocfs2 --update-cluster-stack` binds it to this one");
 }
 
-// debugfs.ocfs2 reads past the cache, and ends with 0 whatever happens.
+// debugfs.ocfs2 bypasses the page cache. It exits with 0 even after an error, so its output must be
+// validated.
 std::optional<std::set<long>> slot_holders(Host& host, const std::string& device) {
   const CommandResult result = host.run({"debugfs.ocfs2", "-R", "slotmap", device});
   const std::vector<std::string> words = split_words(result.output);
@@ -107,7 +110,7 @@ std::map<long, std::string> heartbeats(Host& host, const std::string& device) {
   for (const auto& words : split_rows(host.run({"debugfs.ocfs2", "-R", "hb", device}).output, generation + 1))
     if (words[generation].find_first_not_of('0') != std::string::npos)
       beats[parse_number(words[node], UINT8_MAX)] = words[generation] + words[sequence];
-  beats.erase(-1);  // the heading
+  beats.erase(-1);  // the header line
   return beats;
 }
 

@@ -1,44 +1,46 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads an OCFS2 volume's on-disk state without mounting it: superblock, slot map and heartbeat area.
 #pragma once
 
 #include "host.h"
 
 namespace o2member {
 
-/// What the superblock of an OCFS2 volume says (struct ocfs2_super_block, fs/ocfs2/ocfs2_fs.h).
+/// Fields of an OCFS2 superblock (struct ocfs2_super_block, fs/ocfs2/ocfs2_fs.h).
 struct Volume {
-  std::string uuid;               ///< 32 capital hexadecimal digits: the name of its heartbeat region
-  bool local = false;             ///< made for one node only (mkfs.ocfs2 -M local)
+  std::string uuid;               ///< 32 uppercase hex digits; also the name of the heartbeat region
+  bool local = false;             ///< formatted for a single node (mkfs.ocfs2 -M local)
   bool other_stack = false;       ///< belongs to a cluster stack that is not o2cb
-  bool global_heartbeat = false;  ///< wants o2cb's global disk heartbeat
-  std::string cluster;            ///< the cluster it is bound to; empty: none
+  bool global_heartbeat = false;  ///< requires o2cb's global disk heartbeat
+  std::string cluster;            ///< the cluster name in the superblock, if any
 
-  /// Read from the device itself, not from a tool's output. Nothing if there is no such volume.
+  /// Reads the superblock directly from the device. Returns nullopt if no OCFS2 volume can be read.
   static std::optional<Volume> read(Host& host, const std::string& device,
                                     Host::ReadFrom from = Host::ReadFrom::disk);
-  /// Throws unless several nodes of `cluster` can mount it by this agent. Empty `cluster`: any.
+  /// Throws Failure unless the nodes of `cluster_name` can share the volume through this agent. An empty
+  /// `cluster_name` matches any cluster.
   void check(const std::string& device, const std::string& cluster_name) const;
 };
 
-/// Empty where the device holds no volume.
+/// Returns an empty string if the device holds no volume.
 inline std::string read_uuid(Host& host, const std::string& device,
                              Host::ReadFrom from = Host::ReadFrom::disk) {
   return Volume::read(host, device, from).value_or(Volume{}).uuid;
 }
 
-/// Numbers of the nodes in the volume's slot map: they have it mounted, or died and were not recovered.
-/// Nothing when it cannot be read.
+/// Returns the node numbers in the volume's slot map, or nullopt if it cannot be read. These nodes have the
+/// volume mounted, or have died and are not recovered yet.
 std::optional<std::set<long>> slot_holders(Host& host, const std::string& device);
 
-/// By node number, a word for what the node last wrote into the heartbeat area; it changes every second
-/// while the node has the volume mounted. Without those that have left in order.
+/// Maps node numbers to the generation and sequence number in their heartbeat blocks. The value changes every
+/// second while the node has the volume mounted. Nodes that unmounted cleanly are omitted.
 std::map<long, std::string> heartbeats(Host& host, const std::string& device);
 
-/// All devices here that hold an OCFS2 volume.
+/// Returns all block devices of this machine that hold an OCFS2 volume.
 std::vector<std::string> ocfs2_devices(Host& host);
 
-/// Throws where several disks hold a volume of this UUID, as a disk and its snapshot do. Paths to one disk
-/// count once.
+/// Throws Failure if several disks have this UUID, as a disk and its snapshot do. Several paths to one disk
+/// count as one.
 void check_uuid_is_unique(Host& host, const std::string& uuid);
 
 }  // namespace o2member

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The per-volume part of `o2member watch` (watch.h): links in configfs, protocol messages and fence requests.
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -59,12 +60,12 @@ NodeSet configured_node_set(const ClusterNodes& nodes) {
   NodeSet numbers;
   for (const ClusterNode& node : nodes.nodes) {
     if (node.id > static_cast<uint32_t>(kMaxNodeNumber))
-      fail("corosync has a node " + std::to_string(node.id) + ": OCFS2's numbers end at " +
+      fail("corosync has a node " + std::to_string(node.id) + ", but the highest OCFS2 node number is " +
            std::to_string(kMaxNodeNumber));
     numbers.set(node.id);
   }
   if (nodes.own > static_cast<uint32_t>(kMaxNodeNumber) || !numbers.test(nodes.own))
-    fail("this machine is none of the nodes that corosync has");
+    fail("this machine is not in corosync's nodelist");
   return numbers;
 }
 
@@ -79,7 +80,8 @@ void VolumeWatch::load_node_names(const ClusterNodes& nodes) {
     const auto at = static_cast<size_t>(number);
     if (names_[at] != name) paths_[at] = tree_.region_path(uuid()) + "/" + name;
     names_[at] = name;
-    // configfs keeps a node's old name for as long as a volume is mounted.
+    // Prefer corosync's name, because configfs keeps the old name of a renamed node while a volume is
+    // mounted.
     if (fence_names_[at].empty()) fence_names_[at] = name;
   }
 }
@@ -102,7 +104,7 @@ void VolumeWatch::connect(uint64_t session, const ClusterNodes& nodes) {
   const uint32_t corosync_id = open();
   if (corosync_id != own_number())
     throw Failure(Ocf::args, "corosync's nodeid of this machine is " + std::to_string(corosync_id) +
-                                 ", and its number in configfs " + std::to_string(own_number()));
+                                 ", but its number in configfs is " + std::to_string(own_number()));
   protocol_.start(linked, configured_, session);
   join("o2member:" + uuid());
 }
@@ -120,7 +122,7 @@ void VolumeWatch::on_view_change(const NodeSet& view, const NodeSet& joined, con
 bool VolumeWatch::leave() {
   if (!host_.try_or_log([this] { region_.leave(); })) return false;
   if (leave_group()) return true;
-  host_.log("corosync does not take the good-bye of " + uuid() + ": the others may have this node fenced");
+  host_.log("cannot leave the corosync group of " + uuid() + ": the other nodes may fence this node");
   return false;
 }
 
@@ -129,11 +131,12 @@ bool VolumeWatch::link(uint32_t node) {
     has_unknown_node_ = true;
     return false;
   }
-  // o2net takes a rebooted node only after its last old link is gone, of whichever volume.
+  // o2net accepts a rebooted node only after its old links are gone from all volumes.
   if (node != own_number() && has_unconfirmed_link_ && has_unconfirmed_link_(node)) return false;
-  // A mount.ocfs2 that fails removes the region while it is empty.
+  // Recreate the region, because a failed mount.ocfs2 removes it if it is empty.
   host_.make_directory(tree_.region_path(uuid()));
-  // EEXIST is no success: a link that this watch has not made may be of an earlier life of the node.
+  // EEXIST counts as a failure: a link that this watch did not create may belong to an earlier incarnation of
+  // the node.
   const int error = host_.make_link(tree_.node_path(names_[node]), paths_[node]);
   if (error == 0) {
     log_nonblocking("o2member: member of %s: %s\n", uuid().c_str(), names_[node].c_str());
@@ -159,7 +162,7 @@ bool VolumeWatch::in_recovery(uint32_t node) {
     return recovering;
   } catch (const Failure& failure) {
     if (!std::exchange(recovery_error_logged_, true)) host_.log(uuid() + ": " + failure.what());
-    return true;  // asked again at the next look
+    return true;  // assume a recovery; the next tick checks again
   }
 }
 
@@ -180,7 +183,7 @@ bool VolumeWatch::fence(uint32_t node, uint32_t request_id, Clock::time_point lo
     log_nonblocking("o2member: %s: fencing %s\n", uuid().c_str(), name);
   } else {
     pending_fences_.cancel(node);
-    log_nonblocking("o2member: %s: fencing of node %u (%s) cannot be asked for\n", uuid().c_str(), node,
+    log_nonblocking("o2member: %s: cannot start the fence command for node %u (%s)\n", uuid().c_str(), node,
                     name);
   }
   return submitted;

@@ -5,7 +5,8 @@
 namespace o2member {
 namespace {
 
-/// As far as it goes without corosync. Node "far" is in corosync's list and could not be made in configfs.
+/// Tests the parts that work without corosync. Node "far" is in corosync's nodelist but missing from
+/// configfs.
 class VolumeWatchTest : public testing::Test {
  protected:
   FakeHost host{Names{"node1", "node2"}, "node1"};
@@ -24,8 +25,8 @@ TEST_F(VolumeWatchTest, FencesANodeMissingFromConfigfsByItsCorosyncName) {
   watch.load_node_names(nodes);
   EXPECT_EQ(configured_node_set(nodes).count(), 3U);
   EXPECT_TRUE(watch.fence(9, 1, {}));
-  EXPECT_FALSE(watch.fence(7, 2, {})) << "nobody knows its name";
-  EXPECT_FALSE(watch.link(9)) << "and it blocks whoever has to link it";
+  EXPECT_FALSE(watch.fence(7, 2, {})) << "node 7 has no known name";
+  EXPECT_FALSE(watch.link(9)) << "a node that is missing from configfs cannot be linked";
   EXPECT_TRUE(watch.has_unknown_node());
 }
 
@@ -36,14 +37,15 @@ TEST_F(VolumeWatchTest, RejectsAnInvalidNodeList) {
   nodes.nodes.push_back({"too-many", 255, ""});
   EXPECT_THROW(watch.load_node_names(nodes), Failure);
   nodes.nodes.clear();
-  EXPECT_THROW(watch.load_node_names(nodes), Failure) << "nobody would be doubted";
+  EXPECT_THROW(watch.load_node_names(nodes), Failure)
+      << "with an empty list no absent node would be suspected";
 }
 
 TEST_F(VolumeWatchTest, RecreatesARegionThatAFailedMountRemoved) {
   watch.load_node_names(nodes);
   EXPECT_TRUE(watch.link(2));
   EXPECT_EQ(host.members(), Names{"node2"});
-  EXPECT_FALSE(watch.link(2)) << "a link that is there already may be of an earlier life";
+  EXPECT_FALSE(watch.link(2)) << "an existing link may belong to an earlier incarnation";
 }
 
 TEST_F(VolumeWatchTest, ARenamedNodeIsFencedByItsNewName) {

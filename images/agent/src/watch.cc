@@ -29,7 +29,7 @@ constexpr Milliseconds kSyncInterval{2000};
 constexpr Milliseconds kSyncTimeout{120'000};
 constexpr Milliseconds kHealthCheckTimeout{30'000};
 
-/// Tells all volumes whether this part of the cluster may act.
+/// Tracks corosync's quorum state and passes each change to all volumes.
 class Quorum : NonCopyable {
  public:
   explicit Quorum(const std::vector<std::unique_ptr<VolumeWatch>>& volumes) : volumes_(volumes) {}
@@ -60,7 +60,7 @@ class Quorum : NonCopyable {
     connected_ = false;
     set(false);
   }
-  /// What was told last; a volume that comes later has to hear it.
+  /// Returns the last reported state, for volumes that are added later.
   bool quorate() const { return quorate_; }
   bool dispatch() {
     const cs_error_t error = quorum_dispatch(handle_, CS_DISPATCH_ALL);
@@ -83,19 +83,20 @@ class Quorum : NonCopyable {
   bool quorate_ = false;
 };
 
-// Beside the watch, as a resolver may hang. What is not in step is said; the others can be watched all the
-// same.
+// Runs in a child process, because name resolution may hang. A failure is only logged, since the watch can
+// still handle the nodes that are in configfs.
 int run_sync_job(Host& host, const WatchOptions& options) {
   return host.try_or_log([&] { ConfigfsSync(host, options).run(corosync_nodes(options.link)); }) ? 0 : 1;
 }
 
 int run_health_job(Host& host, const WatchOptions& options) {
-  if (options.volumes.empty()) return 0;  // what is mounted here is somebody else's
+  if (options.volumes.empty()) return 0;  // any mounted volumes are not managed by this watch
   try {
     check_health_or_reset(host, ClusterTree::find(host, options.configfs, options.cluster),
                           options.stall_timeout, corosync_members);
   } catch (const Failure& failure) {
-    if (failure.code() == Ocf::generic) host.log(failure.what());  // else there is no cluster yet
+    // other codes mean that the cluster does not exist yet
+    if (failure.code() == Ocf::generic) host.log(failure.what());
   }
   return 0;
 }
@@ -115,21 +116,21 @@ class Watch {
 
   int run() {
     lock_ = host_.lock("watch", Milliseconds(0));
-    if (!lock_) fail("another watch runs on this machine");
+    if (!lock_) fail("another `o2member watch` is already running on this machine");
     sigset_t signals;
     sigemptyset(&signals);
     for (const int signal : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&signals, signal);
     ::sigprocmask(SIG_BLOCK, &signals, nullptr);
     ::signal(SIGPIPE, SIG_IGN);
     const int signal_fd = ::signalfd(-1, &signals, SFD_CLOEXEC);
-    // Memory stays where it is: the disk that it would be paged from may be the one that waits for this
-    // process.
+    // Lock all memory and never return any to the kernel. Paging could need a disk that is itself waiting for
+    // this process.
     ::mallopt(M_TRIM_THRESHOLD, -1);
     ::mallopt(M_MMAP_MAX, 0);
     if (::mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
-      host_.log("memory cannot be locked (" + errno_text(errno) + "): this watch may hang with a disk");
+      host_.log("memory cannot be locked (" + errno_text(errno) + "): the watch may block if a disk hangs");
     if (!set_oom_score("-1000"))
-      host_.log("the kernel may end this watch when memory is short: " + errno_text(errno));
+      host_.log("cannot exempt the watch from the OOM killer: " + errno_text(errno));
     while (!stopped_) run_once(signal_fd);
     ::close(signal_fd);
     return leave_all();
@@ -138,7 +139,7 @@ class Watch {
  private:
   void run_once(int signals) {
     if (!connected_ && host_.now() >= connect_at_) connect();
-    std::vector<pollfd>& poll_fds = poll_fds_;  // kept, so that a turn allocates nothing
+    std::vector<pollfd>& poll_fds = poll_fds_;  // reused, so that the loop does not allocate
     poll_fds.assign({{signals, POLLIN, 0},
                      {fences_.descriptor(), POLLIN, 0},
                      {sync_job_.descriptor(), POLLIN, 0},
@@ -172,7 +173,7 @@ class Watch {
     for (size_t i = 0; i < volumes_.size() && alive; ++i)
       alive = poll_fds[first_volume + i].revents == 0 || volumes_[i]->dispatch();
     if (!alive) {
-      host_.log("corosync is gone; membership stays as it is until it is back");
+      host_.log("lost the connection to corosync; membership stays unchanged until it is restored");
       disconnect();
       return;
     }
@@ -185,11 +186,11 @@ class Watch {
       ready_notified_ = true;
       const char* socket = std::getenv("NOTIFY_SOCKET");
       if (!notify_ready(socket != nullptr ? socket : ""))
-        host_.log("the service manager cannot be told that all is ready: " + errno_text(errno));
+        host_.log("cannot send the readiness notification to the service manager: " + errno_text(errno));
     }
   }
 
-  // Every volume that it was told of can be mounted here.
+  // Returns whether every volume from the command line can be mounted on this node.
   bool is_member_of_all_volumes() const {
     return volumes_.size() == options_.volumes.size() &&
            std::ranges::all_of(volumes_, [](const auto& volume) { return volume->protocol().is_member(); });
@@ -200,7 +201,7 @@ class Watch {
     if (::read(signals, &signal, sizeof signal) != static_cast<ssize_t>(sizeof signal)) return;
     stopped_ = signal.ssi_signo != SIGHUP;
     if (stopped_) return;
-    host_.log("corosync's nodes are read again");
+    host_.log("reloading corosync's nodelist");
     sync_job_.request();
   }
 
@@ -210,7 +211,7 @@ class Watch {
     if (!connected_) connect_at_ = host_.now();
   }
 
-  // Nothing while somebody fills configfs, or where that cannot be known.
+  // Returns null if another process is updating configfs, or if the lock cannot be checked.
   Lock lock_sync() {
     try {
       return host_.lock("sync", Milliseconds(0));
@@ -220,10 +221,10 @@ class Watch {
     }
   }
 
-  // A node that was added to corosync after this watch began.
+  // Picks up nodes that were added to corosync after this watch started.
   void reload_names() {
     const auto guard = lock_sync();
-    if (!guard) return;  // somebody is at it: at the next turn
+    if (!guard) return;  // configfs is being updated; retry in the next iteration
     names_stale_ = false;
     host_.try_or_log([this] {
       const ClusterNodes nodes = corosync_nodes(options_.link);
@@ -238,7 +239,8 @@ class Watch {
       if (watched != volumes_.end()) (*watched)->protocol().on_not_in_use(from, query.id, host_.now());
       return;
     }
-    // By hand, or by a watch before this one, this node may be a member all the same.
+    // This node may be a member of a volume that it does not watch, through a manual link or an earlier
+    // watch.
     if (watched == volumes_.end() && !Region(host_, *tree_, query.uuid).has_local_node())
       watch_group_.send({.type = UsageQuery::Type::not_in_use, .id = query.id, .uuid = query.uuid});
   }
@@ -248,16 +250,18 @@ class Watch {
     try {
       const ClusterNodes nodes = corosync_nodes(options_.link);
       if (!synced_) sync_job_.request();
-      // With a volume in use configfs has all that it needs, and every moment counts: the others miss this
-      // node.
+      // If a region exists, configfs already has the nodes. Do not wait for the sync then, because the peers
+      // consider this node lost and will soon fence it.
       if (!synced_ && !has_regions()) return;
       const auto guard = host_.lock("sync", Milliseconds(0));
-      if (!guard) return;  // somebody is filling it: at the next try
+      if (!guard) return;  // configfs is being updated; retry at the next attempt
       tree_ = ClusterTree::find(host_, options_.configfs, options_.cluster);
-      // Not with a volume in use: to end then would have this node fenced, by just that slot.
+      // Skip this check while a volume may be in use. Exiting would make the peers fence this node through
+      // the very slot that is not being read.
       if (options_.uses_sbd && !options_.volumes.empty() && !was_connected_ && !has_regions())
         check_own_slot(host_, tree_->local_node());
-      // Quorum first: what a group tells is judged by it.
+      // Connect to the quorum service first, because the handling of group events depends on the quorum
+      // state.
       quorum_.connect();
       watch_group_.connect();
       for (const auto& volume : volumes_) volume->connect(new_session_id(), nodes);
@@ -268,7 +272,8 @@ class Watch {
     } catch (const Failure& failure) {
       disconnect();
       log_once(last_error_, failure);
-      // Whoever starts it reads that; later there are volumes to keep, and the mistake may be taken back.
+      // A configuration error is fatal only at startup, when the administrator sees it. Later the watch must
+      // keep serving its volumes, and the error may be corrected.
       if (!was_connected_ && failure.is_config_error()) throw;
     }
   }
@@ -293,17 +298,18 @@ class Watch {
     names_stale_ = false;
   }
 
-  // Those whose devices could be read meanwhile. What is wrong with one keeps no other back.
+  // Adds the volumes whose superblocks have been read. An error in one volume does not block the others.
   void add_volumes() {
     const auto guard = lock_sync();
-    if (!guard) return;  // somebody fills configfs: at the next turn
+    if (!guard) return;  // configfs is being updated; retry in the next iteration
     const size_t before = volumes_.size();
     for (const SuperblockReader::Found& found : std::exchange(found_, {})) {
       try {
         add(found);
       } catch (const Failure& failure) {
         log_once(last_volume_errors_[found.name], failure);
-        // Whoever starts it reads that, unless there are others to keep. The mistake may be taken back.
+        // A configuration error is fatal only if this is the sole volume. Otherwise keep serving the other
+        // volumes and retry, since the error may be corrected.
         if (volumes_.empty() && options_.volumes.size() == 1 && failure.is_config_error()) throw;
         superblocks_.retry(found.name, host_.now());
       }
@@ -337,10 +343,9 @@ class Watch {
     int failures = 0;
     for (const auto& volume : volumes_) failures += volume->leave() ? 0 : 1;
     if (failures > 0)
-      host_.log(
-          std::to_string(failures) +
-          " volumes could not be left; start the watch again, or the others will have this node fenced");
-    // One that was never read may be mounted all the same.
+      host_.log(std::to_string(failures) +
+                " volumes could not be left; restart the watch, or the other nodes will fence this node");
+    // A volume whose superblock was never read may nevertheless be mounted.
     return failures == 0 && !((superblocks_.has_pending() || !found_.empty()) && has_regions()) ? 0 : 1;
   }
 
@@ -350,9 +355,9 @@ class Watch {
   FenceRunner fences_;
   RecurringJob sync_job_;
   SuperblockReader superblocks_;
-  RecurringJob health_job_;                                ///< has the watch killed when it stops asking
-  std::vector<SuperblockReader::Found> found_;             ///< still to be added
-  std::map<std::string, std::string> last_volume_errors_;  ///< why, by name
+  RecurringJob health_job_;  ///< its supervisor kills the watch if the watch stops requesting checks
+  std::vector<SuperblockReader::Found> found_;             ///< volumes that are identified but not added yet
+  std::map<std::string, std::string> last_volume_errors_;  ///< the last logged error, by volume name
   WatchGroup watch_group_;
   std::optional<ClusterTree> tree_;
   std::vector<std::unique_ptr<VolumeWatch>> volumes_;
@@ -362,8 +367,8 @@ class Watch {
   std::string last_error_;
   bool connected_ = false;
   bool was_connected_ = false;
-  bool synced_ = false;       ///< configfs was compared with corosync's nodes since corosync is there
-  bool names_stale_ = false;  ///< it was since the volumes have looked at it
+  bool synced_ = false;       ///< a sync has finished since the last loss of the corosync connection
+  bool names_stale_ = false;  ///< a sync has finished since the volumes last loaded the node names
   bool stopped_ = false;
   bool ready_notified_ = false;
 };
@@ -371,11 +376,12 @@ class Watch {
 }  // namespace
 
 int watch(const WatchOptions& options) {
-  // When memory is short the kernel writes to disks to get some, and one of them may wait for this process.
-  // Whatever it starts has that from it.
+  // Keep memory reclaim in this process from doing I/O, because that I/O could go to a volume that is waiting
+  // for this process. Child processes inherit the flag.
   if (::prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0) != 0)
-    log_nonblocking("o2member: this watch may hang with a disk when memory is short: PR_SET_IO_FLUSHER: %s\n",
-                    std::strerror(errno));
+    log_nonblocking(
+        "o2member: the watch may block on disk I/O when memory is low: PR_SET_IO_FLUSHER failed: %s\n",
+        std::strerror(errno));
   return Watch(options).run();
 }
 

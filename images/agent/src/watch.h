@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The daemon `o2member watch`, which manages volume membership with corosync and without Pacemaker. It
+// connects the protocol in membership.h to corosync, configfs and the fence command.
 #pragma once
 
 #include "job_runner.h"
@@ -11,44 +13,44 @@ namespace o2member {
 
 inline constexpr Milliseconds kFenceTimeout{120'000};
 
-/// The fencing command for all volumes of a watch. One for a node is enough: its success is the proof for
-/// each volume that had missed the node before the command began. After it is made nothing here allocates
-/// memory.
+/// Runs the fence command on behalf of all volumes of a watch. One successful command confirms the fencing
+/// for every volume that lost the node before the command started. Allocates no memory after construction.
 class FenceRunner {
  public:
   struct Result {
     uint32_t node;
-    Clock::time_point started_at;  ///< the command
+    Clock::time_point started_at;  ///< when the command was started
     bool success;
   };
 
-  /// `command` is run by /bin/sh with the node's name as its last argument, and its exit status 0 is the
-  /// proof that the node is dead. One that runs longer than `limit` is killed and has failed. Throws Failure.
+  /// /bin/sh runs `command` with the node's name as its last argument. Exit status 0 confirms that the node
+  /// is dead. A command that exceeds `timeout` is killed and counts as failed. Throws Failure.
   explicit FenceRunner(const std::string& command, Milliseconds timeout = kFenceTimeout)
       : runner_(shell_command(command), timeout) {}
 
   int descriptor() const { return runner_.descriptor(); }
-  /// Runs the command, unless one runs for this node that began since it was missed; what an earlier one
-  /// brings is told to nobody then. False when it cannot be run.
+  /// Starts the command, unless one that started at or after `lost_at` is still running for this node. The
+  /// result of an older command is then discarded. Returns false if the command cannot be started.
   bool request(uint32_t node, const char* name, Clock::time_point lost_at, Clock::time_point now);
-  /// False when there is none.
+  /// Fetches the result of a finished command. Returns false if there is none.
   bool next_result(Result& result);
 
  private:
   JobRunner runner_;
   uint32_t last_request_id_ = 0;
-  std::array<uint32_t, kMaxNodes> running_request_ids_{};  ///< the newest command of each node, 0: none
+  /// the newest command for each node; 0 if none runs
+  std::array<uint32_t, kMaxNodes> running_request_ids_{};
   std::array<Clock::time_point, kMaxNodes> started_at_{};
 };
 
-/// What one volume waits for of them.
+/// The fence requests for which one volume awaits a result from the FenceRunner.
 class PendingFences {
  public:
-  /// The core wants `node` fenced, which it has missed since then.
+  /// Records the protocol's request to fence `node`, which it lost at `lost_at`.
   void add(uint32_t node, uint32_t request_id, Clock::time_point lost_at);
   void cancel(uint32_t node) { waiting_.reset(node); }
-  /// Gives the core its answer, if it waits for one of this node. A command that began before the node was
-  /// missed proves nothing: it counts as failed, and is asked for again.
+  /// Passes a result to the protocol if a request for that node is pending. A command that started before the
+  /// node was lost confirms nothing. It is reported as failed, so that the protocol retries.
   void deliver(const FenceRunner::Result& result, MembershipProtocol& protocol, Clock::time_point now);
 
  private:
@@ -57,15 +59,14 @@ class PendingFences {
   std::array<Clock::time_point, kMaxNodes> lost_at_{};
 };
 
-/// Who is configured, whether configfs has them or not: one of them that is not made there may use the volume
-/// all the same. Throws Failure where the list cannot be right: a number that OCFS2 does not have, or this
-/// machine not in it.
+/// Returns all nodes in corosync's configuration, including any that configfs lacks, since such a node may
+/// still use the volume. Throws Failure if an id is too large for OCFS2 or this machine is not in the list.
 NodeSet configured_node_set(const ClusterNodes& nodes);
 
-/// One volume under watch: its links in configfs and its process group in corosync.
+/// Runs the membership protocol for one volume, with its links in configfs and its corosync process group.
 class VolumeWatch : public MembershipActions, public ProcessGroup {
  public:
-  /// Whether any volume has a link that may be of an earlier life of this node.
+  /// Returns whether any volume has a link that may belong to an earlier incarnation of `node`.
   using HasUnconfirmedLink = std::function<bool(uint32_t node)>;
   VolumeWatch(Host& host, FenceRunner& fences, WatchGroup& watch_group, const ClusterTree& tree,
               const std::string& uuid, const MembershipProtocol::Timeouts& timeouts,
@@ -74,17 +75,18 @@ class VolumeWatch : public MembershipActions, public ProcessGroup {
   const std::string& uuid() const { return region_.uuid(); }
   MembershipProtocol& protocol() { return protocol_; }
 
-  /// Joins the volume's group with what configfs has now; `nodes` is who is configured in corosync. Throws
-  /// Failure.
+  /// Starts the protocol from the current links in configfs and joins the volume's group. `nodes` is
+  /// corosync's configuration. Throws Failure.
   void connect(uint64_t session, const ClusterNodes& nodes);
-  /// Whether a node has asked to come in that was not configured when this last looked.
+  /// Returns whether a node that load_node_names() did not find in configfs has requested to join.
   bool has_unknown_node() const { return has_unknown_node_; }
-  /// Makes everything that the removal of a link needs, so that it allocates nothing. Throws Failure.
+  /// Precomputes node names and link paths, so that removing a link allocates no memory. Throws Failure.
   void load_node_names(const ClusterNodes& nodes);
-  /// Takes the membership back and says good-bye; false, and said why, while the volume is in use.
+  /// Removes all links and leaves the process group. Logs the reason and returns false if that fails, as it
+  /// does while the volume is in use.
   bool leave();
 
-  /// A fencing has ended, whoever of the volumes asked for it.
+  /// Receives every fence result, regardless of which volume requested the fencing.
   void on_fence_result(const FenceRunner::Result& result) {
     pending_fences_.deliver(result, protocol_, host_.now());
   }
@@ -112,25 +114,26 @@ class VolumeWatch : public MembershipActions, public ProcessGroup {
   const HasUnconfirmedLink has_unconfirmed_link_;
   PendingFences pending_fences_;
   NodeSet configured_;
-  std::array<std::string, kMaxNodes> names_;        ///< of those that configfs has
-  std::array<std::string, kMaxNodes> fence_names_;  ///< of all
-  std::array<std::string, kMaxNodes> paths_;        ///< of the links
+  std::array<std::string, kMaxNodes> names_;        ///< node names in configfs, by number
+  std::array<std::string, kMaxNodes> fence_names_;  ///< names for the fence command, of all configured nodes
+  std::array<std::string, kMaxNodes> paths_;        ///< link paths, by node number
   bool has_unknown_node_ = false;
   int last_error_ = 0;
-  bool recovery_error_logged_ = false;  ///< it cannot tell whether a recovery is under way, and has said so
+  bool recovery_error_logged_ = false;  ///< in_recovery() is failing, and the error has been logged
 };
 
 struct WatchOptions : SyncOptions {
-  std::vector<std::string> volumes;  ///< or UUIDs of 32 hexadecimal digits, of the volumes to keep members of
-  std::string fence;                 ///< command that proves a node dead
-  Milliseconds fence_timeout{120'000};  ///< of one run of it
+  std::vector<std::string> volumes;     ///< device paths, or UUIDs of 32 hexadecimal digits
+  std::string fence;                    ///< the fence command
+  Milliseconds fence_timeout{120'000};  ///< for one run of the fence command
   MembershipProtocol::Timeouts timeouts;
   bool rejoin_timeout_given = false;
   bool uses_sbd = false;  ///< `fence` uses `o2member sbd`
-  Milliseconds stall_timeout{kDefaultStallSeconds *
-                             1000};  ///< of disks, connections (Health) and the watch itself
+  /// for disks, connections (see Health) and the watch itself
+  Milliseconds stall_timeout{kDefaultStallSeconds * 1000};
 
-  /// Where corosync's token timeout is this: a corosync that is restarted needs a part of it to join.
+  /// Returns the timeouts for a given corosync token timeout. By default the rejoin timeout is at least the
+  /// token timeout, because a restarted corosync needs part of that time to rejoin.
   MembershipProtocol::Timeouts effective_timeouts(Milliseconds token) const {
     return {.rejoin = rejoin_timeout_given ? timeouts.rejoin : std::max(timeouts.rejoin, token),
             .startup = timeouts.startup,
@@ -138,8 +141,7 @@ struct WatchOptions : SyncOptions {
   }
 };
 
-/// Keeps the membership of volumes with corosync alone, until SIGTERM; then leaves those that are not mounted
-/// any more. Returns the exit code.
+/// Runs the daemon until SIGTERM, then leaves the volumes that are no longer mounted. Returns the exit code.
 int watch(const WatchOptions& options);
 
 }  // namespace o2member

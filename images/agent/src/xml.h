@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A minimal XPath wrapper around pugixml, for the output of Pacemaker's tools.
 #pragma once
 
 #include <memory>
@@ -10,15 +11,16 @@
 
 namespace o2member {
 
-/// An element of what Pacemaker's tools print, asked by XPath.
+/// An XML element that shares ownership of its document.
 class Xml {
  public:
-  /// The first element in `text`, which may have messages around it; an empty one when that is not whole.
+  /// Parses the root element of `text`, ignoring log messages around it. The element is empty if the XML is
+  /// malformed.
   explicit Xml(const std::string& text) : document_(std::make_shared<pugi::xml_document>()) {
     if (document_->load_buffer(text.data(), text.size())) element_ = document_->document_element();
   }
   explicit operator bool() const { return !element_.empty(); }
-  /// The text of the first match; empty when there is none.
+  /// Returns the text of the first match, or an empty string.
   std::string get(const char* path) const { return pugi::xpath_query(path).evaluate_string(element_); }
   std::vector<Xml> all(const char* path) const {
     std::vector<Xml> found;
@@ -32,7 +34,7 @@ class Xml {
   pugi::xml_node element_;
 };
 
-/// For an attribute's value in double quotes.
+/// Escapes text for use as an attribute value in double quotes.
 inline std::string xml_escaped(const std::string& text) {
   return replaced(replaced(replaced(text, "&", "&amp;"), "<", "&lt;"), "\"", "&quot;");
 }

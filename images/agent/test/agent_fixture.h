@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The test fixture for the resource agent, with a fake cluster manager.
 #pragma once
 
 #include <deque>
@@ -8,14 +9,14 @@
 
 namespace o2member {
 
-/// Says of each node what the test says, in order; the last answer stays.
+/// Returns the states that the test has queued for each node, in order. The last state repeats.
 class FakeClusterManager : public ClusterManager {
  public:
   std::map<std::string, std::deque<NodeState>> states;
   std::vector<std::string> queried;
-  Names running;   ///< online, and not known to have stopped
-  Names rebooted;  ///< fenced since they were linked, and online again
-  Names failed;    ///< their last action is a start that has failed
+  Names running;   ///< online nodes that are not known to have stopped
+  Names rebooted;  ///< nodes that were fenced since they were linked and are online again
+  Names failed;    ///< nodes whose last action is a failed start
   using ClusterManager::states_of;
   std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& /*since*/) override {
     std::map<std::string, NodeState> all;
@@ -51,7 +52,7 @@ class AgentTest : public testing::Test {
  protected:
   FakeHost host;
   FakeClusterManager manager;
-  /// As Pacemaker 2.1.5 starts the agent: of the meta attributes these are all that it hands over.
+  /// The environment in which Pacemaker 2.1.5 starts the agent, with all the meta attributes that it passes.
   Environment environment{
       {"OCF_RESKEY_device", "/dev/shared0"},
       {"OCF_RESKEY_directory", "/mnt"},
@@ -84,15 +85,15 @@ class AgentTest : public testing::Test {
     set_meta("notify_stop_uname", stop);
   }
   Ocf run(const std::string& action) { return Agent(host, manager, environment).run(action); }
-  /// Whether the action ends with this code, and `text` has been said.
+  /// Runs the action. Succeeds if it exits with `code` and has logged `text`.
   testing::AssertionResult exits_with(const std::string& action, Ocf code, const std::string& text) {
-    const Ocf ended = run(action);
-    return testing::AssertionResult(ended == code && host.log_text().find(text) != std::string::npos)
-           << "it ends with " << static_cast<int>(ended) << " and says: " << host.log_text();
+    const Ocf exit_code = run(action);
+    return testing::AssertionResult(exit_code == code && host.log_text().find(text) != std::string::npos)
+           << "exit code " << static_cast<int>(exit_code) << ", log: " << host.log_text();
   }
-  /// What was changed, after an action that must have ended with `expected`.
-  std::string calls_of(Ocf ended, Ocf expected = Ocf::success) {
-    EXPECT_EQ(ended, expected) << host.log_text();
+  /// Checks that an action has exited with `expected`, and returns the changes that it made.
+  std::string calls_of(Ocf exit_code, Ocf expected = Ocf::success) {
+    EXPECT_EQ(exit_code, expected) << host.log_text();
     return host.calls_text();
   }
   Ocf notify(const std::string& type, const std::string& operation) {
@@ -100,7 +101,7 @@ class AgentTest : public testing::Test {
     set_meta("notify_operation", operation);
     return run("notify");
   }
-  /// As after a start with these peers.
+  /// Starts the resource with these peers, then clears the recorded calls and the log.
   void started_with(const Names& peers) {
     set_notify_lists(joined(peers), "node1", " ");
     ASSERT_EQ(run("start"), Ocf::success) << host.log_text();
@@ -109,7 +110,7 @@ class AgentTest : public testing::Test {
   }
   void TearDown() override {
     EXPECT_THAT(host.unexpected_changes, IsEmpty());
-    EXPECT_FALSE(host.fenced) << "the own link was removed under a mount";
+    EXPECT_FALSE(host.fenced) << "the local node's link was removed while the volume was mounted";
   }
 };
 

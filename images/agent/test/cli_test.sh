@@ -16,39 +16,39 @@ export PATH=$work:$PATH
 agent=$here/../ocf/o2member
 expect 0 'usage: o2member ocf ACTION' o2member --help
 expect 2 'a command is missing' o2member
-expect 2 'no such command' o2member frob
+expect 2 'unknown command' o2member frob
 expect 2 'unknown option --speed' o2member sync --speed 1
 expect 2 '--link needs a value' o2member sync --link
 expect 2 'from 0 to 7' o2member sync --link 8
 expect 2 'from 0 to 7' o2member watch --fence true --link 8
 expect 2 'from 0 to 65535' o2member watch --fence true --port x
 expect 2 'from 0 to 3600000' o2member watch --fence true --fence-timeout x
-expect 2 'would end every fencing' o2member watch --fence true --fence-timeout 0
+expect 2 'would kill every fence command' o2member watch --fence true --fence-timeout 0
 expect 2 'in milliseconds' o2member watch --fence true --stall-timeout 120
 expect 2 'needs --fence, or sbd' env -u SBD_DEVICE o2member watch --volume /dev/null
-expect 2 'sbd message. also ends with 0' o2member watch --fence 'sbd -d /dev/null message node2 reset #'
-expect 2 'no such command, or not so: sbd' o2member sbd
+expect 2 'sbd message. exits with 0 even if' o2member watch --fence 'sbd -d /dev/null message node2 reset #'
+expect 2 'unknown command or wrong arguments: sbd' o2member sbd
 expect 6 'sbd has no disk' env -u SBD_DEVICE o2member sbd node2
-expect 1 'sbd tells no msgwait' env SBD_DEVICE=/dev/null o2member sbd node2
-expect 2 'capital hexadecimal' o2member watch --volume 0123 --fence true
-expect 2 'DEVICE is an absolute path, not frob' o2member check frob
-expect 2 '--nodes is all or own' o2member check --nodes some
+expect 1 'cannot read msgwait' env SBD_DEVICE=/dev/null o2member sbd node2
+expect 2 'uppercase hexadecimal' o2member watch --volume 0123 --fence true
+expect 2 'DEVICE must be an absolute path, not frob' o2member check frob
+expect 2 '--nodes must be all or own' o2member check --nodes some
 expect 5 'is it running' o2member sync
 
-# Reads what the watch says until a line has $1 in it; fails when the watch has ended.
-said() { while read -r -t 60 line <&3; do [[ "$line" != *"$1"* ]] || return 0; done; return 1; }
+# Reads the watch's log until a line contains $1. Fails if the watch exits first.
+wait_for_log() { while read -r -t 60 line <&3; do [[ "$line" != *"$1"* ]] || return 0; done; return 1; }
 if [ "$(id -u)" -eq 0 ]; then
-  mkfifo "$work/said"
-  o2member watch --fence true 2>"$work/said" &
+  mkfifo "$work/log"
+  o2member watch --fence true 2>"$work/log" &
   watch=$!
-  exec 3<"$work/said"
-  expect 0 '' said 'is it running'
-  # PF_MEMALLOC_NOIO of the kernel: memory is got without writing to a disk.
+  exec 3<"$work/log"
+  expect 0 '' wait_for_log 'is it running'
+  # With CAP_SYS_RESOURCE the watch must have PF_MEMALLOC_NOIO, which keeps its memory reclaim from doing I/O.
   if (( 16#$(sed -n "s/^CapEff:[[:space:]]*//p" "/proc/$watch/status") >> 24 & 1 )); then
     expect 0 "" test $(( $(cut -d" " -f9 "/proc/$watch/stat") & 0x80000 )) -ne 0
   fi
   kill -HUP "$watch"
-  expect 0 '' said 'nodes are read again'
+  expect 0 '' wait_for_log 'reloading corosync'
   kill "$watch"
   status=0
   wait "$watch" || status=$?
@@ -63,8 +63,8 @@ expect 1 "usage: mount.o2member DEVICE DIRECTORY" mount.o2member /dev/null
 expect 1 "usage: o2member mount DEVICE" o2member mount /dev/null "$work" -q
 expect 1 "usage: umount.ocfs2 DIRECTORY" umount.ocfs2 -f
 if [ "$(id -u)" -eq 0 ]; then
-  expect 32 "^mount.o2member: /dev/null is no block device" mount.o2member /dev/null "$work" -o rw
-  expect 32 "^o2member mount: /dev/null is no block device" o2member mount -v /dev/null "$work"
+  expect 32 "^mount.o2member: /dev/null is not a block device" mount.o2member /dev/null "$work" -o rw
+  expect 32 "^o2member mount: /dev/null is not a block device" o2member mount -v /dev/null "$work"
   expect 32 "not mounted|no mount point" umount.ocfs2 "$work/none" -n
 else
   expect 1 "only root" mount.o2member /dev/null "$work"
@@ -76,11 +76,11 @@ expect 3 'no such action' "$agent"
 expect 6 'parameter device is not set' "$agent" validate-all
 export OCF_RESKEY_device=/dev/null OCF_RESKEY_directory=$work/none
 expect 7 '' "$agent" monitor
-expect 6 'ext4 is not' env OCF_RESKEY_fstype=ext4 "$agent" start
-expect 6 'parameter link is a number' env OCF_RESKEY_link=8 "$agent" start
-expect 6 'parameter port is a number' env OCF_RESKEY_port=0 "$agent" start
-expect 6 'stall_timeout is a number of seconds' env OCF_RESKEY_stall_timeout=2min "$agent" start
-expect 6 'force_unmount is true or false' env OCF_RESKEY_force_unmount=safe "$agent" start
+expect 6 'ext4 is not supported' env OCF_RESKEY_fstype=ext4 "$agent" start
+expect 6 'parameter link must be a number' env OCF_RESKEY_link=8 "$agent" start
+expect 6 'parameter port must be a number' env OCF_RESKEY_port=0 "$agent" start
+expect 6 'stall_timeout must be a number of seconds' env OCF_RESKEY_stall_timeout=2min "$agent" start
+expect 6 'force_unmount must be true or false' env OCF_RESKEY_force_unmount=safe "$agent" start
 expect 1 'called by hand' "$agent" start
 expect 0 'Package-Blacklist:: "corosync' apt-config -c "$here/../debian/51o2member" dump Unattended-Upgrade
 for action in start stop monitor notify validate-all meta-data; do

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A fake of Pacemaker's command-line tools, and the test fixture for the mount helpers.
 #pragma once
 
 #include "fake_host.h"
@@ -6,22 +7,22 @@
 
 namespace o2member {
 
-/// Pacemaker's tools on the machine of a FakeHost, with a configuration in memory. This machine is node1.
+/// Simulates Pacemaker's tools on a FakeHost, with an in-memory CIB. This machine is node1.
 class FakeCrm {
  public:
   explicit FakeCrm(FakeHost& host);
 
   bool running = true;
-  std::string resources;                          ///< XML in the CIB's section
-  std::string constraints;                        ///< the same
-  std::map<std::string, std::string> attributes;  ///< of this node, until its manager stops
-  std::vector<std::string> failures;              ///< crm_mon's elements
+  std::string resources;                          ///< XML of the CIB's resources section
+  std::string constraints;                        ///< XML of the CIB's constraints section
+  std::map<std::string, std::string> attributes;  ///< transient attributes of this node
+  std::vector<std::string> failures;              ///< <failure> elements for crm_mon
   std::string nodes = "<node name=\"node1\" online=\"true\" standby=\"false\" maintenance=\"false\"/>";
   std::string quorum = "true";
-  std::string policy = "freeze";  ///< without quorum
-  std::string simulated;          ///< crm_simulate's actions
-  std::string simulated_cib;      ///< the configuration that crm_simulate was asked about
-  /// Runs whenever an attribute has been set: what Pacemaker makes of it.
+  std::string policy = "freeze";  ///< no-quorum-policy
+  std::string simulated;          ///< the actions that crm_simulate reports
+  std::string simulated_cib;      ///< the CIB that was passed to crm_simulate
+  /// Called after an attribute has been set, to simulate Pacemaker's reaction.
   std::function<void(const std::string& name, const std::string& value)> on_attribute;
 
   void fail(const std::string& action, const std::string& reason, int call = 1);
@@ -35,31 +36,32 @@ class FakeCrm {
   FakeHost& host_;
 };
 
-/// A clone of one o2member over this device and directory, as an administrator might write it.
+/// Returns the XML of an o2member clone for this device and directory, as an administrator might write it.
 std::string clone_xml(const std::string& id, const std::string& device, const std::string& directory,
                       const std::string& options = "");
 
-/// mount and umount by hand on node1; /dev/sda is the disk's own name, /dev/shared0 the one for all nodes.
+/// Runs the mount helpers on node1. /dev/sda is the kernel's name of the disk, and /dev/shared0 is its name
+/// on all nodes.
 class MountHelperTest : public testing::Test {
  protected:
   MountHelperTest();
   FakeHost host;
   FakeCrm crm{host};
-  /// The clone that a template makes of the volume of the fake host.
+  /// The id of the clone that the template creates for the fake host's volume.
   const std::string id = std::string("volume-") + kUuid;
 
-  /// What the agent does when Pacemaker runs it.
+  /// Makes the fake Pacemaker mount and unmount the volume on request, as the resource agent would.
   void simulate_agent();
   void mount_as_agent();
   void stop_as_agent();
-  /// What it fails with; empty: it does not.
+  /// mount() and umount() return the error text, or an empty string on success.
   std::string mount(MountRequest request = {.device = "/dev/sda", .directory = "/mnt", .options = {"rw"}}) {
     return error_of([&] { MountHelper(host).mount(request); });
   }
   std::string umount(UmountRequest request = {.target = "/mnt"}) {
     return error_of([&] { status = MountHelper(host).umount(request); });
   }
-  int status = 0;  ///< of the last umount
+  int status = 0;  ///< exit status of the last umount()
 };
 
 }  // namespace o2member

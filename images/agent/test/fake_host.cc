@@ -13,7 +13,7 @@ std::string parent(const std::string& path) {
   return path.substr(0, path.find_last_of('/'));
 }
 
-/// A lock, in the list of those that are held for as long as it is.
+/// A lock that is listed in `all` for its lifetime.
 class HeldLock : public NonCopyable {
  public:
   HeldLock(std::multiset<std::string>& all, const std::string& name) : all_(all), at_(all.insert(name)) {}
@@ -139,7 +139,7 @@ bool FakeHost::in_use(const std::string& uuid) const {
   });
 }
 
-// UUID when `link` lies where a region's link lies, else empty.
+// Returns the region's UUID if `link` is a path in an existing region, else an empty string.
 std::string FakeHost::region_of(const std::string& link) const {
   return parent(parent(link)) == regions() && directories_.contains(parent(link))
              ? last_component(parent(link))
@@ -166,7 +166,7 @@ bool FakeHost::is_node(const std::string& path) const {
          directories_.contains(path);
 }
 
-// A cluster or a node with what the kernel puts into it.
+// Creates a cluster or a node with the attributes that the kernel would add.
 int FakeHost::make_config(const std::string& path) {
   if (parent(path) == kRoot) {
     if (!list(kRoot)->empty()) return ENOSPC;
@@ -337,7 +337,7 @@ CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& while
   if (argv[0] == "mount") return mount(argv, while_waiting);
   if (argv[0] == "umount" && argv.size() == 3 && argv[1] == "-i") return umount(argv[2], while_waiting);
   if (argv[0] == "umount" && argv.size() == 2) {
-    // umount(8) runs a helper for OCFS2, and that is this program.
+    // Without -i, umount(8) would run umount.ocfs2, which is this program.
     const auto top = std::find_if(mounts.rbegin(), mounts.rend(),
                                   [&](const Mount& mount) { return mount.point == argv[1]; });
     if (top != mounts.rend() && top->fstype == "ocfs2")

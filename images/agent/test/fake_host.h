@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// An in-memory implementation of Host for unit tests.
 #pragma once
 
 #include "mounts.h"
@@ -11,10 +12,10 @@ inline constexpr const char* kUuid = "0123456789ABCDEF0123456789ABCDEF";
 
 using Argv = std::vector<std::string>;
 
-/// First 512 bytes of block 2 of a volume of 4 KiB blocks.
+/// Builds the superblock (the first 512 bytes of block 2) of a volume with 4 KiB blocks.
 struct Superblock {
   std::string uuid = kUuid;
-  uint32_t incompat = 0x4000;  ///< cluster info is there
+  uint32_t incompat = 0x4000;  ///< OCFS2_FEATURE_INCOMPAT_CLUSTERINFO
   std::string stack = "o2cb";
   uint8_t stack_flags = 0;
   std::string cluster = "lab";
@@ -22,40 +23,41 @@ struct Superblock {
   std::string bytes() const;
 };
 
-/// A machine in memory with the kernel's rules for regions and links (Documentation/filesystems/
-/// ocfs2-heartbeat.rst), commands that do as asked unless told otherwise, and a clock of its own.
+/// Simulates a machine with a virtual clock and the kernel's rules for regions and links
+/// (Documentation/filesystems/ocfs2-heartbeat.rst). mount and umount succeed unless the test injects a
+/// failure.
 class FakeHost : public Host {
  public:
-  /// Cluster "lab" of `nodes`, this machine being `own`; /dev/shared0 is 8:0 with a volume on it.
+  /// Creates cluster "lab" with `nodes`, of which this machine is `own`. /dev/shared0 is 8:0 and holds a
+  /// volume.
   explicit FakeHost(const Names& nodes = {"node1", "node2", "node3", "node10"},
                     const std::string& own = "node1");
 
-  // What the test sets.
-  std::map<std::string, int> unreadable;       ///< errno by path: there, and cannot be looked at
+  // Inputs that the test sets.
+  std::map<std::string, int> unreadable;       ///< errno by path, for paths that exist but cannot be read
   std::map<std::string, int> injected_errors;  ///< errno by call, e.g. "link node2", "mkdir UUID"
-  std::map<std::string, CommandResult>
-      command_results;                       ///< result by program or whole command line, instead of doing it
-  std::map<std::string, std::string> files;  ///< regular files, attributes included
-  std::map<std::string, dev_t> devices;      ///< block devices
+  /// Canned results, by program name or whole command line. They replace the simulation of the command.
+  std::map<std::string, CommandResult> command_results;
+  std::map<std::string, std::string> files;        ///< regular files, attributes included
+  std::map<std::string, dev_t> devices;            ///< block devices
   std::map<std::string, std::string> superblocks;  ///< by device
-  bool disk_hangs = false;                         ///< what goes to a disk does not come back
+  bool disk_hangs = false;                         ///< direct reads from disks fail or time out
   std::vector<Mount> mounts;
-  std::set<std::string> busy;         ///< mount points that umount refuses
-  std::set<std::string> domains;      ///< regions that a DLM domain uses
-  Names blocking_nodes;               ///< whom a mount or umount waits for, until their links are gone
-  std::time_t clock_set_to = 0;       ///< the date when now() began
-  bool umount_does_nothing = false;   ///< umount says 0 and does nothing
-  bool mount_does_nothing = false;    ///< mount says 0 and does nothing
-  bool all_locks_taken = false;       ///< somebody else has every lock
-  std::set<std::string> locks_taken;  ///< those that somebody else has
-  std::string slots;                  ///< lines of the slot map: slot, node number
-  std::map<int, bool>
-      heartbeat_slots;  ///< node numbers in the heartbeat area, and whether they still write there
+  std::set<std::string> busy;           ///< mount points that umount refuses
+  std::set<std::string> domains;        ///< regions that a DLM domain uses
+  Names blocking_nodes;                 ///< mount and umount block until these nodes are unlinked
+  std::time_t clock_set_to = 0;         ///< the wall time at which now() was zero
+  bool umount_does_nothing = false;     ///< umount exits with 0 but leaves the mount
+  bool mount_does_nothing = false;      ///< mount exits with 0 but mounts nothing
+  bool all_locks_taken = false;         ///< another process holds every lock
+  std::set<std::string> locks_taken;    ///< locks that another process holds
+  std::string slots;                    ///< lines of the slot map: slot, node number
+  std::map<int, bool> heartbeat_slots;  ///< node numbers in the heartbeat area, and whether each still writes
   std::function<void()> on_pause;
-  /// Asked first; nothing: the rest decides.
+  /// on_run sees each command first. If it returns nullopt, the default handling applies.
   using MaybeResult = std::optional<CommandResult>;
   std::function<MaybeResult(const Argv&)> on_run;
-  /// Asked before what is there.
+  /// Installs a handler that takes precedence over the current on_run.
   void intercept(const std::function<MaybeResult(const Argv&)>& first) {
     on_run = [first, rest = on_run](const Argv& argv) {
       const MaybeResult answer = first(argv);
@@ -63,29 +65,29 @@ class FakeHost : public Host {
     };
   }
 
-  // What the test looks at.
-  std::vector<std::string> calls;  ///< what was changed, in order: "link node2", "mount", "umount /mnt", …
-  std::vector<std::string> unexpected_changes;  ///< changes outside the places where the agent has business
+  // Outputs that the test checks.
+  std::vector<std::string> calls;  ///< changes in order: "link node2", "mount", "umount /mnt", …
+  std::vector<std::string> unexpected_changes;  ///< changes to paths that the agent must not touch
   std::vector<std::string> logged;
-  std::multiset<std::string> held_locks;  ///< locks that the program has now
-  bool fenced = false;                    ///< the own link went while the region was in use
+  std::multiset<std::string> held_locks;  ///< locks that the code under test holds
+  bool fenced = false;                    ///< the local link was removed while the region was in use
   Names members(const std::string& uuid = kUuid) const;
   bool region_exists(const std::string& uuid = kUuid) const;
   std::string calls_text() const { return joined(calls, ", "); }
   std::string log_text() const { return joined(logged, "\n"); }
   bool mounted(const std::string& point) const;
 
-  /// Makes links as if an agent had, in this order.
+  /// Creates links in this order, as an earlier agent would have.
   void add_links(const std::vector<std::string>& nodes, const std::string& uuid = kUuid);
   void add_mount(const std::string& point, const std::string& device = "/dev/shared0");
-  /// A device with a volume on it.
+  /// Adds a device that holds a volume.
   void add_disk(const std::string& path, dev_t number, const Superblock& block = {}) {
     devices[path] = number;
     superblocks[path] = block.bytes();
   }
   void add_directory(const std::string& path) { directories_.insert(path); }
   void add_link(const std::string& path, const std::string& target) { links_[path] = target; }
-  /// o2net's connections: by node number, how many segments are not acknowledged.
+  /// Sets o2net's connections. Maps each peer's node number to its count of unacknowledged segments.
   void set_connections(const std::map<int, int>& unanswered);
   void add_process(int pid, const std::string& name);
   void add_cluster(const std::string& name, const Names& nodes, const std::string& own);
@@ -138,7 +140,7 @@ class FakeHost : public Host {
   int record_call(const std::string& call);
   bool in_use(const std::string& uuid) const;
   std::string region_of(const std::string& link) const;
-  /// False when `holders` are still linked after `limit`.
+  /// Returns false if any of `blocking_nodes` is still linked after `timeout`.
   bool wait_for_blocking_nodes(Milliseconds timeout, const std::function<void()>& while_waiting);
   CommandResult mount(const Argv& argv, const std::function<void()>& while_waiting);
   CommandResult umount(const std::string& point, const std::function<void()>& while_waiting);

@@ -7,8 +7,8 @@ bool SimulatedCluster::Node::link(uint32_t node) {
   links.set(node);
   for (const auto& other : cluster.nodes_)
     EXPECT_TRUE(node != number || !other->uses_volume() || links.test(other->number))
-        << number << " comes in, and does not know that " << other->number
-        << " uses the volume: " << cluster.log_text();
+        << number << " joins without linking node " << other->number
+        << ", which uses the volume: " << cluster.log_text();
   cluster.log.push_back(std::to_string(number) + "+" + std::to_string(node));
   return true;
 }
@@ -17,7 +17,7 @@ bool SimulatedCluster::Node::unlink(uint32_t node) {
   links.reset(node);
   cluster.log.push_back(std::to_string(number) + "-" + std::to_string(node));
   EXPECT_FALSE(cluster.node(node).uses_volume())
-      << number << " calls " << node << " dead, and it uses the volume: " << cluster.log_text();
+      << number << " unlinks node " << node << ", which uses the volume: " << cluster.log_text();
   EXPECT_NE(node, number);
   return true;
 }
@@ -49,14 +49,14 @@ SimulatedCluster::SimulatedCluster(uint32_t nodes, uint32_t seed,
 }
 
 void SimulatedCluster::start(uint32_t number) {
-  Node& it = node(number);
-  it.protocol = std::make_unique<MembershipProtocol>(it, number, timeouts_);
+  Node& target = node(number);
+  target.protocol = std::make_unique<MembershipProtocol>(target, number, timeouts_);
   NodeSet configured;
   for (size_t other = 1; other < nodes_.size(); ++other) configured.set(other);
-  it.protocol->start(it.links, configured, ++sessions_);
-  it.protocol->on_quorum_change(quorate, now_);
-  it.watches_other_volumes = false;
-  it.reachable = true;
+  target.protocol->start(target.links, configured, ++sessions_);
+  target.protocol->on_quorum_change(quorate, now_);
+  target.watches_other_volumes = false;
+  target.reachable = true;
   log.push_back("start " + std::to_string(number));
   group_.set(number);
   queue_view_change(set_of({number}), {}, {});
@@ -72,10 +72,10 @@ void SimulatedCluster::queue_view_change(const NodeSet& joined, const NodeSet& l
 }
 
 void SimulatedCluster::leave(uint32_t number) {
-  Node& it = node(number);
+  Node& target = node(number);
   log.push_back("leave " + std::to_string(number));
-  it.links.reset();
-  it.protocol.reset();
+  target.links.reset();
+  target.protocol.reset();
   group_.reset(number);
   queue_view_change({}, set_of({number}), {});
 }
@@ -84,7 +84,7 @@ void SimulatedCluster::kill_watch(uint32_t number) {
   log.push_back("kill " + std::to_string(number));
   node(number).protocol.reset();
   node(number).watches_other_volumes = false;
-  // What it had sent and nobody has got yet may be lost with it.
+  // Its undelivered messages may be lost with the watch.
   std::erase_if(queue_, [&](const Event& event) {
     return !event.is_view_change && event.from == number && random() % 2 == 0;
   });
@@ -96,10 +96,10 @@ void SimulatedCluster::kill_watch(uint32_t number) {
 
 void SimulatedCluster::crash(uint32_t number) {
   kill_watch(number);
-  Node& it = node(number);
-  it.alive = false;
-  it.links.reset();
-  it.recovering.reset();
+  Node& target = node(number);
+  target.alive = false;
+  target.links.reset();
+  target.recovering.reset();
 }
 
 void SimulatedCluster::isolate(uint32_t number) {
@@ -120,7 +120,7 @@ bool SimulatedCluster::is_linked_by_others(uint32_t number) const {
 void SimulatedCluster::deliver(const Event& event) {
   for (auto& it : nodes_) {
     if (!it->protocol) continue;
-    // Who has joined since has not been there.
+    // A node does not see view changes from before it joined.
     if (event.is_view_change && !event.members.test(it->number)) continue;
     if (event.is_view_change) {
       it->protocol->on_view_change(event.members, event.joined, event.left, event.lost, now_);

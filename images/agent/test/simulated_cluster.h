@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A deterministic simulation of several nodes that run the membership protocol for one volume.
 #pragma once
 
 #include <deque>
@@ -8,9 +9,8 @@
 
 namespace o2member {
 
-/// Some nodes with a watch each, on one ordered bus, as corosync's closed process groups are: every message
-/// and every change of the group reaches all in one order. Holds the safety rule at each step: whoever is
-/// unlinked anywhere is dead, or has no link of its own.
+/// Delivers all messages and view changes to all nodes in one order, as a corosync process group does. Checks
+/// the safety property at each step: a node may be unlinked only if it is dead or has not linked itself.
 class SimulatedCluster {
  public:
   struct Node : MembershipActions {
@@ -25,10 +25,10 @@ class SimulatedCluster {
     SimulatedCluster& cluster;
     const uint32_t number;
     std::unique_ptr<MembershipProtocol> protocol;
-    bool alive = true;                   ///< the machine runs
-    bool reachable = true;               ///< corosync runs there and is heard
-    bool watches_other_volumes = false;  ///< a watch runs there, and keeps other volumes only
-    NodeSet links;                       ///< configfs; ends with the machine
+    bool alive = true;                   ///< the machine is running
+    bool reachable = true;               ///< corosync runs on the node and reaches the others
+    bool watches_other_volumes = false;  ///< a watch runs on the node, but only for other volumes
+    NodeSet links;                       ///< the links in configfs, which a crash clears
     NodeSet recovering;
     bool uses_volume() const { return alive && links.test(number); }
   };
@@ -38,29 +38,29 @@ class SimulatedCluster {
                                                                    .startup = Milliseconds(1000)});
 
   Node& node(uint32_t number) { return *nodes_.at(number); }
-  /// The watch on it begins, or begins again after kill_watch().
+  /// Starts the node's watch, or restarts it after kill_watch().
   void start(uint32_t number);
-  /// A watch begins on it that does not keep this volume.
+  /// Starts a watch on the node that does not handle this volume.
   void start_for_other_volumes(uint32_t number);
-  /// Unmounts, takes its links away and says good-bye.
+  /// Unmounts, removes the node's links and leaves the group cleanly.
   void leave(uint32_t number);
   void kill_watch(uint32_t number);
-  /// Power cut.
+  /// Cuts the node's power.
   void crash(uint32_t number);
-  /// Not heard of any more, but its machine runs on and uses the volume.
+  /// Partitions the node away. Its machine keeps running and using the volume.
   void isolate(uint32_t number);
   void power_on(uint32_t number);
-  /// Whether some other node has it for a member.
+  /// Returns whether another running watch has the node linked.
   bool is_linked_by_others(uint32_t number) const;
 
-  /// Delivers what is under way, and lets time pass where nothing is; true if there was something.
+  /// Delivers the next event, or advances the time if none is queued. Returns false if the cluster is idle.
   bool step();
   void settle();
   void advance_time(Milliseconds time);
 
-  bool sometimes_busy = false;  ///< does not take every message at the first try
+  bool sometimes_busy = false;  ///< send() fails at random, like a busy corosync
   bool fencing_works = true;
-  uint32_t cannot_fence = 0;  ///< the node on which no fencing works
+  uint32_t cannot_fence = 0;  ///< the node whose fence commands always fail
   bool quorate = true;
   std::vector<std::string> log;
   std::string log_text() const { return joined(log) + " "; }
@@ -73,7 +73,7 @@ class SimulatedCluster {
     uint32_t from = 0;
     Message message{};
   };
-  /// Between all watches, in whatever order compared to what the group of the volume is told.
+  /// A usage query or its reply. These are not ordered relative to the events of the volume's group.
   struct UsageQuery {
     bool is_reply;
     uint32_t from, to;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What all tests share.
+// Helpers that all unit tests share.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -21,7 +21,7 @@ using testing::IsEmpty;
 using testing::Not;
 using testing::StartsWith;
 
-/// What `work` fails with; empty: it does not.
+/// Runs `work`. Returns the text of the Failure that it throws, or an empty string.
 inline std::string error_of(const std::function<void()>& work) {
   try {
     work();
@@ -36,7 +36,7 @@ inline bool is_readable_in_a_minute(int descriptor) {
   return ::poll(&ready, 1, 60'000) == 1;
 }
 
-/// With a directory of its own.
+/// A fixture with a temporary directory.
 class DirectoryTest : public testing::Test {
  protected:
   DirectoryTest() { EXPECT_NE(::mkdtemp(dir_.data()), nullptr); }
@@ -54,7 +54,7 @@ inline NodeSet set_of(std::initializer_list<size_t> nodes) {
   return set;
 }
 
-/// Lets everything succeed, and does nothing.
+/// A base for test actions: links succeed without any effect.
 struct NoOpActions : MembershipActions {
   bool link(uint32_t /*node*/) override { return true; }
   bool unlink(uint32_t /*node*/) override { return true; }
