@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The membership agent o2member, and with O2MEMBER_TESTS its component tests.
+# Builds the membership agent o2member and, with O2MEMBER_TESTS, its unit tests.
 cmake_minimum_required(VERSION 3.25)
 project(o2member LANGUAGES CXX)
 
@@ -11,14 +11,14 @@ if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo)
 endif()
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
-option(O2MEMBER_TESTS "The component tests" OFF)
+option(O2MEMBER_TESTS "Build the unit tests" OFF)
 option(O2MEMBER_SANITIZE "AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wnon-virtual-dtor -Woverloaded-virtual)
-# A newer compiler than our Debian releases have may warn of more, which must not keep its user from building.
+# A compiler newer than those of the supported Debian releases may have new warnings, which must not break the build.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 15)
   add_compile_options(-Werror)
 endif()
-# GCC 12 sees overflows in std::string concatenation that are not there (GCC bug 105651).
+# GCC 12 reports false overflows in std::string concatenation (GCC bug 105651).
 add_compile_options("$<$<CXX_COMPILER_ID:GNU>:-Wno-restrict;-Wno-array-bounds;-Wno-stringop-overflow>")
 if(O2MEMBER_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
@@ -27,7 +27,7 @@ endif()
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(COROSYNC REQUIRED IMPORTED_TARGET libcmap libcpg libquorum libcorosync_common)
-# Static, like the C++ library: a node needs corosync's libraries and no other.
+# pugixml and the C++ library are linked statically, so that a node needs only corosync's libraries.
 find_library(PUGIXML libpugixml.a REQUIRED)
 
 file(GLOB SOURCES CONFIGURE_DEPENDS src/*.cc)
@@ -35,7 +35,7 @@ set(TESTS ${SOURCES})
 list(FILTER TESTS INCLUDE REGEX "_test\\.cc$")
 list(FILTER SOURCES EXCLUDE REGEX "(_test|/main)\\.cc$")
 add_library(o2member_core STATIC ${SOURCES})
-# Reading the standard library's headers takes most of the time.
+# A unity build is faster, because parsing the standard headers takes most of the compile time.
 set_target_properties(o2member_core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_include_directories(o2member_core PUBLIC src .)
 target_link_libraries(o2member_core PUBLIC PkgConfig::COROSYNC ${PUGIXML})
@@ -50,7 +50,7 @@ if(O2MEMBER_TESTS)
   find_package(GTest REQUIRED)
   add_executable(o2member_test ${TESTS} test/fake_crm.cc test/fake_host.cc test/simulated_cluster.cc)
   target_link_libraries(o2member_test PRIVATE o2member_core GTest::gmock GTest::gtest_main)
-  # Every test reads these, and they take most of the time.
+  # Every test includes these headers, and parsing them takes most of the compile time.
   include(../../runner/pch.cmake)
   checked_precompile_headers(o2member_test <filesystem> <gmock/gmock.h> <gtest/gtest.h>)
 endif()

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Compiles the membership agent.
-# usage: build.sh OUTPUT    OUTPUT: where the program o2member goes
+# usage: build.sh OUTPUT    OUTPUT: the path at which to install the o2member binary
 set -euo pipefail
 
 unset CDPATH

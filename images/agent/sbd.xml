@@ -1,7 +1,8 @@
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
-<!-- What Pacemaker needs for OCFS2 where sbd fences; cibadmin(8) takes it. Starts that wait for each other must not be run one
-     after the other (load-threshold), and one that has failed may be tried again. Without quorum a volume cannot be
-     unmounted, and a stop that fails has the node fenced (no-quorum-policy). -->
+<!-- Pacemaker settings for OCFS2 with sbd fencing, to be loaded with cibadmin(8).
+     load-threshold: starts wait for each other, so Pacemaker must run them in parallel.
+     start-failure-is-fatal: a failed start may be retried.
+     no-quorum-policy: a volume cannot be unmounted without quorum, and a failed stop gets the node fenced. -->
 <configuration>
  <crm_config>
   <cluster_property_set id="cib-bootstrap-options">

@@ -1,5 +1,5 @@
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
-<!-- A service of systemd that runs wherever the clone of a volume does: see USING THE VOLUME in o2member(8). -->
+<!-- Template for a systemd service that runs on every node where a volume is mounted. See USING THE VOLUME in o2member(8). -->
 <configuration>
  <resources>
   <clone id="@UNIT@-clone">

@@ -1,7 +1,7 @@
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
-<!-- What `mount -t o2member DEVICE DIRECTORY` makes of a volume that no resource mounts yet. A copy of this file at
-     /etc/o2member/volume.xml, changed as needed, takes its place. It must hold one clone with the id @ID@, with
-     one ocf:o2lab:o2member in it; ids are unique in the whole configuration, so that each begins with @ID@. -->
+<!-- Template of the resource that `mount -t o2member DEVICE DIRECTORY` creates for a volume that has none yet. To change it,
+     edit a copy at /etc/o2member/volume.xml. The file must contain one clone with the id @ID@ and one ocf:o2lab:o2member
+     resource in that clone. Ids must be unique in the whole CIB, so each one starts with @ID@. -->
 <clone id="@ID@">
  <meta_attributes id="@ID@-meta">
   <nvpair id="@ID@-notify" name="notify" value="true"/>
