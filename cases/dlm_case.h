@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Common parts of the cases about the stack dlm.
+// Helpers for the cases that test the cluster stack "dlm" (the kernel's fs/dlm with dlm_controld and
+// corosync).
 #pragma once
 
 #include <gtest/gtest.h>
@@ -9,7 +10,8 @@
 
 namespace o2lab {
 
-/// Node `victim` writes and holds a lock that node 2 waits for; node 2 writes as well.
+/// The workload of a case in which node `victim` fails. The victim appends to a file and holds a lock for
+/// which node 2 waits. Node 2 appends to another file.
 class DlmVictim {
  public:
   explicit DlmVictim(Lab& lab, int victim = 3)
@@ -23,15 +25,17 @@ class DlmVictim {
     since_ = lab.events().position();
   }
 
-  /// The position of the timeline at which all was set up.
+  /// Returns the position in the event log at which the workload was running.
   size_t since() const { return since_; }
+  /// Expects that the victim still has its lock, and that no node has dropped a member from the lockspace.
   void expect_nothing_recovered() {
     EXPECT_FALSE(lock_.granted()) << "node 2 has the lock that node " << victim_ << " holds";
     const auto dropped = lab_.events().since(
         since_, [&](const Event& event) { return lab_.stack().dropped_in(event).has_value(); });
     EXPECT_TRUE(dropped.empty()) << "node " << dropped.front().node << ": " << dropped.front().fields.dump();
   }
-  /// These nodes must be the members within `limit`, have the victim's lock and records, and work on.
+  /// Expects the victim's journal to be replayed within `limit`, and its lock to be granted to node 2.
+  /// Afterwards the cluster must consist of `members`, and node 2 must continue to write.
   void expect_recovered(const NodeSet& members, Duration limit) {
     wait_replayed(lab_, victim_, since_, limit);
     lock_.wait_granted(30s);
@@ -40,6 +44,7 @@ class DlmVictim {
     survivor_->stop();
     expect_records();
   }
+  /// Expects node 2 to read every acknowledged record of both writers.
   void expect_records() {
     lab_.check_appended(lab_.node(2), *writer_);
     lab_.check_appended(lab_.node(2), *survivor_);
@@ -53,7 +58,7 @@ class DlmVictim {
   size_t since_ = 0;
 };
 
-/// Waits until dlm_controld on each of these nodes says that it has quorum, or that it has none.
+/// Waits until dlm_controld on each of `nodes` reports the quorum state `quorate`.
 inline void wait_quorate(Lab& lab, const std::vector<Node*>& nodes, bool quorate) {
   for (Node* node : nodes)
     lab.hub().wait(
@@ -66,13 +71,13 @@ inline void wait_quorate(Lab& lab, const std::vector<Node*>& nodes, bool quorate
         3s, WaitHub::Ask::polled);
 }
 
-/// Waits until the power switch has answered all requests since `since`.
+/// Waits until the lab's power switch has replied to all requests since the event position `since`.
 inline void wait_switch_idle(Lab& lab, size_t since) {
   lab.wait_until("the power switch to answer all requests", 30s, [&] {
-    const size_t asked = lab.events().since(since, asked_for).size();
+    const size_t requested = lab.events().since(since, is_fence_request).size();
     const size_t done =
         lab.events().since(since, [](const Event& event) { return event.is(event_type::kPowerDone); }).size();
-    return Seen{done >= asked, fmt::format("{} of {}", done, asked)};
+    return Seen{done >= requested, fmt::format("{} of {}", done, requested)};
   });
 }
 

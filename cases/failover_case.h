@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Common parts of the failover cases, for any cluster manager that fences by the lab's power switch.
+// Helpers for failover cases with any cluster manager that fences through the lab's power switch. A "link" is
+// the symbolic link in configfs that makes a node a member of a heartbeat region in user mode.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -8,35 +9,37 @@
 
 namespace o2lab {
 
-/// Matches an answer of the switch for `node` that begins with `answer`.
-inline std::function<bool(const Event&)> switched(int node, const std::string& answer) {
-  return [node, answer](const Event& event) {
+/// Returns a predicate for the replies of the power switch that concern `node` and begin with `prefix`.
+inline std::function<bool(const Event&)> is_power_reply(int node, const std::string& prefix) {
+  return [node, prefix](const Event& event) {
     return event.node == node && event.is(event_type::kPowerDone) &&
-           event.fields.value("answer", "").starts_with(answer);
+           event.fields.value("answer", "").starts_with(prefix);
   };
 }
 
-/// Matches any request to the switch.
-inline bool asked_for(const Event& event) {
+/// Returns whether `event` is a request to the power switch.
+inline bool is_fence_request(const Event& event) {
   return event.is(event_type::kPowerRequested);
 }
 
 inline void expect_nobody_fenced(Lab& lab, size_t since) {
-  const auto asked = lab.events().since(since, asked_for);
-  EXPECT_TRUE(asked.empty()) << asked.size() << " fences, the first of node " << asked.front().node;
+  const auto requests = lab.events().since(since, is_fence_request);
+  EXPECT_TRUE(requests.empty()) << requests.size() << " fences, the first of node " << requests.front().node;
 }
 
+/// Returns the names of the membership links that `node` has in the heartbeat region of `volume`.
 inline std::string links_on(Lab& lab, Node& node, int volume = 0) {
   return lab.region(node, lab.o2cb().uuid(volume)).links();
 }
 
+/// Returns the text that links_on() yields when exactly `members` are linked, such as "node1 node2".
 inline std::string links_to(const NodeSet& members) {
   std::string links;
   for (const int number : members) links += fmt::format("{}node{}", links.empty() ? "" : " ", number);
   return links;
 }
 
-/// Waits until each of these nodes links exactly these nodes in the region of the volume.
+/// Waits until every node of `expected` has membership links to exactly the nodes of `expected` for `volume`.
 inline void wait_links(Lab& lab, const NodeSet& expected, Duration limit, int volume = 0) {
   const std::string links = links_to(expected);
   for (Node* node : lab.nodes(expected))
@@ -46,33 +49,37 @@ inline void wait_links(Lab& lab, const NodeSet& expected, Duration limit, int vo
     });
 }
 
-/// Waits until no writer or lock of the lab has a file open on `node`.
+/// Waits until the lab's writer and lock processes (o2work) on `node` have exited, so that they have no file
+/// open.
 inline void wait_unused(Lab& lab, Node& node) {
   wait_ended(lab.hub(), node, "o2work", 60s);
 }
 
-/// Has the kernel of `node` remove the first volume's disk. That hangs unless its journal is checkpointed.
+/// Makes the kernel of `node` delete the SCSI device of the first volume. The deletion hangs unless the
+/// node's journal is checkpointed.
 inline void remove_disk(Lab& lab, Node& node) {
   lab.record().expect_io_errors(node.number());
   node.sh("echo 1 > /sys/block/$(basename $(readlink -f /dev/shared0))/device/delete");
 }
 
-/// Running writers on the node that is to die and on a survivor.
+/// Two running writers: one on the node that the case will kill, and one on a node that survives.
 struct Writers {
-  Writers(Lab& lab, int victim, int stays)
+  Writers(Lab& lab, int victim, int surviving_node)
       : dying(lab.append(lab.node(victim), fmt::format("/mnt/log{}", victim))),
-        survivor(lab.append(lab.node(stays), fmt::format("/mnt/log{}", stays))) {
+        survivor(lab.append(lab.node(surviving_node), fmt::format("/mnt/log{}", surviving_node))) {
     dying->wait_for(30, 120s);
     survivor->wait_for(5, 120s);
   }
   const std::unique_ptr<Appender> dying, survivor;
 };
 
-/// Kills node 3 while the switch does what `supply` says; no node may recover it until the switch works.
-/// `tried` waits for enough fence attempts since a position; `recovered` checks the recovery, since that
-/// position and from when the switch works.
-inline void waits_for_fencing(Lab& lab, HostPower::Supply supply, const std::function<void(size_t)>& tried,
-                              const std::function<void(size_t, TimePoint, const Writers&)>& recovered) {
+/// Kills node 3 while the power switch is in the state `supply`, and expects that no node recovers node 3
+/// until the switch works again.
+/// `wait_attempts` receives the event position before the kill, and waits for enough fence attempts.
+/// `check_recovery` receives the same position and the time at which the switch began to work.
+inline void expect_recovery_waits_for_fencing(
+    Lab& lab, HostPower::Supply supply, const std::function<void(size_t)>& wait_attempts,
+    const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
   const NodeSet all = numbers_of(lab.nodes());
   LockOfTheDying lock(lab, 3, 1);
   const Writers writers(lab, 3, 1);
@@ -80,7 +87,7 @@ inline void waits_for_fencing(Lab& lab, HostPower::Supply supply, const std::fun
   power.set(supply);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  tried(before);
+  wait_attempts(before);
   lab.let_pass("no recovery before node 3 is fenced", 10s);
   for (Node* node : lab.survivors()) {
     EXPECT_EQ(links_on(lab, *node), links_to(all)) << node->name();
@@ -88,9 +95,9 @@ inline void waits_for_fencing(Lab& lab, HostPower::Supply supply, const std::fun
   }
   EXPECT_FALSE(lock.granted());
   lab.step("make fencing work");
-  const TimePoint works = Clock::now();
+  const TimePoint fencing_enabled_at = Clock::now();
   power.set(HostPower::Supply::works);
-  recovered(before, works, writers);
+  check_recovery(before, fencing_enabled_at, writers);
   lock.wait_granted(60s);
 }
 
@@ -104,74 +111,94 @@ inline void wait_replayed_on_both(Lab& lab, int dead, size_t since, Duration lim
 }
 
 /// Waits for three failed attempts to fence node 3, each within `limit`.
-inline void wait_refused(Lab& lab, size_t since, Duration limit) {
-  for (const char* which : {"first", "second", "third"}) {
-    lab.wait_event(fmt::format("the {} failed attempt to fence node 3", which), since, limit,
-                   switched(3, "failed"));
+inline void wait_three_failed_fences(Lab& lab, size_t since, Duration limit) {
+  for (const char* ordinal : {"first", "second", "third"}) {
+    lab.wait_event(fmt::format("the {} failed attempt to fence node 3", ordinal), since, limit,
+                   is_power_reply(3, "failed"));
     since = lab.events().position();
   }
 }
 
-/// Time limits of a failover, from when the manager can begin it.
+/// Time limits of a failover. They count from the moment at which the cluster manager can begin the failover.
 struct FailoverBounds {
-  std::optional<Window> fenced;  ///< by the lab's switch; empty: fenced in another way
-  Duration stall;                ///< of the surviving writer
-  Duration moved;                ///< deadline of each wait
-  Duration recovery;             ///< from the last link's removal to its end
+  /// when the power switch must confirm the fence; empty for other fence methods
+  std::optional<Window> fenced;
+  Duration stall;     ///< maximum stall of the surviving writer
+  Duration moved;     ///< timeout for the fence and for the journal replay
+  Duration recovery;  ///< maximum time from the removal of the last link to the end of the recovery
 };
 
-/// Expects the survivors to fence and recover `dead` without a lost record; `at` is when they could begin.
-/// `wait_members` waits until the manager reports these members.
+/// Expects the survivors to fence and recover `dead` without losing an acknowledged record. `at` is the
+/// earliest time at which they could begin. `wait_members` waits until the cluster manager reports the given
+/// members.
 inline void expect_recovered(Lab& lab, int dead, size_t since, TimePoint at, const FailoverBounds& bounds,
                              const Writers& writers,
                              const std::function<void(const NodeSet&)>& wait_members) {
-  const NodeSet left = numbers_of(lab.survivors());
+  const NodeSet survivors = numbers_of(lab.survivors());
   if (bounds.fenced) {
     const Event fenced = lab.wait_event(fmt::format("the switch to confirm that node {} is dead", dead),
-                                        since, bounds.moved, switched(dead, "ok"));
+                                        since, bounds.moved, is_power_reply(dead, "ok"));
     lab.interval("fault to confirmed fence", fenced.at - at, *bounds.fenced);
   }
   wait_replayed(lab, dead, since, bounds.moved);
-  wait_members(left);
+  wait_members(survivors);
   writers.survivor->wait_for(20, bounds.recovery);
   lab.interval("longest stall of the writer on " + lab.node(writers.survivor->node()).name(),
                writers.survivor->longest_stall(at), within(bounds.stall));
-  for (Node* node : lab.nodes(left)) lab.check_appended(*node, *writers.dying);
+  for (Node* node : lab.nodes(survivors)) lab.check_appended(*node, *writers.dying);
 }
 
-/// Delay of the fence request that must lose: longer than such a case lasts.
+/// The delay of the fence request that must lose a fence race. It is longer than such a case runs.
 constexpr std::chrono::seconds kHeadStart = 600s;
 
+/// Time limits of two_fence_each_other().
 struct FenceLimits {
-  Duration asked;     ///< from the cut to the first request
-  Duration switched;  ///< from when the switch works to the death of the node
+  Duration asked;     ///< maximum time from the network cut to the first fence request
+  Duration switched;  ///< maximum time from enabling the power switch to the death of the node
 };
 
-/// Cuts nodes 1 and 2 off from each other, so that each requests a fence of the other. The request of node 2
-/// is delayed by kHeadStart, which `waits` waits for. The switch works only from then on, and no link may be
-/// removed before. `recovered`: see waits_for_fencing().
-inline void two_fence_each_other(Lab& lab, const std::function<void(size_t)>& waits,
-                                 const FenceLimits& limits,
-                                 const std::function<void(size_t, TimePoint, const Writers&)>& recovered) {
+/// Runs a fence race: cuts the network between nodes 1 and 2, so that each node wants to fence the other. The
+/// caller has delayed the request of node 2 by kHeadStart, and `wait_delayed` waits until node 2 reports that
+/// delay. The power switch holds all requests until then, and no membership link may be removed in that time.
+/// `check_recovery` is called as in expect_recovery_waits_for_fencing().
+inline void two_fence_each_other(
+    Lab& lab, const std::function<void(size_t)>& wait_delayed, const FenceLimits& limits,
+    const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
   const Writers writers(lab, 2, 1);
   HostPower& power = lab.cluster().host_power();
   power.set(HostPower::Supply::holds);
   const size_t before = lab.events().position();
   const Undo cut = lab.cut({1}, {2});
-  lab.wait_event("a fence request", before, limits.asked, asked_for);
-  waits(before);
+  lab.wait_event("a fence request", before, limits.asked, is_fence_request);
+  wait_delayed(before);
   for (Node* node : lab.nodes()) EXPECT_EQ(links_on(lab, *node), links_to({1, 2})) << node->name();
   lab.step("make fencing work");
   auto fence = lab.expect_fence(lab.node(2), Cause::host_power, within(limits.switched));
-  const TimePoint works = Clock::now();
+  const TimePoint fencing_enabled_at = Clock::now();
   power.set(HostPower::Supply::works);
   fence.wait();
-  recovered(before, works, writers);
-  for (const Event& event : lab.events().since(before, asked_for)) {
+  check_recovery(before, fencing_enabled_at, writers);
+  for (const Event& event : lab.events().since(before, is_fence_request)) {
     EXPECT_EQ(event.node, 2);
     EXPECT_EQ(event.fields.value("by", 0), 1);
   }
   EXPECT_TRUE(lab.node(1).running());
+}
+
+// Names in earlier releases, which existing cases may use.
+inline std::function<bool(const Event&)> switched(int node, const std::string& prefix) {
+  return is_power_reply(node, prefix);
+}
+inline bool asked_for(const Event& event) {
+  return is_fence_request(event);
+}
+inline void waits_for_fencing(Lab& lab, HostPower::Supply supply,
+                              const std::function<void(size_t)>& wait_attempts,
+                              const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
+  expect_recovery_waits_for_fencing(lab, supply, wait_attempts, check_recovery);
+}
+inline void wait_refused(Lab& lab, size_t since, Duration limit) {
+  wait_three_failed_fences(lab, since, limit);
 }
 
 }  // namespace o2lab

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Steps shared by the cases in which the heartbeat area keeps a node from mounting.
+// Helpers for the cases in which the kernel refuses a mount because the heartbeat area on disk shows another
+// user of the volume.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -8,24 +9,24 @@
 
 namespace o2lab::mode_guard_cases {
 
-/// `command` must fail on `node`, and node `teller` must log `reason`.
-inline void expect_refused(Lab& lab, Node& node, const std::string& command, int teller,
+/// Expects `command` to fail on `node`, and the kernel of node `logging_node` to log `reason`.
+inline void expect_refused(Lab& lab, Node& node, const std::string& command, int logging_node,
                            const std::string& reason) {
   const size_t before = lab.events().position();
   const CommandResult result = node.run(command, 120s);
   lab.step(fmt::format("{}: {}", command, result.err));
   ASSERT_FALSE(result.ok()) << node.name() << " was not refused: " << command;
-  lab.wait_event("the reason for the refusal", before, 10s, line_of(teller, reason));
+  lab.wait_event("the reason for the refusal", before, 10s, line_of(logging_node, reason));
 }
 
-/// Gives the node a region with its own link alone.
+/// Creates the volume's heartbeat region on `node`, with `node` as the only member.
 inline void link_only_itself(Lab& lab, Node& node) {
   UserRegion region = lab.region(node, lab.o2cb().uuid());
   ASSERT_EQ(region.make(), "ok");
   ASSERT_EQ(region.link(node.number()).substr(0, 2), "ok");
 }
 
-/// Sectors that the node has written to the volume since its boot.
+/// Returns the number of sectors that `node` has written to the first volume since it booted.
 inline std::string sectors_written(Node& node) {
   return node.sh("set -- $(cat /sys/class/block/$(basename $(readlink -f /dev/shared0))/stat); echo ${7:?}");
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A helper that stops a node in the middle of a mount, so that a case can inject a fault at that point.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -8,8 +9,8 @@
 
 namespace o2lab {
 
-/// A mount whose data writes hang: it joins the domain and then blocks, at the latest when it claims its
-/// slot, until go_on().
+/// A mount whose data writes hang until release() is called. The mount joins the DLM domain and then blocks,
+/// at the latest when it claims its slot.
 class HeldMount {
  public:
   HeldMount(Lab& lab, Node& node)
@@ -24,12 +25,15 @@ class HeldMount {
     wait_held_write(lab_, node_, region_, begun_, 60s);
     ASSERT_TRUE(mounting_->running()) << "the mount of " << node_.name() << " has ended";
   }
-  /// Releases the held writes; the mount must succeed within `limit`.
-  void go_on(Duration limit) {
+  /// Releases the held writes. The mount must then succeed within `limit`.
+  void release(Duration limit) {
     EXPECT_TRUE(mounting_->running()) << node_.name() << " mounted although its writes were held";
     held_.now();
     mounting_->wait(Deadline::in(limit)).check();
   }
+
+  // Names in earlier releases, which existing cases may use.
+  void go_on(Duration limit) { release(limit); }
 
  private:
   Lab& lab_;

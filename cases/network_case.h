@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Traffic for the network cases, and the counters of the virtual switch.
+// Workloads for the network cases, and checks of the virtual switch's frame counters.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -12,11 +12,12 @@
 
 namespace o2lab {
 
+/// Directed network links, as pairs of sending node and receiving node.
 using Links = std::vector<std::pair<int, int>>;
 
-/// Every node appends to its own file and keeps reading that of the next node, so that each record needs a
-/// lock held by another node. One shared file would not do: ocfs2_file_write_iter() (fs/ocfs2/file.c) reads
-/// the end of the file before it has the inode's lock.
+/// A workload in which every node appends to its own file and keeps reading the file of the next node. Each
+/// record therefore needs a lock that another node holds. The nodes cannot share one file, because
+/// ocfs2_file_write_iter() (fs/ocfs2/file.c) reads the file size before it takes the inode lock.
 class SharedWork {
  public:
   explicit SharedWork(Lab& lab) : lab_(lab) {
@@ -30,7 +31,7 @@ class SharedWork {
                       kStop, file_of(next))));
     }
   }
-  /// Waits until each node has written this many more records.
+  /// Waits until each node has written `more` additional records.
   void wait_for(int64_t more, Duration limit) {
     std::vector<int64_t> goals;
     for (const auto& writer : writers_) goals.push_back(writer->acknowledged() + more);
@@ -44,7 +45,7 @@ class SharedWork {
       return seen;
     });
   }
-  /// Stops the work; every node must see each acknowledged record exactly once.
+  /// Stops the workload. Every node must see each acknowledged record exactly once.
   void check() {
     for (const auto& writer : writers_) writer->stop();
     for (Node* node : lab_.nodes()) node->sh(fmt::format("touch {}", kStop));
@@ -62,14 +63,18 @@ class SharedWork {
   std::vector<std::unique_ptr<RemoteProcess>> readers_;
 };
 
-/// Checks by a counter of the switch that a fault has had an effect on each link.
-using Count = uint64_t PairStats::*;
-class Counted {
+/// Selects one of the frame counters that the virtual switch keeps for each link.
+using LinkCounter = uint64_t PairStats::*;
+/// Records the counters of the virtual switch at construction, to check later that a fault has affected each
+/// link.
+class LinkCounters {
  public:
-  Counted(Lab& lab, Links links) : lab_(lab), links_(std::move(links)) {
+  LinkCounters(Lab& lab, Links links) : lab_(lab), links_(std::move(links)) {
     for (const auto& [from, to] : links_) before_.push_back(stats(from, to));
   }
-  void expect_each(const char* name, Count count) const {
+  /// Expects the counter `count` to have increased on every link. `name` labels the counter in the failure
+  /// message.
+  void expect_each(const char* name, LinkCounter count) const {
     for (size_t i = 0; i < links_.size(); ++i) {
       const auto& [from, to] = links_[i];
       EXPECT_GT(stats(from, to).*count, before_[i].*count) << name << " from " << from << " to " << to;
@@ -83,7 +88,8 @@ class Counted {
   std::vector<PairStats> before_;
 };
 
-/// Competing traffic: every node keeps sending bursts to every other, large enough to delay what follows.
+/// Competing traffic: every node keeps sending bursts of UDP datagrams to every other node. A burst is large
+/// enough to delay the frames that follow it.
 class Bursts {
  public:
   static constexpr size_t kBytes = 3 * (14 + 20 + 8 + 1350);  ///< three datagrams with their headers
@@ -98,23 +104,23 @@ class Bursts {
           fmt::format(
               "exec bash -c 'while [ ! -e {} ]; do for to in{}; do for i in 1 2 3; do printf %1350s > /dev/udp/$to/9; done; ping -c 1 -W 20 $to; done; done'",
               kStop, others),
-          [this, number = node->number()](const StampedLine& line) { take(number, line.text); }));
+          [this, number = node->number()](const StampedLine& line) { record_ping_time(number, line.text); }));
     }
   }
-  /// Stops the bursts; returns the longest time of a ping behind a burst, from the node where it was
-  /// shortest.
+  /// Stops the bursts. Takes each node's longest round trip of a ping that followed a burst, and returns the
+  /// minimum over all nodes.
   Duration stop() {
     for (Node* node : lab_.nodes()) node->sh(fmt::format("touch {}", kStop));
     for (const auto& sender : senders_) sender->wait(Deadline::in(60s));
     const std::lock_guard lock(mutex_);
-    Duration least = Duration::max();
-    for (const Node* node : lab_.nodes()) least = std::min(least, longest_[node->number()]);
-    return least;
+    Duration minimum = Duration::max();
+    for (const Node* node : lab_.nodes()) minimum = std::min(minimum, longest_[node->number()]);
+    return minimum;
   }
 
  private:
   static constexpr const char* kStop = "/run/stop-bursts";
-  void take(int node, const std::string& text) {
+  void record_ping_time(int node, const std::string& text) {
     double ms = 0;
     const size_t at = text.find("time=");
     if (at == std::string::npos || std::sscanf(text.c_str() + at, "time=%lf", &ms) != 1) return;
@@ -126,7 +132,12 @@ class Bursts {
   Lab& lab_;
   std::mutex mutex_;
   std::map<int, Duration> longest_;
-  std::vector<std::unique_ptr<RemoteProcess>> senders_;  // last: their threads use all of the above
+  // Declared last, because the threads of these processes use the members above.
+  std::vector<std::unique_ptr<RemoteProcess>> senders_;
 };
+
+// Names in earlier releases, which existing cases may use.
+using Count = LinkCounter;
+using Counted = LinkCounters;
 
 }  // namespace o2lab

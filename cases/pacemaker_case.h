@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Pacemaker on the nodes of a case.
+// Helpers that run corosync and Pacemaker on the nodes of a case.
 #pragma once
 
 #include "failover_case.h"
@@ -7,19 +7,21 @@
 
 namespace o2lab {
 
-/// Corosync and Pacemaker on all nodes, with no resource but fencing.
+/// Corosync and Pacemaker on all nodes. The fence device is the only resource.
 class PacemakerCase {
  public:
-  /// A generous deadline, not a tested limit: see Pacemaker::kFormed.
-  static constexpr Duration kMoved = 400s;
+  /// The timeout for Pacemaker to complete a transition. It is generous, and not a limit that the cases test
+  /// (see Pacemaker::kFormed).
+  static constexpr Duration kTransitionTimeout = 400s;
 
-  /// Takes over from Until(Ready::pacemaker) or Until(Ready::managed), with fencing by the lab's power
-  /// switch.
+  /// Uses the Pacemaker that Until(Ready::pacemaker) or Until(Ready::managed) has started, which fences
+  /// through the lab's power switch.
   explicit PacemakerCase(Lab& lab)
       : lab_(lab), pacemaker_(lab.cluster(), lab.hub(), stack_config::power_switch(lab.cluster().size())) {
     pacemaker_.take_over();
   }
-  /// Starts Pacemaker after Until(Ready::o2cb), with another fencing of stack_config.
+  /// Starts Pacemaker in a case with Until(Ready::o2cb). `fencing` is the XML of a fence device from
+  /// stack_config.
   PacemakerCase(Lab& lab, const std::string& fencing)
       : lab_(lab), pacemaker_(lab.cluster(), lab.hub(), fencing) {
     lab.step("start corosync and Pacemaker");
@@ -31,72 +33,82 @@ class PacemakerCase {
     try {
       pacemaker_.keep_logs();
     } catch (const Error&) {
-      // The logs are optional.
+      // A failure to save the logs must not fail the case.
     }
   }
   Pacemaker& pacemaker() { return pacemaker_; }
-  /// Whether the kernel has the first volume mounted there, whatever Pacemaker says.
+  /// Returns whether the kernel of `node` has the first volume mounted, regardless of what Pacemaker reports.
   static bool mounted_on(Node& node) { return node.run("grep -q ' /mnt ocfs2 ' /proc/mounts").ok(); }
 
-  /// Brings a dead node back as an operator does: power, o2cb, Pacemaker.
+  /// Returns a dead node to the cluster as an operator would: powers it on, configures o2cb and starts
+  /// Pacemaker.
   void bring_back(int number) {
     lab_.step(fmt::format("restart node {}", number));
     lab_.restart(lab_.node(number));
-    start_again(number);
+    start_pacemaker(number);
   }
-  /// The same for a node that its fence has already rebooted.
+  /// Configures o2cb and starts Pacemaker on a node that was fenced by a reboot.
   void configure_rebooted(int number) {
     lab_.step(fmt::format("configure node {} after its reboot", number));
     lab_.configure_rebooted(lab_.node(number));
-    start_again(number);
+    start_pacemaker(number);
   }
-  /// Makes Pacemaker ignore how the lab ends the case.
-  void let_go() { pacemaker_.set_property("maintenance-mode", "true"); }
+  /// Puts the cluster into maintenance mode, so that Pacemaker does not react when the lab tears the case
+  /// down.
+  void enter_maintenance_mode() { pacemaker_.set_property("maintenance-mode", "true"); }
+
+  // Names in earlier releases, which existing cases may use.
+  static constexpr Duration kMoved = kTransitionTimeout;
+  void let_go() { enter_maintenance_mode(); }
 
  protected:
   Lab& lab_;
   Pacemaker pacemaker_;
 
  private:
-  void start_again(int number) {
+  void start_pacemaker(int number) {
     pacemaker_.start({&lab_.node(number)});
     pacemaker_.wait_online(numbers_of(lab_.survivors()), Pacemaker::kFormed);
   }
 };
 
-/// The same with a clone of ocf:o2lab:o2member that mounts the first volume on all nodes.
-class Stack : public PacemakerCase {
+/// Pacemaker with a clone of ocf:o2lab:o2member that mounts the first volume on all nodes.
+class PacemakerStack : public PacemakerCase {
  public:
-  /// From the last link's removal to the end of the recovery.
+  /// The maximum time from the removal of the last membership link to the end of the recovery.
   static constexpr Duration kRecovery = 60s;
   static constexpr const char* kVolume = Pacemaker::kVolume;
 
-  /// Takes over from Until(Ready::managed).
-  explicit Stack(Lab& lab) : PacemakerCase(lab), by_switch_(true) { wait_mounted(); }
-  /// Starts Pacemaker and the clone after Until(Ready::o2cb), with another fencing.
-  Stack(Lab& lab, const std::string& fencing) : PacemakerCase(lab, fencing), by_switch_(false) {
+  /// Uses the Pacemaker and the clone that Until(Ready::managed) has started.
+  explicit PacemakerStack(Lab& lab) : PacemakerCase(lab), uses_power_switch_(true) { wait_mounted(); }
+  /// Starts Pacemaker and the clone in a case with Until(Ready::o2cb). `fencing` is the XML of a fence
+  /// device.
+  PacemakerStack(Lab& lab, const std::string& fencing)
+      : PacemakerCase(lab, fencing), uses_power_switch_(false) {
     lab.step("start the clone");
     pacemaker_.mount_everywhere();
     wait_mounted();
   }
 
-  /// Waits until Pacemaker, o2dlm and the links all show exactly these nodes as members.
+  /// Waits until Pacemaker, o2dlm and the membership links all show exactly the nodes of `expected` as
+  /// members.
   void wait_members(const NodeSet& expected) {
-    lab_.o2cb().wait_domain(lab_.nodes(expected), expected, Deadline::in(kMoved));
-    pacemaker_.wait_started(kVolume, expected, kMoved);
+    lab_.o2cb().wait_domain(lab_.nodes(expected), expected, Deadline::in(kTransitionTimeout));
+    pacemaker_.wait_started(kVolume, expected, kTransitionTimeout);
     // Pacemaker reports a clone as stopped before it notifies the other nodes.
-    wait_links(lab_, expected, kMoved);
+    wait_links(lab_, expected, kTransitionTimeout);
   }
 
+  /// Calls the expect_recovered() of failover_case.h with the time limits of Pacemaker.
   void expect_recovered(int dead, size_t since, TimePoint at, const Writers& writers) {
     const int nodes = lab_.cluster().size();
     o2lab::expect_recovered(
         lab_, dead, since, at,
-        {.fenced = by_switch_ ? std::optional(within(Pacemaker::fenced_latest(nodes))) : std::nullopt,
+        {.fenced = uses_power_switch_ ? std::optional(within(Pacemaker::fenced_latest(nodes))) : std::nullopt,
          .stall = Pacemaker::unlinked_latest(nodes) + kRecovery,
-         .moved = kMoved,
+         .moved = kTransitionTimeout,
          .recovery = kRecovery},
-        writers, [this](const NodeSet& left) { wait_members(left); });
+        writers, [this](const NodeSet& survivors) { wait_members(survivors); });
   }
 
  private:
@@ -105,7 +117,10 @@ class Stack : public PacemakerCase {
     lab_.step("the volume is mounted everywhere");
   }
 
-  const bool by_switch_;
+  const bool uses_power_switch_;
 };
+
+// Names in earlier releases, which existing cases may use.
+using Stack = PacemakerStack;
 
 }  // namespace o2lab

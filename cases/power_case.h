@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Helpers for the cases in which the power fails for all nodes and for the shared disk.
 #pragma once
 
 #include "caseapi/lab.h"
@@ -6,7 +7,8 @@
 
 namespace o2lab {
 
-/// Has the nodes flush the disk when they sync, which OCFS2 does only with barrier=1; its default is 0.
+/// Remounts all volumes with barrier=1, so that a sync flushes the disk's write cache. The default of OCFS2
+/// is barrier=0.
 inline void flush_on_sync(Lab& lab) {
   on_each(lab.survivors(), [&](Node& node) {
     for (int volume = 0; volume < lab.spec().volumes; ++volume)
@@ -14,9 +16,10 @@ inline void flush_on_sync(Lab& lab) {
   });
 }
 
-/// Boots nodes after a power failure and mounts their volumes. The first to mount replays all journals.
+/// Boots `nodes` after a power failure and mounts their volumes. The first node that mounts replays all
+/// journals.
 inline void power_on(Lab& lab, const std::vector<Node*>& nodes) {
-  lab.step(fmt::format("{} of {} nodes come back", nodes.size(), lab.nodes().size()));
+  lab.step(fmt::format("power on {} of {} nodes", nodes.size(), lab.nodes().size()));
   lab.cluster().boot(nodes);
   lab.o2cb().configure(nodes);
   on_each(nodes, [&](Node& node) {
@@ -27,10 +30,11 @@ inline void power_on(Lab& lab, const std::vector<Node*>& nodes) {
   });
 }
 
-/// Work on each node that is never synced, so that the disk mostly has something to lose.
-class Unsynced {
+/// A workload on every node that never syncs, so that the disk's write cache nearly always holds data that a
+/// power failure can lose.
+class UnsyncedWork {
  public:
-  explicit Unsynced(Lab& lab) {
+  explicit UnsyncedWork(Lab& lab) {
     for (Node* node : lab.survivors()) {
       work_.push_back(node->start(fmt::format(
           "mkdir /mnt/unsynced-{0} && cd /mnt/unsynced-{0} || exit; echo begun; while :; do for i in 1 2 3 4; do dd if=/dev/urandom of=new bs=64k count=1 oflag=direct status=none; mv new $i; done; done",
@@ -44,5 +48,8 @@ class Unsynced {
  private:
   std::vector<std::unique_ptr<RemoteProcess>> work_;
 };
+
+// Names in earlier releases, which existing cases may use.
+using Unsynced = UnsyncedWork;
 
 }  // namespace o2lab

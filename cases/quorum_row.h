@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Expected quorum decisions of each node after a network change.
+// Helpers that state which o2cb quorum decision each node must make after a network fault, and that compare
+// the actual decisions with it.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -12,31 +13,40 @@
 
 namespace o2lab {
 
-/// By node; a node without an entry must not decide.
+/// The expected decision by node number, from the four functions below. A node without an entry must make no
+/// decision.
 using Verdicts = std::map<int, std::string>;
 
+/// Describes the decision of a node that stays up, with connections to `connected` of `heartbeating` nodes
+/// (itself included).
 inline std::string stays(int connected, int heartbeating) {
   return fmt::format("stays with {} of {}", connected, heartbeating);
 }
+/// Describes the decision of a node that stays up because its half of the cluster includes the lowest node
+/// number.
 inline std::string stays_with_lowest(int connected, int heartbeating, int lowest) {
   return fmt::format("stays with {} of {}, {} among them", connected, heartbeating, lowest);
 }
+/// Describes the decision of a node that fences itself because it is connected to a minority.
 inline std::string fences(int connected, int heartbeating) {
   return fmt::format("fences with {} of {}", connected, heartbeating);
 }
+/// Describes the decision of a node that fences itself because its half of the cluster lacks the lowest node
+/// number.
 inline std::string fences_without_lowest(int connected, int heartbeating, int lowest) {
   return fmt::format("fences with {} of {}, {} not among them", connected, heartbeating, lowest);
 }
 
-/// The decision on the console, which also shows it without the series, and for a node that fences itself.
-inline std::string from_console(const Event& event) {
+/// Returns the decision that a console line reports. Unlike the tracepoint, the console also shows the
+/// decisions of a kernel without the membership patch series, and those of a node that fences itself.
+inline std::string decision_from_console(const Event& event) {
   const std::string title = event.fields.value("title", "");
   int connected = 0, heartbeating = 0, lowest = 0, needed = 0;
-  char reach = 0;
+  char reachable_initial = 0;
   if (std::sscanf(title.c_str(), "not fencing this node, heartbeating: %d, connected: %d, lowest: %d (%c",
-                  &heartbeating, &connected, &lowest, &reach) == 4) {
+                  &heartbeating, &connected, &lowest, &reachable_initial) == 4) {
     if (connected * 2 != heartbeating) return stays(connected, heartbeating);
-    return reach == 'r' ? stays_with_lowest(connected, heartbeating, lowest) : title;
+    return reachable_initial == 'r' ? stays_with_lowest(connected, heartbeating, lowest) : title;
   }
   if (std::sscanf(
           title.c_str(),
@@ -51,8 +61,8 @@ inline std::string from_console(const Event& event) {
   return title;
 }
 
-/// The same from the tracepoint.
-inline std::string from_trace(const Event& event) {
+/// Returns the decision that an o2quo_decision trace event reports.
+inline std::string decision_from_trace(const Event& event) {
   const auto number = [&](const char* name) { return std::atoi(event.fields.value(name, "-1").c_str()); };
   const std::string reason = event.fields.value("reason", "");
   const int connected = number("connected"), heartbeating = number("heartbeating"), lowest = number("lowest");
@@ -64,7 +74,8 @@ inline std::string from_trace(const Event& event) {
   return event.fields.dump();
 }
 
-/// "1 stays with 2 of 3; 3 fences with 1 of 3", by node, each in the order of its decisions.
+/// Formats decisions as "1 stays with 2 of 3; 3 fences with 1 of 3". They are sorted by node, and then by
+/// time.
 inline std::string verdicts_text(const std::multimap<int, std::string>& verdicts) {
   std::string out;
   for (const auto& [node, verdict] : verdicts)
@@ -72,21 +83,22 @@ inline std::string verdicts_text(const std::multimap<int, std::string>& verdicts
   return out.empty() ? "no decision" : out;
 }
 
-/// The kernel's own clock at a console line: "[   36.006035] o2net: …".
+/// Returns the kernel's timestamp of a console line such as "[   36.006035] o2net: …".
 inline double guest_seconds(const Event& event) {
   double seconds = 0;
   std::sscanf(event.fields.value("text", "").c_str(), "[%lf]", &seconds);
   return seconds;
 }
 
-/// Expects these decisions from its construction on, and no others.
-class Row {
+/// Expects the given quorum decisions, and no others, from the time of its construction. Construct it before
+/// injecting the fault, and call verify() afterwards.
+class QuorumExpectation {
  public:
-  /// `more`: additional time compared with a cut in both directions.
-  Row(Lab& lab, Verdicts verdicts, Duration more = 0s)
-      : Row(lab, std::move(verdicts),
-            between(quorum_window(lab).not_before, quorum_window(lab).within + more)) {}
-  Row(Lab& lab, Verdicts verdicts, Window window)
+  /// `extra_time` extends the deadline for faults that take longer to detect than a cut in both directions.
+  QuorumExpectation(Lab& lab, Verdicts verdicts, Duration extra_time = 0s)
+      : QuorumExpectation(lab, std::move(verdicts),
+                          between(quorum_window(lab).not_before, quorum_window(lab).within + extra_time)) {}
+  QuorumExpectation(Lab& lab, Verdicts verdicts, Window window)
       : lab_(lab), verdicts_(std::move(verdicts)), window_(window), since_(lab.events().position()) {
     for (const auto& [node, verdict] : verdicts_)
       if (verdict.rfind("fences", 0) == 0)
@@ -95,8 +107,8 @@ class Row {
 
   size_t since() const { return since_; }
 
-  /// Waits until `observer` reports its connection to each of `peers` as idle, which puts its decision on
-  /// hold.
+  /// Waits until `observer` reports its connection to each of `peers` as idle. From then on, the quorum
+  /// decision of `observer` is pending.
   void wait_idle(int observer, const NodeSet& peers) {
     for (const int peer : peers)
       lab_.wait_event(fmt::format("node {} to report node {} as idle", observer, peer), since_,
@@ -104,33 +116,39 @@ class Row {
                       [&](const Event& event) { return event.node == observer && is_idle(event, peer); });
   }
 
-  /// Waits for the expected decisions, and past the deadline if a node must not decide. `held`: also check
-  /// that each decision gave lost nodes enough time to die.
-  void judge(bool held = true) {
+  /// Waits for the expected decisions and compares them with the actual ones. If some node must make no
+  /// decision, also waits until the deadline has passed. With `check_delay`, also checks that each decision
+  /// was delayed long enough for the heartbeat of a dead peer to time out.
+  void verify(bool check_delay = true) {
     if (!lab_.has_o2cb() && verdicts_.empty()) {
-      // Other stacks decide nothing on the node itself: they would have it fenced.
+      // On the other cluster stacks a node makes no quorum decision of its own. Its peers would fence it.
       lab_.let_pass("time for a fence", time_for_any_decision(lab_));
       return nobody_misses_anybody(lab_, since_);
     }
-    // The window applies to fences; a node that stays may decide later, if it has only noticed silence.
+    // The window applies to nodes that fence themselves. A node that stays up may decide later, because it
+    // may notice the fault only through the idle timeout.
     const Duration latest = std::max(window_.within, quorum_window(lab_).within);
     for (const auto& [node, verdict] : verdicts_)
-      lab_.wait_until(fmt::format("node {} to decide", node), left(latest) + 5s, [&, n = node] {
-        const auto so_far = decided("console", "quorum_decision", from_console);
+      lab_.wait_until(fmt::format("node {} to decide", node), time_left(latest) + 5s, [&, n = node] {
+        const auto so_far = decisions_from("console", "quorum_decision", decision_from_console);
         return Seen{so_far.count(n) != 0, verdicts_text(so_far)};
       });
     for (ExpectedFence& fence : fences_) fence.wait();
-    if (verdicts_.size() < static_cast<size_t>(lab_.cluster().size()) && left(latest) > 0s)
-      lab_.let_pass("time for an unexpected decision", left(latest));
-    compare();
-    if (!held) return;
-    for (const auto& [node, verdict] : verdicts_) check_hold(node);
+    if (verdicts_.size() < static_cast<size_t>(lab_.cluster().size()) && time_left(latest) > 0s)
+      lab_.let_pass("time for an unexpected decision", time_left(latest));
+    compare_decisions();
+    if (!check_delay) return;
+    for (const auto& [node, verdict] : verdicts_) check_decision_delay(node);
   }
 
-  /// No decision so far.
+  /// Expects that no node has made a decision yet.
   void expect_undecided() {
-    EXPECT_EQ(verdicts_text(decided("console", "quorum_decision", from_console)), "no decision");
+    EXPECT_EQ(verdicts_text(decisions_from("console", "quorum_decision", decision_from_console)),
+              "no decision");
   }
+
+  // Names in earlier releases, which existing cases may use.
+  void judge(bool check_delay = true) { verify(check_delay); }
 
  private:
   static bool is_idle(const Event& event, int peer) {
@@ -140,30 +158,31 @@ class Row {
            text.find("has been idle for") != std::string::npos;
   }
 
-  Duration left(Duration of) const { return begun_ + of - Clock::now(); }
+  Duration time_left(Duration timeout) const { return begun_ + timeout - Clock::now(); }
 
-  std::multimap<int, std::string> decided(const std::string& source, const std::string& kind,
-                                          std::string (*read)(const Event&)) const {
+  std::multimap<int, std::string> decisions_from(const std::string& source, const std::string& kind,
+                                                 std::string (*parse)(const Event&)) const {
     std::multimap<int, std::string> out;
     for (const Event& event :
          lab_.events().since(since_, [&](const Event& e) { return e.source == source && e.kind == kind; }))
-      out.emplace(event.node, read(event));
+      out.emplace(event.node, parse(event));
     return out;
   }
 
-  void compare() {
+  void compare_decisions() {
     const std::multimap<int, std::string> wanted(verdicts_.begin(), verdicts_.end());
-    EXPECT_EQ(verdicts_text(decided("console", "quorum_decision", from_console)), verdicts_text(wanted));
-    // Events traced just before a reset are lost.
+    EXPECT_EQ(verdicts_text(decisions_from("console", "quorum_decision", decision_from_console)),
+              verdicts_text(wanted));
+    // A node that resets itself loses its last trace events, so only the nodes that stay up must have one.
     if (!has_tracepoints(lab_)) return;
     // The trace may arrive later than the console.
     for (const auto& [node, verdict] : wanted)
       if (verdict.rfind("stays", 0) == 0)
         lab_.wait_until(fmt::format("the tracepoint of node {}", node), 20s, [&, n = node] {
-          const auto so_far = decided("trace", "o2quo_decision", from_trace);
+          const auto so_far = decisions_from("trace", "o2quo_decision", decision_from_trace);
           return Seen{so_far.count(n) != 0, verdicts_text(so_far)};
         });
-    const auto traced = decided("trace", "o2quo_decision", from_trace);
+    const auto traced = decisions_from("trace", "o2quo_decision", decision_from_trace);
     for (const auto& [node, verdict] : wanted) {
       if (verdict.rfind("stays", 0) == 0) {
         EXPECT_EQ(traced.count(node), 1u) << "tracepoint on node " << node;
@@ -176,18 +195,20 @@ class Row {
     }
   }
 
-  /// Checks by the node's own clock that its decision gave lost nodes enough time to die.
-  void check_hold(int node) {
-    double lost = 0, decision = 0;
+  /// Checks that `node` delayed its decision long enough for the heartbeat of a dead peer to time out. The
+  /// delay is measured with the node's own clock.
+  void check_decision_delay(int node) {
+    double lost_at = 0, decided_at = 0;
     for (const Event& event : lab_.events().since(
              since_, [&](const Event& e) { return e.node == node && e.is(event_type::kConsoleLine); })) {
       const std::string text = event.fields.value("text", "");
-      if (lost == 0 && (text.find("has been idle for") != std::string::npos ||
-                        text.find("No longer connected to") != std::string::npos))
-        lost = guest_seconds(event);
-      if (text.find("fencing this node") != std::string::npos) decision = guest_seconds(event);
+      if (lost_at == 0 && (text.find("has been idle for") != std::string::npos ||
+                           text.find("No longer connected to") != std::string::npos))
+        lost_at = guest_seconds(event);
+      if (text.find("fencing this node") != std::string::npos) decided_at = guest_seconds(event);
     }
-    EXPECT_GE(decision - lost, to_seconds(lab_.topology().still_up_delay()) - 0.1) << "hold of node " << node;
+    EXPECT_GE(decided_at - lost_at, to_seconds(lab_.topology().still_up_delay()) - 0.1)
+        << "hold of node " << node;
   }
 
   Lab& lab_;
@@ -197,5 +218,14 @@ class Row {
   const TimePoint begun_ = Clock::now();
   std::vector<ExpectedFence> fences_;
 };
+
+// Names in earlier releases, which existing cases may use.
+using Row = QuorumExpectation;
+inline std::string from_console(const Event& event) {
+  return decision_from_console(event);
+}
+inline std::string from_trace(const Event& event) {
+  return decision_from_trace(event);
+}
 
 }  // namespace o2lab

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A helper that stops a survivor in the middle of a journal replay, so that a case can inject a fault at that
+// point.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -8,66 +10,75 @@
 
 namespace o2lab {
 
-/// Node 3 of three has died with a dirty journal. One survivor, chosen by the cluster, is blocked in its
-/// replay, as both survivors can write only heartbeats.
+/// Kills node 3 of three while its journal is dirty, and holds all writes of both survivors except their
+/// heartbeats. The survivor that the cluster chooses for the recovery therefore blocks during the journal
+/// replay.
 class HeldReplay {
  public:
   explicit HeldReplay(Lab& lab)
       : lab_(lab), region_(lab.heartbeat_region()), writers_(write_on_each(lab, 20)) {
-    // Further writes would fill the held disk paths and block heartbeat as well.
+    // More writes would fill the queue of held requests, which would block the heartbeat as well.
     for (const int survivor : {1, 2}) writers_.at(survivor)->stop();
     since_ = lab.events().position();
     lab.step("kill node 3");
     const TimePoint killed = lab.kill(lab.node(3));
     for (const int survivor : {1, 2})
       held_.emplace(survivor, lab.fault_disk(lab.node(survivor), disk_hang().writes().but_heartbeat()));
-    by_ = lab.wait_event("a survivor to begin the replay of node 3's journal", since_,
-                         recovery_latest(lab) + 30s, line_of(0, "Begin replay journal (node 3"))
-              .node;
-    wait_held_write(lab, by(), region_, killed, 30s);
+    replaying_ = lab.wait_event("a survivor to begin the replay of node 3's journal", since_,
+                                recovery_latest(lab) + 30s, line_of(0, "Begin replay journal (node 3"))
+                     .node;
+    wait_held_write(lab, replaying_node(), region_, killed, 30s);
     EXPECT_TRUE(lab.events().since(since_, line_of(0, "End replay journal")).empty())
         << "the replay was not held";
   }
 
-  Node& by() { return lab_.node(by_); }
-  Node& other() { return lab_.node(3 - by_); }
-  void let_go(const Node& node) { held_.at(node.number()).now(); }
+  Node& replaying_node() { return lab_.node(replaying_); }
+  Node& other_survivor() { return lab_.node(3 - replaying_); }
+  void release_writes(const Node& node) { held_.at(node.number()).now(); }
 
-  /// Releases both survivors; the replay must complete.
-  void expect_it_ends() {
+  /// Releases the writes of both survivors, and expects the replay to complete.
+  void expect_replay_completes() {
     EXPECT_TRUE(lab_.events().since(since_, line_of(0, "End replay journal")).empty())
         << "the replay was not held";
     for (auto& [node, held] : held_) held.now();
-    wait_replayed(lab_, 3, since_, recovery_latest(lab_) + 30s, by_);
-    expect_whole({1, 2});
+    wait_replayed(lab_, 3, since_, recovery_latest(lab_) + 30s, replaying_);
+    expect_cluster_intact({1, 2});
   }
 
-  /// After the death of the replaying node, the last node must replay both journals and keep working.
+  /// Expects the last node to replay both journals and to keep working. Call it after the replaying node has
+  /// died.
   void expect_other_recovers_both() {
-    EXPECT_TRUE(lab_.events().since(since_, line_of(by_, "End replay journal")).empty())
-        << "node " << by_ << " died too late: it had replayed the journal";
+    EXPECT_TRUE(lab_.events().since(since_, line_of(replaying_, "End replay journal")).empty())
+        << "node " << replaying_ << " died too late: it had replayed the journal";
     EXPECT_TRUE(lab_.events()
                     .since(since_, [](const Event& event) { return event.is(event_type::kDiskPathFull); })
                     .empty())
         << "heartbeat was held as well";
-    for (const int dead : {3, by_}) wait_replayed(lab_, dead, since_, recovery_latest(lab_) + 30s, 3 - by_);
-    expect_whole({3 - by_});
+    for (const int dead : {3, replaying_})
+      wait_replayed(lab_, dead, since_, recovery_latest(lab_) + 30s, 3 - replaying_);
+    expect_cluster_intact({3 - replaying_});
   }
 
+  // Names in earlier releases, which existing cases may use.
+  Node& by() { return replaying_node(); }
+  Node& other() { return other_survivor(); }
+  void let_go(const Node& node) { release_writes(node); }
+  void expect_it_ends() { expect_replay_completes(); }
+
  private:
-  /// These nodes must form the domain, have the records of all three nodes, and keep working.
-  void expect_whole(const NodeSet& left) {
-    lab_.stack().wait_members(lab_.nodes(left), left, Deadline::in(recovery_latest(lab_)));
-    for (const auto& [node, writer] : writers_) lab_.check_appended(other(), *writer);
+  /// Expects `survivors` to form the DLM domain, to have the records of all three nodes, and to keep working.
+  void expect_cluster_intact(const NodeSet& survivors) {
+    lab_.stack().wait_members(lab_.nodes(survivors), survivors, Deadline::in(recovery_latest(lab_)));
+    for (const auto& [node, writer] : writers_) lab_.check_appended(other_survivor(), *writer);
     keep_working(lab_);
   }
 
   Lab& lab_;
   const HeartbeatRegion region_;
-  const std::map<int, std::unique_ptr<Appender>> writers_;  ///< by node
+  const std::map<int, std::unique_ptr<Appender>> writers_;  ///< indexed by node number
   size_t since_ = 0;
-  int by_ = 0;
-  std::map<int, Undo> held_;  ///< by survivor
+  int replaying_ = 0;
+  std::map<int, Undo> held_;  ///< the disk fault of each survivor, by node number
 };
 
 }  // namespace o2lab

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A comparison for data that a node has read from the shared volume.
 #pragma once
 
 #include "caseapi/lab.h"
 
 namespace o2lab {
 
-/// Fails the case unless a node has read what it should, for good: late nodes do not excuse wrong data.
+/// Fails the case if `seen` differs from `wanted`. Unlike a timing failure, wrong data is not excused by a
+/// second attempt on a slower clock.
 inline void expect_same_data(Lab& lab, const std::string& seen, const std::string& wanted,
                              const std::string& what) {
   if (seen != wanted) lab.fail_by_data(fmt::format("{}: \"{}\", not \"{}\"", what, seen, wanted));

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A helper that runs sbd (storage-based death), which fences a node by a "poison pill" message on a shared
+// disk.
 #pragma once
 
 #include "caseapi/lab.h"
@@ -6,15 +8,18 @@
 
 namespace o2lab {
 
-/// sbd on the nodes of a case, each with a slot on the second volume, feeding the node's watchdog.
+/// Runs sbd on all nodes of a case. Each node has a message slot on the second volume, and sbd feeds the
+/// node's watchdog.
 class Sbd {
  public:
-  // Timeouts of sbd(8): the watchdog resets a node after kWatchdog without a sign of life, and a pill counts
-  // as effective after kMessageWait. Both are longer than the delays of a busy host.
+  // The timeouts of sbd(8). The watchdog resets a node that has not fed it for kWatchdog. The sender of a
+  // poison pill assumes after kMessageWait that the target is dead. Both are longer than the delays of a busy
+  // host.
   static constexpr auto kWatchdog = 15s;
   static constexpr auto kMessageWait = 30s;
-  /// An i6300esb counts milliseconds of 1,024 to the second at most (drivers/watchdog/i6300esb.c, QEMU's
-  /// hw/watchdog/wdt_i6300esb.c); the rest is QEMU's timer on a busy host.
+  /// The latest time at which the watchdog fires. The i6300esb counts slightly slower than real time
+  /// (drivers/watchdog/i6300esb.c, QEMU's hw/watchdog/wdt_i6300esb.c), and QEMU's timer can be late on a busy
+  /// host.
   static constexpr Duration kWatchdogLatest = kWatchdog + 3s;
 
   inline static const std::string kDevice = o2cb_script::device(1);
@@ -44,12 +49,12 @@ class Sbd {
     wait_ended(lab_.hub(), node, "sbd", 60s);
     node.sh("rm -f /run/sbd.pid");
   }
-  /// The command ends once the pill counts as effective.
+  /// Returns the command that sends a poison pill to `victim`. The command exits after kMessageWait.
   static std::string poison_command(const std::string& victim) {
     return kSbd + " message " + victim + " reset";
   }
   void poison(Node& sender, Node& victim) { sender.sh(poison_command(victim.name()), kMessageWait + 30s); }
-  /// Stops sbd and formats its disk, as the lab checks every volume after the case.
+  /// Stops sbd and formats its disk again, because the lab checks every volume after the case.
   void end() {
     for (Node* node : lab_.survivors()) stop(*node);
     lab_.survivors().front()->sh(o2cb_script::mkfs(lab_.topology(), 1), 60s);

@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A helper that creates the volume on a disk that is filled with stale data.
 #pragma once
 
 #include "caseapi/lab.h"
 
 namespace o2lab {
 
-/// A volume on the first 160 MiB of a disk that is full of old data. On a new disk, a kernel that forgets to
-/// zero a block shows zeros all the same.
+/// The format of a volume on the first 160 MiB of a disk that is filled with stale data. A new disk contains
+/// only zeros, which would hide a kernel bug that fails to zero a block.
 struct UsedDisk {
-  int block = 4096;
-  int cluster = 4096;
-  std::string features = "refcount";  ///< for mkfs.ocfs2, beside its defaults
+  int block = 4096;                   ///< block size in bytes
+  int cluster = 4096;                 ///< cluster size in bytes
+  std::string features = "refcount";  ///< features that mkfs.ocfs2 enables in addition to its defaults
   std::string mount_options = "defaults";
 };
 
-/// Makes the volume anew and mounts it on all nodes. For cases with Until(Ready::o2cb), which all begin from
-/// one checkpoint whatever their format.
+/// Fills the disk with stale data, formats it and mounts it on all nodes. The case must use
+/// Until(Ready::o2cb). All such cases can then start from the same checkpoint, whatever format they need.
 inline void mount_used_disk(Lab& lab, const UsedDisk& disk) {
   constexpr int kBytes = 160 << 20;
   Topology topology = lab.topology();
-  // mkfs.ocfs2 wants a journal of more than eight clusters.
+  // mkfs.ocfs2 requires a journal of more than eight clusters.
   const int journal = disk.cluster < (1 << 20) ? 8 : 16;
   topology.format = fmt::format("-b {} -C {} -J size={}M -N {} --fs-features={} --nodiscard -U $uuid",
                                 disk.block, disk.cluster, journal, lab.nodes().size(), disk.features);

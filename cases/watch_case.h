@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `o2member watch` on the nodes of a case.
+// A helper that runs `o2member watch`, the daemon that manages membership and fencing without Pacemaker, on
+// the nodes of a case.
 #pragma once
 
 #include "failover_case.h"
@@ -7,18 +8,18 @@
 
 namespace o2lab {
 
-/// The watch on all nodes of the case, with the volume mounted.
-class Watched {
+/// Runs corosync and `o2member watch` on all nodes of the case, and mounts the volumes.
+class WatchedCluster {
  public:
-  /// From the last link's removal to the end of the recovery.
+  /// The maximum time from the removal of the last membership link to the end of the recovery.
   static constexpr Duration kRecovery = 60s;
 
-  explicit Watched(Lab& lab, const MemberWatch::Patience& patience = {})
-      : Watched(lab, patience, {numbers_of(lab.nodes())}) {}
-  /// Nodes `members[v]` use volume v; `prepare` may configure the watches before they start.
-  Watched(Lab& lab, const MemberWatch::Patience& patience, const std::vector<NodeSet>& members,
-          const std::function<void(MemberWatch&)>& prepare = {})
-      : lab_(lab), watch_(lab.cluster(), lab.hub(), patience), members_(members) {
+  explicit WatchedCluster(Lab& lab, const MemberWatch::Patience& timeouts = {})
+      : WatchedCluster(lab, timeouts, {numbers_of(lab.nodes())}) {}
+  /// The nodes in `members[v]` use volume v. `prepare` can configure the daemons before they start.
+  WatchedCluster(Lab& lab, const MemberWatch::Patience& timeouts, const std::vector<NodeSet>& members,
+                 const std::function<void(MemberWatch&)>& prepare = {})
+      : lab_(lab), watch_(lab.cluster(), lab.hub(), timeouts), members_(members) {
     for (const Node* node : lab.nodes()) watch_.set_volumes(*node, volumes_of(node->number()));
     if (prepare) prepare(watch_);
     lab.step("start corosync and o2member watch");
@@ -26,7 +27,7 @@ class Watched {
     for (int volume = 0; volume < volumes(); ++volume)
       wait_links(lab, members_of(volume), watch_.unlinked_latest(), volume);
     lab.step("mount the volumes");
-    // One node first, then the others side by side.
+    // The lowest member of each volume mounts first. The other members then mount in parallel.
     for (const bool first : {true, false})
       for (int volume = 0; volume < volumes(); ++volume)
         on_each(lab.nodes(members_of(volume)), [&](Node& node) {
@@ -39,43 +40,50 @@ class Watched {
   }
   MemberWatch& watch() { return watch_; }
 
-  /// Waits until the links and the DLM domain of each volume show exactly those of `expected` that use it.
+  /// Waits until the membership links and the DLM domain of each volume show exactly the nodes of `expected`
+  /// that use the volume.
   void wait_members(const NodeSet& expected) {
     for (int volume = 0; volume < volumes(); ++volume) {
-      NodeSet left;
+      NodeSet remaining;
       for (const int number : expected)
-        if (members_of(volume).count(number) > 0) left.insert(number);
-      wait_links(lab_, left, watch_.unlinked_latest(), volume);
-      lab_.o2cb().wait_domain(lab_.nodes(left), left, Deadline::in(kRecovery), volume);
+        if (members_of(volume).count(number) > 0) remaining.insert(number);
+      wait_links(lab_, remaining, watch_.unlinked_latest(), volume);
+      lab_.o2cb().wait_domain(lab_.nodes(remaining), remaining, Deadline::in(kRecovery), volume);
     }
   }
+  /// Calls the expect_recovered() of failover_case.h with the time limits of `o2member watch`.
   void expect_recovered(int dead, size_t since, TimePoint at, const Writers& writers) {
     expect_recovered(dead, since, at, writers, between(watch_.fenced_earliest(), watch_.fenced_latest()));
   }
-  /// `fenced`: by the lab's switch; empty: fenced in another way.
+  /// `fenced` is the window in which the power switch must confirm the fence. It is empty for other fence
+  /// methods.
   void expect_recovered(int dead, size_t since, TimePoint at, const Writers& writers,
                         std::optional<Window> fenced) {
-    const Duration moved = watch_.unlinked_latest() + kRecovery;
+    const Duration timeout = watch_.unlinked_latest() + kRecovery;
     o2lab::expect_recovered(
         lab_, dead, since, at,
         {.fenced = fenced,
          .stall = (fenced ? fenced->within : watch_.fenced_latest()) + MemberWatch::kTold + kRecovery,
-         .moved = moved,
+         .moved = timeout,
          .recovery = kRecovery},
-        writers, [this](const NodeSet& left) { wait_members(left); });
+        writers, [this](const NodeSet& remaining) { wait_members(remaining); });
   }
-  /// Expects that since `position` only `by` has requested fences, and only of `node`.
-  void expect_one_asker(size_t position, int by, int node) { expect_askers(position, {by}, node); }
-  /// The same for several requesting nodes.
-  void expect_askers(size_t position, const NodeSet& by, int node) {
-    NodeSet asked_by;
-    for (const Event& event : lab_.events().since(position, asked_for)) {
+  /// Expects that since `position` only node `requester` has requested fences, and only against `node`.
+  void expect_fence_requester(size_t position, int requester, int node) {
+    expect_fence_requesters(position, {requester}, node);
+  }
+  /// Expects that since `position` exactly the nodes `requesters` have requested fences, and only against
+  /// `node`.
+  void expect_fence_requesters(size_t position, const NodeSet& requesters, int node) {
+    NodeSet actual;
+    for (const Event& event : lab_.events().since(position, is_fence_request)) {
       EXPECT_EQ(event.node, node);
-      asked_by.insert(event.fields.value("by", 0));
+      actual.insert(event.fields.value("by", 0));
     }
-    EXPECT_EQ(asked_by, by);
+    EXPECT_EQ(actual, requesters);
   }
-  /// Brings a dead node back as an operator does: power, o2cb, corosync, the watch, mount.
+  /// Returns a dead node to the cluster as an operator would: powers it on, configures o2cb, starts corosync
+  /// and `o2member watch`, and mounts the volume.
   void bring_back(int number) {
     lab_.step(fmt::format("restart node {}", number));
     lab_.restart(lab_.node(number));
@@ -84,19 +92,30 @@ class Watched {
     lab_.o2cb().mount(lab_.node(number));
   }
 
+  // Names in earlier releases, which existing cases may use.
+  void expect_one_asker(size_t position, int requester, int node) {
+    expect_fence_requester(position, requester, node);
+  }
+  void expect_askers(size_t position, const NodeSet& requesters, int node) {
+    expect_fence_requesters(position, requesters, node);
+  }
+
  private:
   int volumes() const { return static_cast<int>(members_.size()); }
   const NodeSet& members_of(int volume) const { return members_[static_cast<size_t>(volume)]; }
   std::vector<int> volumes_of(int node) const {
-    std::vector<int> kept;
+    std::vector<int> used;
     for (int volume = 0; volume < volumes(); ++volume)
-      if (members_of(volume).count(node) > 0) kept.push_back(volume);
-    return kept;
+      if (members_of(volume).count(node) > 0) used.push_back(volume);
+    return used;
   }
 
   Lab& lab_;
   MemberWatch watch_;
-  const std::vector<NodeSet> members_;  ///< by volume
+  const std::vector<NodeSet> members_;  ///< indexed by volume
 };
+
+// Names in earlier releases, which existing cases may use.
+using Watched = WatchedCluster;
 
 }  // namespace o2lab

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The resource agent ocf:o2lab:o2member, run by Pacemaker itself.
+// Cases in which Pacemaker itself runs the resource agent ocf:o2lab:o2member.
 #include <gtest/gtest.h>
 
 #include "pacemaker_case.h"
@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace agent_managed_cases {
 
-constexpr Duration kCommand = 120s;
+constexpr Duration kCommandTimeout = 120s;
 
 LAB_CASE(
     AgentStack, VolumeThatWouldNotWaitForFencingIsRefused, OnTopology("stack-three-node"), Nodes(1),
@@ -19,7 +19,7 @@ LAB_CASE(
   Pacemaker& pacemaker = stack.pacemaker();
   Node& node = lab.node(1);
 
-  lab.step("requires set by a template");
+  lab.step("set the meta attribute requires in a template");
   pacemaker.add_resource(
       R"(<template id="careless" class="ocf" provider="o2lab" type="o2member"><meta_attributes id="careless-meta">)"
       R"(<nvpair id="careless-requires" name="requires" value="quorum"/></meta_attributes></template>)");
@@ -30,36 +30,38 @@ LAB_CASE(
       fmt::format(
           "OCF_RESOURCE_INSTANCE=other OCF_RESKEY_device={} OCF_RESKEY_directory={} /usr/lib/ocf/resource.d/o2lab/o2member validate-all",
           o2cb_script::device(0), o2cb_script::mount_point(0)),
-      kCommand);
+      kCommandTimeout);
   EXPECT_EQ(refused.exit_status, 6) << refused.err;
   EXPECT_NE(refused.err.find("requires=quorum"), std::string::npos) << refused.err;
 
-  const auto wait_refused = [&](const std::string& text) {
-    pacemaker.wait_view("the agent to refuse " + text, PacemakerCase::kMoved, [&](const PacemakerView& view) {
-      for (const std::string& failure : view.failures)
-        if (failure.find(text) != std::string::npos) return Seen{true, failure};
-      return Seen{false, "no such failure"};
-    });
+  const auto wait_for_refusal = [&](const std::string& text) {
+    pacemaker.wait_view("the agent to refuse " + text, PacemakerCase::kTransitionTimeout,
+                        [&](const PacemakerView& view) {
+                          for (const std::string& failure : view.failures)
+                            if (failure.find(text) != std::string::npos) return Seen{true, failure};
+                          return Seen{false, "no such failure"};
+                        });
     EXPECT_FALSE(PacemakerCase::mounted_on(node));
   };
-  lab.step("requires set by the defaults");
-  node.sh("crm_attribute --type rsc_defaults --name requires --update nothing", kCommand);
+  lab.step("set the meta attribute requires in the resource defaults");
+  node.sh("crm_attribute --type rsc_defaults --name requires --update nothing", kCommandTimeout);
   pacemaker.add_resource(stack_config::membership_clone(lab.topology(), Pacemaker::kVolume));
-  wait_refused("requires=nothing");
+  wait_for_refusal("requires=nothing");
 
-  lab.step("requires set on the clone");
-  node.sh("crm_attribute --type rsc_defaults --name requires --delete", kCommand);
-  const std::string of_clone = fmt::format("crm_resource --resource {}-clone --meta ", Pacemaker::kVolume);
-  node.sh(of_clone + "--set-parameter requires --parameter-value quorum", kCommand);
+  lab.step("set the meta attribute requires on the clone");
+  node.sh("crm_attribute --type rsc_defaults --name requires --delete", kCommandTimeout);
+  const std::string clone_meta_command =
+      fmt::format("crm_resource --resource {}-clone --meta ", Pacemaker::kVolume);
+  node.sh(clone_meta_command + "--set-parameter requires --parameter-value quorum", kCommandTimeout);
   pacemaker.cleanup_resource(node, Pacemaker::kVolume);
-  wait_refused("requires=quorum");
+  wait_for_refusal("requires=quorum");
 
-  lab.step("requires not set");
-  node.sh(of_clone + "--delete-parameter requires", kCommand);
+  lab.step("remove the meta attribute requires");
+  node.sh(clone_meta_command + "--delete-parameter requires", kCommandTimeout);
   pacemaker.cleanup_resource(node, Pacemaker::kVolume);
-  pacemaker.wait_started(Pacemaker::kVolume, {1}, PacemakerCase::kMoved);
+  pacemaker.wait_started(Pacemaker::kVolume, {1}, PacemakerCase::kTransitionTimeout);
   EXPECT_TRUE(PacemakerCase::mounted_on(node));
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 }  // namespace agent_managed_cases

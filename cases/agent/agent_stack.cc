@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The resource agent ocf:o2lab:o2member, called the way Pacemaker calls it, on nodes without a cluster
+// Cases that call the resource agent ocf:o2lab:o2member as Pacemaker would, on nodes without a cluster
 // manager.
 #include <gtest/gtest.h>
 
@@ -8,35 +8,35 @@
 namespace o2lab {
 namespace agent_stack_cases {
 
-/// A current directory that the agent must leave alone.
-constexpr const char* kElsewhere = "/run/elsewhere";
+/// A working directory for the agent, in which the agent must not create anything.
+constexpr const char* kWorkingDirectory = "/run/elsewhere";
 
-std::string below_elsewhere(Node& node) {
-  return node.sh(fmt::format("find {} -mindepth 1 | sort", kElsewhere));
+std::string list_working_directory(Node& node) {
+  return node.sh(fmt::format("find {} -mindepth 1 | sort", kWorkingDirectory));
 }
 
 LAB_CASE(
     AgentStack, ClusterIsFoundWhereClustersAre, Agents(1, Ready::o2cb),
     Guards(
         "without a cluster parameter the agent takes the cluster name from configfs, whatever its current directory contains")) {
-  Agent agent(lab, 1, kElsewhere);
-  agent.node().sh(fmt::format("mkdir -p {0}/other/heartbeat {0}/other/node", kElsewhere));
-  const std::string before = below_elsewhere(agent.node());
-  agent.expect(kDone, "start", lists(" ", "node1", " "));
+  Agent agent(lab, 1, kWorkingDirectory);
+  agent.node().sh(fmt::format("mkdir -p {0}/other/heartbeat {0}/other/node", kWorkingDirectory));
+  const std::string before = list_working_directory(agent.node());
+  agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
   EXPECT_TRUE(agent.mounted());
   EXPECT_EQ(agent.links(), "node1");
   agent.expect(kDone, "monitor");
   agent.expect(kDone, "stop");
   agent.expect_nothing_left();
-  EXPECT_EQ(below_elsewhere(agent.node()), before);
+  EXPECT_EQ(list_working_directory(agent.node()), before);
 }
 
 LAB_CASE(AgentStack, RegionIsMadeInConfigfsFromAnywhere, Agents(1, Ready::o2cb),
          Guards("the agent creates the heartbeat region in configfs and nothing in its current directory")) {
-  Agent agent(lab, 1, kElsewhere);
-  agent.node().sh(fmt::format("mkdir -p {}", kElsewhere));
-  agent.expect(kDone, "start", lists(" ", "node1", " "));
-  EXPECT_EQ(below_elsewhere(agent.node()), "");
+  Agent agent(lab, 1, kWorkingDirectory);
+  agent.node().sh(fmt::format("mkdir -p {}", kWorkingDirectory));
+  agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
+  EXPECT_EQ(list_working_directory(agent.node()), "");
   EXPECT_EQ(lab.region(agent.node(), lab.o2cb().uuid()).remove(), "EBUSY") << "a mount depends on it";
   agent.expect(kDone, "stop");
   agent.expect_nothing_left();
@@ -46,16 +46,17 @@ LAB_CASE(
     AgentStack, LinksAreMadeInTheRegion, Agents(2, Ready::o2cb),
     Guards(
         "two nodes that start at once each link both nodes in the volume's region, and create no link elsewhere")) {
-  on_each(lab.nodes(), [](Node& node) { node.sh(fmt::format("mkdir -p {}", kElsewhere)); });
+  on_each(lab.nodes(), [](Node& node) { node.sh(fmt::format("mkdir -p {}", kWorkingDirectory)); });
   on_each(lab.nodes(), [&](Node& node) {
-    Agent(lab, node.number(), kElsewhere).expect(kDone, "start", lists(" ", "node1 node2", " "));
+    Agent(lab, node.number(), kWorkingDirectory)
+        .expect(kDone, "start", notify_lists(" ", "node1 node2", " "));
   });
   const std::string region = lab.region(lab.node(1), lab.o2cb().uuid()).dir();
   for (Node* node : lab.nodes()) {
     EXPECT_EQ(node->sh(fmt::format("find {} -type l | sort", o2cb_script::cluster_dir(lab.topology()))),
               fmt::format("{0}/node1\n{0}/node2\n", region))
         << node->name();
-    EXPECT_EQ(below_elsewhere(*node), "") << node->name();
+    EXPECT_EQ(list_working_directory(*node), "") << node->name();
   }
   lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(30s));
 }
@@ -103,17 +104,17 @@ LAB_CASE(
   agent.report_all_stopped({1, 2, 10});
   agent.adopt();
   const size_t before = lab.events().position();
-  agent.notify("pre", "start", lists("node1 node2", "node10", " "));
+  agent.notify("pre", "start", notify_lists("node1 node2", "node10", " "));
   EXPECT_EQ(agent.links(), "node1 node10 node2");
-  agent.notify("post", "stop", lists("node1 node2 node10", " ", "node10"));
+  agent.notify("post", "stop", notify_lists("node1 node2 node10", " ", "node10"));
   EXPECT_EQ(agent.links(), "node1 node2");
   nobody_misses_anybody(lab, before);
-  agent.notify("pre", "start", lists("node1 node2", "node10", " "));
+  agent.notify("pre", "start", notify_lists("node1 node2", "node10", " "));
   Agent first(lab, 1);
   first.adopt();
   first.expect(kDone, "stop");
   first.expect_nothing_left();
-  agent.notify("post", "stop", lists("node1 node2 node10", " ", "node1"));
+  agent.notify("post", "stop", notify_lists("node1 node2 node10", " ", "node1"));
   EXPECT_EQ(agent.links(), "node10 node2");
 }
 
@@ -123,13 +124,13 @@ LAB_CASE(
         "a start fails without mounting and leaves no region behind when the kernel refuses to link a peer")) {
   Agent agent(lab, 1);
   const std::string peer = o2cb_script::cluster_dir(lab.topology()) + "/node/node3";
-  agent.node().sh("mkdir " + peer);  // without number and address
+  agent.node().sh("mkdir " + peer);  // The node gets no number and no address.
   const size_t before = lab.events().position();
-  agent.expect(kFailed, "start", lists("node3", "node1", " "), "the kernel refuses to link node3");
+  agent.expect(kFailed, "start", notify_lists("node3", "node1", " "), "the kernel refuses to link node3");
   agent.expect_nothing_left();
   EXPECT_TRUE(lab.events().since(before, line_of(1, "ocfs2: Mounting device")).empty());
   agent.node().sh("rmdir " + peer);
-  agent.expect(kDone, "start", lists(" ", "node1", " "));
+  agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
   EXPECT_TRUE(agent.mounted());
 }
 
@@ -151,13 +152,13 @@ LAB_CASE(
     Guards(
         "a start whose mount fails reports mount's error and removes its region, and the next start succeeds")) {
   Agent agent(lab, 1);
-  Settings wrong = lists(" ", "node1", " ");
+  Settings wrong = notify_lists(" ", "node1", " ");
   wrong["options"] = "nosuchoption";
   agent.expect(kFailed, "start", wrong, "mount of /dev/shared0 on /mnt ended with");
   agent.expect_nothing_left();
   agent.expect(kNotRunning, "monitor");
   agent.expect(kDone, "stop");
-  agent.expect(kDone, "start", lists(" ", "node1", " "));
+  agent.expect(kDone, "start", notify_lists(" ", "node1", " "));
   EXPECT_TRUE(agent.mounted());
 }
 
@@ -165,22 +166,22 @@ LAB_CASE(
     AgentStack, SecondClusterHasToBeNamed, Agents(1, Ready::o2cb),
     Guards("with two clusters in configfs, a start fails unless the cluster parameter names one of them")) {
   Agent agent(lab, 1);
-  // The kernel allows one cluster, so a plain directory with two of them stands in for configfs.
+  // The kernel allows only one cluster, so an ordinary directory with two clusters replaces configfs.
   const std::string cluster = lab.topology().cluster;
   agent.node().sh(
       fmt::format("mkdir -p /run/two/second/heartbeat /run/two/second/node && ln -s {} /run/two/{}",
                   o2cb_script::cluster_dir(lab.topology()), cluster));
-  Settings told = lists(" ", "node1", " ");
-  told["configfs"] = "/run/two";
-  agent.expect(kArgs, "start", told, fmt::format("({}, second)", cluster));
+  Settings settings = notify_lists(" ", "node1", " ");
+  settings["configfs"] = "/run/two";
+  agent.expect(kArgs, "start", settings, fmt::format("({}, second)", cluster));
   agent.expect_nothing_left();
-  told["cluster"] = "third";
-  agent.expect(kInstalled, "start", told, "no cluster third");
+  settings["cluster"] = "third";
+  agent.expect(kInstalled, "start", settings, "no cluster third");
   agent.expect_nothing_left();
-  told["cluster"] = cluster;
-  agent.expect(kDone, "start", told);
+  settings["cluster"] = cluster;
+  agent.expect(kDone, "start", settings);
   EXPECT_EQ(agent.links(), "node1");
-  agent.expect(kDone, "stop", told);
+  agent.expect(kDone, "stop", settings);
   agent.expect_nothing_left();
 }
 
@@ -190,8 +191,8 @@ LAB_CASE(
         "stop first unmounts everything on top of the volume: nested mounts, bind mounts and loop mounts of its files")) {
   Agent agent(lab, 1);
   agent.adopt();
-  // mkfs.ocfs2 runs on a loop device: its AIO reads with O_DIRECT, done directly on an OCFS2 file, cause a
-  // lockdep report.
+  // mkfs.ocfs2 runs on a loop device, because its asynchronous O_DIRECT reads cause a lockdep report when
+  // they go directly to an OCFS2 file.
   agent.node().sh(
       "set -e; mkdir -p /mnt/top /mnt/dir /run/inner /run/bound\n"
       "mount -t tmpfs top /mnt/top\n"
@@ -217,18 +218,18 @@ LAB_CASE(
   second.report_all_stopped({1, 2});
   for (Agent* agent : {&first, &second}) agent->adopt();
   first.expect(kDone, "stop");
-  second.notify("post", "stop", lists("node1 node2", " ", "node1"));
+  second.notify("post", "stop", notify_lists("node1 node2", " ", "node1"));
   remove_disk(lab, second.node());
   second.expect(kDone, "monitor");
   second.expect(kDone, "stop");
   second.expect_nothing_left();
   second.expect(kNotRunning, "monitor");
-  second.expect(kInstalled, "start", lists(" ", "node2", " "), "is no block device");
-  // The audit does not know that node 2 has unmounted, as its slot does not show it.
+  second.expect(kInstalled, "start", notify_lists(" ", "node2", " "), "is no block device");
+  // Node 2 could not release its slot on disk, so the audit cannot see that node 2 has unmounted.
   lab.expect_audit("fence_before_down", "node1 declared node2 dead");
   const size_t before = lab.events().position();
   first.report_all_stopped({1, 2});
-  first.expect(kDone, "start", lists(" ", "node1", " "));
+  first.expect(kDone, "start", notify_lists(" ", "node1", " "));
   wait_replayed(lab, 2, before, 30s);
   keep_working(lab, {&lab.node(1)});
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Failover with corosync and Pacemaker: a clone of ocf:o2lab:o2member over one volume in user mode, fenced by
-// the lab's power switch. The audit fence_before_down checks the order fence, down, replay.
+// Failover cases with corosync and Pacemaker. A clone of ocf:o2lab:o2member manages one volume in user mode,
+// and the lab's power switch is the fence device. The audit fence_before_down checks that a node is first
+// fenced, then declared down, and only then has its journal replayed.
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
@@ -13,10 +14,10 @@
 namespace o2lab {
 namespace failover_stack_cases {
 
-/// A node that is alive but unreachable is fenced by the host before it is recovered.
-void expect_live_node_fenced(Lab& lab, int victim, int stays, const std::function<Undo()>& fault) {
-  Stack stack(lab);
-  const Writers writers(lab, victim, stays);
+/// Expects a node that is running but unreachable to be powered off before the other nodes recover it.
+void expect_live_node_fenced(Lab& lab, int victim, int survivor, const std::function<Undo()>& fault) {
+  PacemakerStack stack(lab);
+  const Writers writers(lab, victim, survivor);
   const size_t before = lab.events().position();
   auto fence =
       lab.expect_fence(lab.node(victim), Cause::host_power,
@@ -25,7 +26,7 @@ void expect_live_node_fenced(Lab& lab, int victim, int stays, const std::functio
   const Undo held = fault();
   fence.wait();
   stack.expect_recovered(victim, before, begun, writers);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -33,18 +34,19 @@ LAB_CASE(
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
         "when a node dies, Pacemaker fences it, then its links are removed, then its journal is replayed, and it can rejoin")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   LockOfTheDying lock(lab, 3, 2);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
-  lock.expect_granted(killed, within(Pacemaker::unlinked_latest(lab.topology().nodes) + Stack::kRecovery));
+  lock.expect_granted(killed,
+                      within(Pacemaker::unlinked_latest(lab.topology().nodes) + PacemakerStack::kRecovery));
   stack.expect_recovered(3, before, killed, writers);
   stack.bring_back(3);
   stack.wait_members({1, 2, 3});
   writers.survivor->stop();
   lab.check_appended(lab.node(3), *writers.survivor);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -52,24 +54,25 @@ LAB_CASE(
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
         "a node that Pacemaker fences by a reboot has its journal replayed before it rejoins, and no acknowledged write is lost")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   stack.pacemaker().set_property("stonith-action", "reboot");
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  const Event fenced = lab.wait_event("the switch to reboot node 3", before,
-                                      Pacemaker::fenced_latest(lab.cluster().size()), switched(3, "ok"));
+  const Event fenced =
+      lab.wait_event("the switch to reboot node 3", before, Pacemaker::fenced_latest(lab.cluster().size()),
+                     is_power_reply(3, "ok"));
   EXPECT_EQ(fenced.fields.value("action", ""), "reboot");
   EXPECT_TRUE(lab.node(3).running());
-  wait_replayed(lab, 3, before, Stack::kMoved);
+  wait_replayed(lab, 3, before, PacemakerStack::kTransitionTimeout);
   stack.wait_members({1, 2});
-  writers.survivor->wait_for(20, Stack::kRecovery);
+  writers.survivor->wait_for(20, PacemakerStack::kRecovery);
   for (Node* node : lab.nodes({1, 2})) lab.check_appended(*node, *writers.dying);
   stack.configure_rebooted(3);
   stack.wait_members({1, 2, 3});
   writers.survivor->stop();
   lab.check_appended(lab.node(3), *writers.survivor);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(FailoverStack, HungIsFencedByTheHost, OnTopology("stack-three-node"), Until(Ready::managed),
@@ -83,13 +86,14 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "while fencing of a dead node fails, its links and locks stay in place, and it is recovered once fencing succeeds")) {
-  Stack stack(lab);
-  waits_for_fencing(
-      lab, HostPower::Supply::refuses, [&](size_t since) { wait_refused(lab, since, Stack::kMoved); },
-      [&](size_t since, TimePoint works, const Writers& writers) {
-        stack.expect_recovered(3, since, works, writers);
+  PacemakerStack stack(lab);
+  expect_recovery_waits_for_fencing(
+      lab, HostPower::Supply::refuses,
+      [&](size_t since) { wait_three_failed_fences(lab, since, PacemakerStack::kTransitionTimeout); },
+      [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
+        stack.expect_recovered(3, since, fencing_enabled_at, writers);
       });
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -97,17 +101,17 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "while fencing of a dead node is in progress, its links and locks stay in place, and it is recovered afterwards")) {
-  Stack stack(lab);
-  waits_for_fencing(
+  PacemakerStack stack(lab);
+  expect_recovery_waits_for_fencing(
       lab, HostPower::Supply::holds,
       [&](size_t since) {
         lab.wait_event("a request to fence node 3", since, Pacemaker::fenced_latest(lab.cluster().size()),
-                       asked_for);
+                       is_fence_request);
       },
-      [&](size_t since, TimePoint works, const Writers& writers) {
-        stack.expect_recovered(3, since, works, writers);
+      [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
+        stack.expect_recovered(3, since, fencing_enabled_at, writers);
       });
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -126,7 +130,7 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "a node that cannot stop the volume because a file is open stays a member until Pacemaker has fenced it")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   // The agent gives up after two thirds of its timeout.
@@ -136,7 +140,7 @@ LAB_CASE(
   stack.pacemaker().standby(lab.node(3), true);
   const Death death = fence.wait();
   stack.expect_recovered(3, before, death.at, writers);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -145,25 +149,25 @@ LAB_CASE(
     Guards(
         "a node that dies with two volumes mounted is fenced once, and both volumes are recovered without losing an acknowledged write")) {
   constexpr const char* kSecond = "second";
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   stack.pacemaker().add_resource(stack_config::membership_clone(lab.topology(), kSecond, 1));
-  const auto second_on = [&](const NodeSet& members) {
-    lab.o2cb().wait_domain(lab.nodes(members), members, Deadline::in(Stack::kMoved), 1);
-    stack.pacemaker().wait_started(kSecond, members, Stack::kMoved);
-    wait_links(lab, members, Stack::kMoved, 1);
+  const auto wait_second_volume_members = [&](const NodeSet& members) {
+    lab.o2cb().wait_domain(lab.nodes(members), members, Deadline::in(PacemakerStack::kTransitionTimeout), 1);
+    stack.pacemaker().wait_started(kSecond, members, PacemakerStack::kTransitionTimeout);
+    wait_links(lab, members, PacemakerStack::kTransitionTimeout, 1);
   };
-  second_on({1, 2, 3});
+  wait_second_volume_members({1, 2, 3});
   const Writers writers(lab, 3, 1);
   const auto dying = lab.append(lab.node(3), "/mnt1/log3");
   dying->wait_for(30, 120s);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
   stack.expect_recovered(3, before, killed, writers);
-  wait_replayed_on_both(lab, 3, before, Stack::kMoved);
-  second_on({1, 2});
+  wait_replayed_on_both(lab, 3, before, PacemakerStack::kTransitionTimeout);
+  wait_second_volume_members({1, 2});
   for (Node* node : lab.survivors()) lab.check_appended(*node, *dying);
-  EXPECT_EQ(lab.events().since(before, switched(3, "ok")).size(), 1U);
-  stack.let_go();
+  EXPECT_EQ(lab.events().since(before, is_power_reply(3, "ok")).size(), 1U);
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -175,7 +179,7 @@ LAB_CASE(
 }
 
 /// Runs a monitor action as Pacemaker does for the clone.
-void monitor(Lab& lab, Node& node) {
+void run_monitor_action(Lab& lab, Node& node) {
   node.sh(
       fmt::format(
           "OCF_RESKEY_device={} OCF_RESKEY_directory={} OCF_RESKEY_fstype=ocfs2 OCF_RESKEY_cluster={} OCF_RESKEY_CRM_meta_interval=30000 /usr/lib/ocf/resource.d/o2lab/o2member monitor",
@@ -188,29 +192,30 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "when two nodes try to fence each other, the one whose request is delayed is fenced, and no link is removed before that")) {
-  Stack stack(lab, stack_config::power_switch(2, fmt::format("node1:{}s;node2:0s", kHeadStart / 1s)));
+  PacemakerStack stack(lab,
+                       stack_config::power_switch(2, fmt::format("node1:{}s;node2:0s", kHeadStart / 1s)));
   two_fence_each_other(
       lab,
       [&](size_t) {
-        lab.wait_until("the fence request of node 2 to be delayed", Stack::kMoved, [&] {
-          const bool waits =
+        lab.wait_until("the fence request of node 2 to be delayed", PacemakerStack::kTransitionTimeout, [&] {
+          const bool is_delayed =
               lab.node(2)
                   .run("grep -q \"Delaying 'off' action targeting node1\" /var/log/pacemaker/pacemaker.log")
                   .ok();
-          return Seen{waits, "its log does not show a delay"};
+          return Seen{is_delayed, "its log does not show a delay"};
         });
-        lab.step("monitor before node 2 is fenced");
-        monitor(lab, lab.node(1));
+        lab.step("run the monitor action before node 2 is fenced");
+        run_monitor_action(lab, lab.node(1));
       },
-      {Stack::kMoved, Pacemaker::kFencing},
-      [&](size_t since, TimePoint works, const Writers& writers) {
-        stack.expect_recovered(2, since, works, writers);
+      {PacemakerStack::kTransitionTimeout, Pacemaker::kFencing},
+      [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
+        stack.expect_recovered(2, since, fencing_enabled_at, writers);
       });
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
-/// Kills the agent during the next mount on `node`, as soon as the kernel has begun it; the mount continues
-/// alone.
+/// Installs a wrapper for mount.ocfs2 on `node` that kills the agent as soon as the kernel has begun the next
+/// mount. The mount continues without the agent.
 void kill_agent_during_mount(Lab& lab, Node& node) {
   constexpr const char* kHelper = "/usr/sbin/mount.ocfs2";
   const std::string region =
@@ -232,7 +237,7 @@ LAB_CASE(
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
         "when the agent is killed during a mount, Pacemaker's stop undoes that mount without fencing, and the node can rejoin")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   Node& third = lab.node(3);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
@@ -242,34 +247,37 @@ LAB_CASE(
   const size_t before = lab.events().position();
   lab.step("node 3 leaves standby, and its agent is killed");
   {
-    // Delayed o2dlm messages keep the mount under way until stop runs.
+    // Delaying the o2dlm messages keeps the mount in progress until the stop action runs.
     const Undo slow =
         lab.degrade_both_ways({3}, {1, 2}, {.delay = 500ms, .match = LinkPolicy::Match::tcp_port});
     stack.pacemaker().standby(third, false);
-    lab.wait_event("the agent to be killed", before, Stack::kMoved, line_of(3, "the agent is killed"));
-    lab.wait_event("the late mount", before, Stack::kMoved, line_of(3, "ocfs2: Mounting device"));
+    lab.wait_event("the agent to be killed", before, PacemakerStack::kTransitionTimeout,
+                   line_of(3, "the agent is killed"));
+    lab.wait_event("the late mount", before, PacemakerStack::kTransitionTimeout,
+                   line_of(3, "ocfs2: Mounting device"));
   }
-  stack.pacemaker().wait_view("the start on node 3 to fail", Stack::kMoved, [](const PacemakerView& view) {
-    const bool failed = std::any_of(view.failures.begin(), view.failures.end(), [](const std::string& one) {
-      return one.starts_with("node3 volume_start");
-    });
-    return Seen{failed, fmt::format("{}", fmt::join(view.failures, "; "))};
-  });
+  stack.pacemaker().wait_view(
+      "the start on node 3 to fail", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
+        const bool failed =
+            std::any_of(view.failures.begin(), view.failures.end(),
+                        [](const std::string& one) { return one.starts_with("node3 volume_start"); });
+        return Seen{failed, fmt::format("{}", fmt::join(view.failures, "; "))};
+      });
   stack.wait_members({1, 2});
-  lab.wait_until("node 3 to have no mount and no region", Stack::kMoved, [&] {
+  lab.wait_until("node 3 to have no mount and no region", PacemakerStack::kTransitionTimeout, [&] {
     const std::string region = lab.region(third, lab.o2cb().uuid()).remove();
-    const bool mounted = Stack::mounted_on(third);
+    const bool mounted = PacemakerStack::mounted_on(third);
     return Seen{region == "ENOENT" && !mounted, fmt::format("region: {}, mounted: {}", region, mounted)};
   });
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2}));
   lab.step("clear the failure of node 3");
-  stack.pacemaker().cleanup_resource(third, Stack::kVolume);
+  stack.pacemaker().cleanup_resource(third, PacemakerStack::kVolume);
   stack.wait_members({1, 2, 3});
   writer->wait_for(5, 120s);
   writer->stop();
   lab.check_appended(third, *writer);
   expect_nobody_fenced(lab, before);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -277,7 +285,7 @@ LAB_CASE(
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
         "on five nodes, one that dies is recovered, one put into standby leaves without a recovery, and both can rejoin")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   const Writers writers(lab, 5, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(5));
@@ -294,7 +302,7 @@ LAB_CASE(
   stack.wait_members({1, 2, 3, 4, 5});
   writers.survivor->stop();
   lab.check_appended(lab.node(5), *writers.survivor);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(FailoverStack, DownWithoutAFenceIsFound, OnTopology("stack-three-node"), UserMode(), Part("10"),
@@ -306,8 +314,8 @@ LAB_CASE(FailoverStack, DownWithoutAFenceIsFound, OnTopology("stack-three-node")
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   remove_links_of(lab, 3);
-  wait_replayed(lab, 3, before, Stack::kRecovery);
-  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(Stack::kRecovery));
+  wait_replayed(lab, 3, before, PacemakerStack::kRecovery);
+  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(PacemakerStack::kRecovery));
   for (Node* node : lab.survivors()) lab.check_appended(*node, *dying);
 }
 
@@ -316,7 +324,7 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "a node that is put into standby, or whose Pacemaker is stopped, leaves without fencing or journal replay and can rejoin")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
   const size_t before = lab.events().position();
@@ -338,12 +346,12 @@ LAB_CASE(
   writer->wait_for(5, 120s);
   writer->stop();
   for (Node* node : lab.nodes()) lab.check_appended(*node, *writer);
-  const auto wrong = lab.events().since(before, [](const Event& event) {
-    return asked_for(event) || line_of(0, "Begin replay journal")(event);
+  const auto unexpected = lab.events().since(before, [](const Event& event) {
+    return is_fence_request(event) || line_of(0, "Begin replay journal")(event);
   });
-  EXPECT_TRUE(wrong.empty()) << wrong.size() << " fences or replays, the first of node "
-                             << wrong.front().node;
-  stack.let_go();
+  EXPECT_TRUE(unexpected.empty()) << unexpected.size() << " fences or replays, the first of node "
+                                  << unexpected.front().node;
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -351,7 +359,7 @@ LAB_CASE(
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
         "a node in maintenance mode whose Pacemaker is stopped keeps its mount and its links, and is neither fenced nor recovered")) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   Node& third = lab.node(3);
   const auto writer = lab.append(third, "/mnt/log3");
   writer->wait_for(5, 120s);
@@ -362,12 +370,13 @@ LAB_CASE(
   lab.step("put node 3 into maintenance and stop its Pacemaker");
   maintenance("--update true");
   stack.pacemaker().stop(third);
-  stack.pacemaker().wait_view("node 3 to be offline and clean", Stack::kMoved, [](const PacemakerView& view) {
-    const auto node = view.nodes.find(3);
-    return Seen{node != view.nodes.end() && !node->second.online && !node->second.unclean, "it is not"};
-  });
+  stack.pacemaker().wait_view(
+      "node 3 to be offline and clean", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
+        const auto node = view.nodes.find(3);
+        return Seen{node != view.nodes.end() && !node->second.online && !node->second.unclean, "it is not"};
+      });
   lab.step("run monitor on nodes 1 and 2");
-  for (Node* node : lab.nodes({1, 2})) monitor(lab, *node);
+  for (Node* node : lab.nodes({1, 2})) run_monitor_action(lab, *node);
   wait_links(lab, {1, 2, 3}, 10s);
   writer->wait_for(5, 120s);
   lab.step("start Pacemaker on node 3 again");
@@ -377,12 +386,12 @@ LAB_CASE(
   stack.wait_members({1, 2, 3});
   writer->stop();
   for (Node* node : lab.nodes()) lab.check_appended(*node, *writer);
-  const auto wrong = lab.events().since(before, [](const Event& event) {
-    return asked_for(event) || line_of(0, "Begin replay journal")(event);
+  const auto unexpected = lab.events().since(before, [](const Event& event) {
+    return is_fence_request(event) || line_of(0, "Begin replay journal")(event);
   });
-  EXPECT_TRUE(wrong.empty()) << wrong.size() << " fences or replays, the first of node "
-                             << wrong.front().node;
-  stack.let_go();
+  EXPECT_TRUE(unexpected.empty()) << unexpected.size() << " fences or replays, the first of node "
+                                  << unexpected.front().node;
+  stack.enter_maintenance_mode();
 }
 
 }  // namespace failover_stack_cases

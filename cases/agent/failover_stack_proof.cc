@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Under Pacemaker: starts that would mount over a living node, and faults that corosync does not see.
+// Cases with Pacemaker in which a start must not mount a volume that a running non-member still uses, and
+// cases with faults that corosync cannot detect.
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
@@ -8,14 +9,15 @@
 namespace o2lab {
 namespace failover_stack_proof_cases {
 
-/// The agent's default for stall_timeout, and the interval of the clone's monitor.
-constexpr Duration kStall = 120s;
-constexpr Duration kMonitor = 30s;
+/// The agent's default stall_timeout, and the interval of the clone's monitor action.
+constexpr Duration kStallTimeout = 120s;
+constexpr Duration kMonitorInterval = 30s;
 
-/// Node 3 alone has the volume and writes; nodes 1 and 2 are in standby.
-class LastUser {
+/// A cluster in which only node 3 has the volume mounted and writes to it. Nodes 1 and 2 are in standby.
+class SingleMountCluster {
  public:
-  explicit LastUser(Lab& lab) : stack(lab), lab_(lab), writer_(lab.append(lab.node(3), "/mnt/log3")) {
+  explicit SingleMountCluster(Lab& lab)
+      : stack(lab), lab_(lab), writer_(lab.append(lab.node(3), "/mnt/log3")) {
     lab.step("put nodes 1 and 2 into standby");
     for (Node* node : lab.nodes({1, 2})) stack.pacemaker().standby(*node, true);
     stack.wait_members({3});
@@ -24,39 +26,41 @@ class LastUser {
 
   void wait_offline() {
     stack.pacemaker().wait_view(
-        "node 3 to be offline and clean", Stack::kMoved, [](const PacemakerView& view) {
+        "node 3 to be offline and clean", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
           const auto node = view.nodes.find(3);
           return Seen{node != view.nodes.end() && !node->second.online && !node->second.unclean, "it is not"};
         });
   }
 
-  /// Takes node 1 out of standby: its start must fail with `reason`, while node 3 writes on.
+  /// Takes node 1 out of standby. The start on node 1 must fail with `reason`, while node 3 keeps writing.
   void expect_start_refused(const std::string& reason) {
     lab_.step("take node 1 out of standby");
     stack.pacemaker().standby(lab_.node(1), false);
     std::string failures;
-    stack.pacemaker().wait_view("the start on node 1 to end", Stack::kMoved, [&](const PacemakerView& view) {
-      failures = fmt::format("{}", fmt::join(view.failures, "; "));
-      return Seen{!failures.empty() || Stack::mounted_on(lab_.node(1)), "it has not"};
-    });
-    ASSERT_FALSE(Stack::mounted_on(lab_.node(1))) << "node 1 has mounted over node 3";
+    stack.pacemaker().wait_view(
+        "the start on node 1 to end", PacemakerStack::kTransitionTimeout, [&](const PacemakerView& view) {
+          failures = fmt::format("{}", fmt::join(view.failures, "; "));
+          return Seen{!failures.empty() || PacemakerStack::mounted_on(lab_.node(1)), "it has not"};
+        });
+    ASSERT_FALSE(PacemakerStack::mounted_on(lab_.node(1))) << "node 1 has mounted over node 3";
     EXPECT_NE(failures.find("node3 may have the volume: " + reason), std::string::npos) << failures;
     writer_->wait_for(5, 120s);
   }
 
-  /// Once `command` has had node 3 fenced, node 1 mounts and has all that node 3 wrote.
+  /// Runs `command`, which must cause node 3 to be fenced. Node 1 must then mount the volume and read
+  /// everything that node 3 wrote.
   void expect_start_after(const std::string& command) {
     lab_.step(command);
     auto fence = lab_.expect_fence(lab_.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
     lab_.node(1).sh(command, Pacemaker::kNotify);
     fence.wait();
-    stack.pacemaker().cleanup_resource(lab_.node(1), Stack::kVolume);
+    stack.pacemaker().cleanup_resource(lab_.node(1), PacemakerStack::kVolume);
     stack.wait_members({1});
     lab_.check_appended(lab_.node(1), *writer_);
-    stack.let_go();
+    stack.enter_maintenance_mode();
   }
 
-  Stack stack;
+  PacemakerStack stack;
 
  private:
   Lab& lab_;
@@ -67,47 +71,47 @@ LAB_CASE(
     FailoverStack, RefreshInMaintenanceProvesNoEnd, OnTopology("stack-three-node"), Until(Ready::managed),
     UserMode(), Part("10"), Nightly(),
     Guards(
-        "neither Pacemaker nor crm_resource --force-start mounts over a node in maintenance whose history crm_resource --refresh has deleted, until it is fenced")) {
-  LastUser user(lab);
+        "neither Pacemaker nor crm_resource --force-start mounts the volume until its last user is fenced, even if that node is in maintenance and crm_resource --refresh has deleted its history")) {
+  SingleMountCluster cluster(lab);
   lab.step("put node 3 into maintenance, stop its Pacemaker, and delete its history");
   lab.node(1).sh("crm_attribute --node node3 --name maintenance --update true", Pacemaker::kNotify);
-  user.stack.pacemaker().stop(lab.node(3));
-  user.wait_offline();
+  cluster.stack.pacemaker().stop(lab.node(3));
+  cluster.wait_offline();
   lab.node(1).sh("crm_resource --refresh --resource volume --node node3", Pacemaker::kNotify);
-  ASSERT_NO_FATAL_FAILURE(user.expect_start_refused("its Pacemaker was stopped"));
+  ASSERT_NO_FATAL_FAILURE(cluster.expect_start_refused("its Pacemaker was stopped"));
   const CommandResult forced =
       lab.node(2).run("crm_resource --resource volume --force-start 2>&1", Pacemaker::kNotify);
   EXPECT_NE(forced.out.find("called by hand"), std::string::npos) << forced.out;
-  user.expect_start_after("stonith_admin --fence node3");
+  cluster.expect_start_after("stonith_admin --fence node3");
 }
 
 LAB_CASE(
     FailoverStack, WithoutFencingNoStartMountsOverALostNode, OnTopology("stack-three-node"),
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
-        "a node that is cut off keeps the volume with the no-quorum-policy that o2member check asks for, and while stonith-enabled is false no other node mounts over it")) {
-  LastUser user(lab);
-  const std::string said = lab.node(3).run("o2member check --nodes own", Pacemaker::kNotify).out;
-  EXPECT_NE(said.find("no-quorum-policy --update freeze"), std::string::npos) << said;
-  user.stack.pacemaker().set_property("no-quorum-policy", "freeze");
-  user.stack.pacemaker().set_property("stonith-enabled", "false");
-  lab.wait_until("node 3 to know of it", Stack::kMoved, [&] {
+        "with the no-quorum-policy that o2member check recommends, an isolated node keeps the volume mounted, and no other node mounts it while stonith-enabled is false")) {
+  SingleMountCluster cluster(lab);
+  const std::string output = lab.node(3).run("o2member check --nodes own", Pacemaker::kNotify).out;
+  EXPECT_NE(output.find("no-quorum-policy --update freeze"), std::string::npos) << output;
+  cluster.stack.pacemaker().set_property("no-quorum-policy", "freeze");
+  cluster.stack.pacemaker().set_property("stonith-enabled", "false");
+  lab.wait_until("node 3 to know of it", PacemakerStack::kTransitionTimeout, [&] {
     const std::string value =
         lab.node(3).sh("crm_attribute --name stonith-enabled --query --quiet", Pacemaker::kNotify);
     return Seen{value.starts_with("false"), value};
   });
   const Undo cut = lab.cut({3}, {1, 2});
-  user.wait_offline();
-  ASSERT_NO_FATAL_FAILURE(user.expect_start_refused("it is not fenced"));
-  user.expect_start_after("crm_attribute --name stonith-enabled --update true");
+  cluster.wait_offline();
+  ASSERT_NO_FATAL_FAILURE(cluster.expect_start_refused("it is not fenced"));
+  cluster.expect_start_after("crm_attribute --name stonith-enabled --update true");
 }
 
 LAB_CASE(
     FailoverStack, SwitchThatIsOffForTwoMinutesResetsNobody, OnTopology("stack-three-node"),
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
-        "set up as o2member check asks, all nodes outlive two minutes without a network with their files open, and then write on")) {
-  Stack stack(lab);
+        "with the settings that o2member check recommends, all nodes survive a network outage of two minutes with open files, and then continue to write")) {
+  PacemakerStack stack(lab);
   if (lab.node(1)
           .run("o2member check --nodes own", Pacemaker::kNotify)
           .out.find("no-quorum-policy --update freeze") != std::string::npos)
@@ -116,15 +120,15 @@ LAB_CASE(
   const size_t before = lab.events().position();
   {
     const Undo off = lab.cut({1, 2, 3}, {1, 2, 3});
-    lab.let_pass("the switch is off", 120s);
+    lab.let_pass("the network is down", 120s);
   }
   stack.pacemaker().wait_online({1, 2, 3}, Pacemaker::kFormed);
-  // TCP has been waiting longer and longer between its attempts.
-  keep_working(lab, lab.nodes(), 0, Stack::kMoved);
+  // TCP has backed off during the outage, so the next retransmission can take long.
+  keep_working(lab, lab.nodes(), 0, PacemakerStack::kTransitionTimeout);
   stack.wait_members({1, 2, 3});
   for (const auto& [node, writer] : writers) writer->stop();
   expect_nobody_fenced(lab, before);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -134,30 +138,31 @@ LAB_CASE(
         "when all nodes start together and one cannot read the disk, the others mount at their first try")) {
   PacemakerCase stack(lab);
   const Undo failing = lab.fault_disk(lab.node(3), disk_eio());
-  stack.pacemaker().add_resource(stack_config::membership_clone(lab.topology(), Stack::kVolume));
-  stack.pacemaker().wait_view("the starts to end", Stack::kMoved, [](const PacemakerView& view) {
-    const auto started = view.started.find(Stack::kVolume);
-    return Seen{
-        view.failures.size() > 1 || (started != view.started.end() && started->second == NodeSet{1, 2}),
-        fmt::format("{} have failed", view.failures.size())};
-  });
+  stack.pacemaker().add_resource(stack_config::membership_clone(lab.topology(), PacemakerStack::kVolume));
+  stack.pacemaker().wait_view(
+      "the starts to end", PacemakerStack::kTransitionTimeout, [](const PacemakerView& view) {
+        const auto started = view.started.find(PacemakerStack::kVolume);
+        return Seen{
+            view.failures.size() > 1 || (started != view.started.end() && started->second == NodeSet{1, 2}),
+            fmt::format("{} have failed", view.failures.size())};
+      });
   for (const std::string& failure : stack.pacemaker().view().failures)
     ASSERT_TRUE(failure.starts_with("node3 volume_start")) << failure;
-  wait_links(lab, {1, 2}, Stack::kMoved);
+  wait_links(lab, {1, 2}, PacemakerStack::kTransitionTimeout);
   keep_working(lab, lab.nodes({1, 2}));
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
     FailoverStack, FencedInMaintenanceAndBackInStandbyIsRecovered, OnTopology("stack-three-node"),
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
-        "a node that was fenced while no monitor ran, and is back without the volume, is recovered after the next monitor")) {
-  Stack stack(lab);
+        "a node that was fenced while no monitor action ran, and that rejoins without mounting the volume, is recovered after the next monitor action")) {
+  PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
   stack.pacemaker().set_property("maintenance-mode", "true");
   lab.node(1).sh("crm_resource --wait", Pacemaker::kNotify);
-  // For good: what Pacemaker::standby() sets ends with a reboot.
+  // This standby setting is permanent. The one that Pacemaker::standby() sets would end at the reboot.
   lab.node(1).sh("crm_standby --node node3 --update on", Pacemaker::kNotify);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
@@ -167,16 +172,16 @@ LAB_CASE(
   ASSERT_EQ(links_on(lab, lab.node(1)), links_to({1, 2, 3})) << "nobody was to notice so far";
   lab.step("end the maintenance");
   stack.pacemaker().set_property("maintenance-mode", "false");
-  wait_replayed(lab, 3, before, 2 * kMonitor + Pacemaker::kNotify);
+  wait_replayed(lab, 3, before, 2 * kMonitorInterval + Pacemaker::kNotify);
   stack.wait_members({1, 2});
   lab.check_appended(lab.node(1), *writers.dying);
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
-/// Pacemaker fences node 3 within `window` for the fault, and says `reason`.
+/// Expects Pacemaker to fence node 3 within `window` after the fault, and to log `reason`.
 void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
                        const std::function<Undo(const Writers&)>& fault) {
-  Stack stack(lab);
+  PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::host_power, window);
@@ -184,7 +189,7 @@ void expect_fenced_for(Lab& lab, const std::string& reason, Window window,
   stack.expect_recovered(3, before, fence.wait().at, writers);
   EXPECT_TRUE(lab.node(1).run(fmt::format("grep -q '{}' /var/log/pacemaker/pacemaker.log", reason)).ok())
       << reason;
-  stack.let_go();
+  stack.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -193,7 +198,7 @@ LAB_CASE(
     Guards(
         "a node whose kernel has removed the volume's disk is fenced after the next monitor, and recovered")) {
   expect_fenced_for(lab, "is gone: this node has to be fenced",
-                    within(kMonitor + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
+                    within(kMonitorInterval + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
                       writers.dying->stop();
                       // A reader on node 2 makes node 3 checkpoint its journal.
                       lab.check_appended(lab.node(2), *writers.dying);
@@ -206,12 +211,13 @@ LAB_CASE(
     FailoverStack, NodeWhoseConnectionsStayClosedIsFenced, OnTopology("stack-three-node"),
     Until(Ready::managed), UserMode(), Part("10"), Nightly(),
     Guards(
-        "a node whose OCFS2 connections are closed and refused while corosync's work is fenced after the stall timeout, and recovered")) {
-  expect_fenced_for(lab, "node1, node2 is broken",
-                    between(kStall, kStall + 2 * kMonitor + Pacemaker::fenced_latest(3)),
-                    [&](const Writers&) {
-                      return lab.degrade_both_ways({3}, {1, 2}, {.reset = true});
-                    });
+        "a node whose OCFS2 connections are reset and refused while corosync still communicates is fenced after the stall timeout, and recovered")) {
+  expect_fenced_for(
+      lab, "node1, node2 is broken",
+      between(kStallTimeout, kStallTimeout + 2 * kMonitorInterval + Pacemaker::fenced_latest(3)),
+      [&](const Writers&) {
+        return lab.degrade_both_ways({3}, {1, 2}, {.reset = true});
+      });
 }
 
 }  // namespace failover_stack_proof_cases

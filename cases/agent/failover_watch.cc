@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Failover with corosync and `o2member watch`, without Pacemaker; the fencing command is the lab's power
-// switch. The audit fence_before_down checks the order fence, down, replay.
+// Failover cases with corosync and `o2member watch`, without Pacemaker. The fencing command uses the lab's
+// power switch. The audit fence_before_down checks that a node is first fenced, then declared down, and only
+// then has its journal replayed.
 #include <gtest/gtest.h>
 
 #include "watch_case.h"
@@ -8,43 +9,46 @@
 namespace o2lab {
 namespace failover_watch_cases {
 
-/// Longer than a restart of corosync or the watch takes, and than corosync takes to notice a node that dies
-/// meanwhile; the sum stays below the 120 s after which the kernel reports tasks that wait for the dead node
-/// as hung.
-constexpr MemberWatch::Patience kForRestarts{.lost = 45s};
+/// The timeout before a lost node is fenced, for cases that restart a daemon. It is longer than a restart of
+/// corosync or `o2member watch`, and longer than corosync needs to detect a node that dies meanwhile. The
+/// total stays below 120 s, after which the kernel would report the tasks that wait for the dead node as
+/// hung.
+constexpr MemberWatch::Patience kRestartTimeouts{.lost = 45s};
 
 LAB_CASE(
     FailoverWatch, KilledIsFencedThenUnlinkedThenReplayed, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),
     Guards(
         "when a node dies, o2member watch fences it, then its links are removed, then its journal is replayed, and it can rejoin")) {
-  Watched cluster(lab);
+  WatchedCluster cluster(lab);
   LockOfTheDying lock(lab, 3, 2);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(3));
   lock.expect_granted(killed, between(cluster.watch().fenced_earliest(),
-                                      cluster.watch().unlinked_latest() + Watched::kRecovery));
+                                      cluster.watch().unlinked_latest() + WatchedCluster::kRecovery));
   cluster.expect_recovered(3, before, killed, writers);
-  cluster.expect_one_asker(before, 1, 3);
+  cluster.expect_fence_requester(before, 1, 3);
   cluster.bring_back(3);
   cluster.wait_members({1, 2, 3});
   writers.survivor->stop();
   lab.check_appended(lab.node(3), *writers.survivor);
 }
 
-/// waits_for_fencing() of failover_case.h with the watch; `askers` request the fence.
-void watch_waits_for_fencing(Lab& lab, HostPower::Supply supply, const NodeSet& askers,
-                             const std::function<void(size_t)>& tried) {
-  Watched cluster(lab);
-  waits_for_fencing(lab, supply, tried, [&](size_t since, TimePoint works, const Writers& writers) {
-    cluster.expect_recovered(3, since, works, writers, within(MemberWatch::kFencing));
-    cluster.expect_askers(since, askers, 3);
-  });
+/// Runs expect_recovery_waits_for_fencing() with `o2member watch`. Exactly the nodes `requesters` must
+/// request the fence.
+void watch_waits_for_fencing(Lab& lab, HostPower::Supply supply, const NodeSet& requesters,
+                             const std::function<void(size_t)>& wait_attempts) {
+  WatchedCluster cluster(lab);
+  expect_recovery_waits_for_fencing(
+      lab, supply, wait_attempts, [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
+        cluster.expect_recovered(3, since, fencing_enabled_at, writers, within(MemberWatch::kFencing));
+        cluster.expect_fence_requesters(since, requesters, 3);
+      });
 }
 
-/// Latest time of the first fence request.
-Duration asked_latest(const Lab& lab) {
+/// Returns the maximum time from a fault to the first fence request.
+Duration max_time_to_fence_request(const Lab& lab) {
   return Corosync::detected_latest(lab.topology().nodes) + MemberWatch::Patience().lost +
          MemberWatch::kFencing;
 }
@@ -53,16 +57,16 @@ LAB_CASE(
     FailoverWatch, FencingThatFailsRemovesNoLink, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),
     Guards(
-        "while the fencing command fails, o2member watch keeps the dead node's links and retries, from the third failure on a second node too")) {
+        "while the fencing command fails, o2member watch keeps the dead node's links and retries, and after the third failure a second node tries as well")) {
   watch_waits_for_fencing(lab, HostPower::Supply::refuses, {1, 2}, [&](size_t since) {
-    wait_refused(lab, since, asked_latest(lab));
+    wait_three_failed_fences(lab, since, max_time_to_fence_request(lab));
     const auto by_second = [](const Event& event) {
-      return asked_for(event) && event.fields.value("by", 0) == 2;
+      return is_fence_request(event) && event.fields.value("by", 0) == 2;
     };
-    const Event second =
-        lab.wait_event("node 2 to request the fence as well", since, asked_latest(lab), by_second);
+    const Event second = lab.wait_event("node 2 to request the fence as well", since,
+                                        max_time_to_fence_request(lab), by_second);
     const auto before = lab.events().since(
-        since, [&](const Event& event) { return asked_for(event) && event.at < second.at; });
+        since, [&](const Event& event) { return is_fence_request(event) && event.at < second.at; });
     EXPECT_GE(before.size(), 3u) << "node 2 requested the fence before node 1 had failed three times";
   });
 }
@@ -74,11 +78,13 @@ LAB_CASE(
         "while the fencing command is running, o2member watch keeps the dead node's links and does not run the command again")) {
   const size_t before = lab.events().position();
   watch_waits_for_fencing(lab, HostPower::Supply::holds, {1}, [&](size_t after) {
-    lab.wait_event("the watch to request the fence of node 3", after, asked_latest(lab), asked_for);
+    lab.wait_event("the watch to request the fence of node 3", after, max_time_to_fence_request(lab),
+                   is_fence_request);
     lab.let_pass("no second request before the first is answered", 10s);
-    EXPECT_EQ(lab.events().since(after, asked_for).size(), 1u);
+    EXPECT_EQ(lab.events().since(after, is_fence_request).size(), 1u);
   });
-  EXPECT_EQ(lab.events().since(before, asked_for).size(), 1u) << "the fence was requested more than once";
+  EXPECT_EQ(lab.events().since(before, is_fence_request).size(), 1u)
+      << "the fence was requested more than once";
 }
 
 LAB_CASE(
@@ -86,23 +92,24 @@ LAB_CASE(
     Part("10"), Nightly(),
     Guards(
         "a node that is cut off from both others is fenced by them, and requests no fence itself without quorum")) {
-  Watched cluster(lab);
+  WatchedCluster cluster(lab);
   const Writers writers(lab, 1, 2);
   HostPower& power = lab.cluster().host_power();
   power.set(HostPower::Supply::holds);
   const size_t before = lab.events().position();
   const Undo cut = lab.cut({1}, {2, 3});
-  lab.wait_event("node 2 to request the fence of node 1", before, asked_latest(lab), asked_for);
+  lab.wait_event("node 2 to request the fence of node 1", before, max_time_to_fence_request(lab),
+                 is_fence_request);
   cluster.watch().corosync().wait_members({&lab.node(1)}, {1});
   lab.let_pass("node 1 must request no fence without quorum", MemberWatch::Patience().lost + 10s);
-  cluster.expect_one_asker(before, 2, 1);
+  cluster.expect_fence_requester(before, 2, 1);
   const Window latest = within(MemberWatch::kFencing);
   auto fence = lab.expect_fence(lab.node(1), Cause::host_power, latest);
-  const TimePoint works = Clock::now();
+  const TimePoint fencing_enabled_at = Clock::now();
   power.set(HostPower::Supply::works);
   fence.wait();
-  cluster.expect_recovered(1, before, works, writers, latest);
-  cluster.expect_one_asker(before, 2, 1);
+  cluster.expect_recovered(1, before, fencing_enabled_at, writers, latest);
+  cluster.expect_fence_requester(before, 2, 1);
 }
 
 LAB_CASE(
@@ -110,17 +117,17 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "when two nodes try to fence each other, the one whose request is delayed is fenced, and no link is removed before that")) {
-  Watched cluster(lab, {}, {{1, 2}},
-                  [&](MemberWatch& watch) { watch.delay_fencing(lab.node(2), kHeadStart); });
+  WatchedCluster cluster(lab, {}, {{1, 2}},
+                         [&](MemberWatch& watch) { watch.delay_fencing(lab.node(2), kHeadStart); });
   two_fence_each_other(
       lab,
       [&](size_t since) {
-        lab.wait_event("the fence request of node 2 to be delayed", since, asked_latest(lab),
+        lab.wait_event("the fence request of node 2 to be delayed", since, max_time_to_fence_request(lab),
                        line_of(2, MemberWatch::kDelayed));
       },
-      {asked_latest(lab), MemberWatch::kFencing},
-      [&](size_t since, TimePoint works, const Writers& writers) {
-        cluster.expect_recovered(2, since, works, writers, within(MemberWatch::kFencing));
+      {max_time_to_fence_request(lab), MemberWatch::kFencing},
+      [&](size_t since, TimePoint fencing_enabled_at, const Writers& writers) {
+        cluster.expect_recovered(2, since, fencing_enabled_at, writers, within(MemberWatch::kFencing));
       });
 }
 
@@ -129,13 +136,13 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "when two of five nodes die at once, one o2member watch fences each once, and no acknowledged write is lost")) {
-  Watched cluster(lab);
+  WatchedCluster cluster(lab);
   const size_t before = lab.events().position();
-  const Duration latest = cluster.watch().unlinked_latest() + Watched::kRecovery;
+  const Duration latest = cluster.watch().unlinked_latest() + WatchedCluster::kRecovery;
   two_of_five_die(lab, latest, latest, [] {});
   cluster.wait_members({1, 2, 3});
   NodeSet fenced;
-  for (const Event& event : lab.events().since(before, asked_for)) {
+  for (const Event& event : lab.events().since(before, is_fence_request)) {
     EXPECT_EQ(event.fields.value("by", 0), 1);
     EXPECT_TRUE(fenced.insert(event.node).second) << "node " << event.node << " was fenced twice";
   }
@@ -147,7 +154,7 @@ LAB_CASE(
     Part("10"), Nightly(),
     Guards(
         "a node that unmounts and stops o2member watch and corosync is neither fenced nor recovered, and can rejoin")) {
-  Watched cluster(lab);
+  WatchedCluster cluster(lab);
   Node& third = lab.node(3);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
@@ -177,7 +184,7 @@ LAB_CASE(
     UserMode(), Part("10"), Nightly(),
     Guards(
         "a node whose corosync is restarted within the --patience of o2member watch is not fenced, and can still fence others")) {
-  Watched cluster(lab, kForRestarts);
+  WatchedCluster cluster(lab, kRestartTimeouts);
   MemberWatch& watch = cluster.watch();
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
@@ -189,7 +196,7 @@ LAB_CASE(
   lab.step("node 3 dies");
   const TimePoint killed = lab.kill(lab.node(3));
   cluster.expect_recovered(3, before, killed, writers);
-  cluster.expect_one_asker(before, 1, 3);
+  cluster.expect_fence_requester(before, 1, 3);
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
 
@@ -198,7 +205,7 @@ LAB_CASE(
     Part("10"), Nightly(),
     Guards(
         "o2member watch, restarted within its --patience, reads the members from configfs, is not fenced, and still recovers a dead node")) {
-  Watched cluster(lab, kForRestarts);
+  WatchedCluster cluster(lab, kRestartTimeouts);
   MemberWatch& watch = cluster.watch();
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
@@ -210,11 +217,11 @@ LAB_CASE(
   lab.step("restart the watch on node 1");
   watch.start_again(lab.node(1));
   watch.wait_watching(lab.node(1), 2);
-  // The patience runs from its restart.
+  // The timeout for the lost node counts from the restart of `o2member watch`.
   const Window fenced =
       between(watch.fenced_earliest(), watch.fenced_latest() + Corosync::formed_latest(lab.cluster().size()));
   cluster.expect_recovered(3, before, killed, writers, fenced);
-  cluster.expect_one_asker(before, 1, 3);
+  cluster.expect_fence_requester(before, 1, 3);
   EXPECT_EQ(lab.survivors().size(), 2u);
 }
 
@@ -223,8 +230,8 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "o2member watch, restarted while one device hangs, still manages the other volume and fences a node that dies meanwhile")) {
-  // Only node 1 uses the second volume, so no other node misses it there.
-  Watched cluster(lab, kForRestarts, {{1, 2, 3}, {1}});
+  // Only node 1 uses the second volume, so the hang of that disk affects no other node.
+  WatchedCluster cluster(lab, kRestartTimeouts, {{1, 2, 3}, {1}});
   MemberWatch& watch = cluster.watch();
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
@@ -233,20 +240,20 @@ LAB_CASE(
     watch.kill(lab.node(1));
     watch.start_again(lab.node(1));
     const TimePoint killed = lab.kill(lab.node(3));
-    // The patience runs from its restart.
-    const Duration back = Corosync::formed_latest(lab.cluster().size());
+    // The timeout for the lost node counts from the restart of `o2member watch`.
+    const Duration restart_time = Corosync::formed_latest(lab.cluster().size());
     cluster.expect_recovered(3, before, killed, writers,
-                             between(watch.fenced_earliest(), watch.fenced_latest() + back));
-    cluster.expect_one_asker(before, 1, 3);
+                             between(watch.fenced_earliest(), watch.fenced_latest() + restart_time));
+    cluster.expect_fence_requester(before, 1, 3);
   }
   watch.wait_watching(lab.node(1), 2, 2);
   EXPECT_EQ(links_on(lab, lab.node(1), 1), "node1");
 }
 
-/// Expects this number of down events for `dead`, over all volumes, and none before its fence was confirmed
-/// at `proven`.
-void expect_downs_after(Lab& lab, int dead, size_t since, TimePoint proven, size_t expected) {
-  // The trace arrives on another channel: wait until it has caught up with this call.
+/// Expects `expected` down events for node `dead` over all volumes. None may precede `fenced_at`, the time at
+/// which the fence was confirmed.
+void expect_downs_after(Lab& lab, int dead, size_t since, TimePoint fenced_at, size_t expected) {
+  // Trace events arrive on a separate channel. This dummy call returns once the trace has caught up with it.
   for (Node* node : lab.survivors()) EXPECT_EQ(lab.calls(*node).write("/dev/null", "."), "ok");
   const auto downs = lab.events().since(since, [dead](const Event& event) {
     return event.is(event_type::kMembershipChange) && event.fields.value("event", "") == "down" &&
@@ -255,7 +262,7 @@ void expect_downs_after(Lab& lab, int dead, size_t since, TimePoint proven, size
   });
   EXPECT_EQ(downs.size(), expected);
   for (const Event& down : downs)
-    EXPECT_GT(down.at, proven) << "node " << down.node << ", volume " << down.fields.value("region", "");
+    EXPECT_GT(down.at, fenced_at) << "node " << down.node << ", volume " << down.fields.value("region", "");
 }
 
 LAB_CASE(
@@ -264,11 +271,11 @@ LAB_CASE(
     Guards(
         "a node is a member only of the volumes it uses, and a dead node is fenced before either of its volumes recovers it")) {
   const size_t begun = lab.events().position();
-  Watched cluster(lab, {}, {{1, 2, 3}, {1, 2}});
-  const auto not_elsewhere = [&] {
+  WatchedCluster cluster(lab, {}, {{1, 2, 3}, {1, 2}});
+  const auto expect_no_second_region_on_node3 = [&] {
     EXPECT_EQ(lab.region(lab.node(3), lab.o2cb().uuid(1)).remove(), "ENOENT");
   };
-  not_elsewhere();
+  expect_no_second_region_on_node3();
   expect_nobody_fenced(lab, begun);
   const Writers writers(lab, 2, 1);
   const auto dying = lab.append(lab.node(2), "/mnt1/log2");
@@ -278,16 +285,16 @@ LAB_CASE(
   const size_t before = lab.events().position();
   const TimePoint killed = lab.kill(lab.node(2));
   cluster.expect_recovered(2, before, killed, writers);
-  wait_replayed_on_both(lab, 2, before, Watched::kRecovery);
-  survivor->wait_for(20, Watched::kRecovery);
+  wait_replayed_on_both(lab, 2, before, WatchedCluster::kRecovery);
+  survivor->wait_for(20, WatchedCluster::kRecovery);
   lab.check_appended(lab.node(1), *dying);
-  cluster.expect_one_asker(before, 1, 2);
-  // Nodes 1 and 3 of the first volume, node 1 of the second.
-  const auto proven = lab.events().since(before, switched(2, "ok"));
-  ASSERT_FALSE(proven.empty());
-  expect_downs_after(lab, 2, before, proven.front().at, 3);
-  EXPECT_EQ(lab.events().since(before, asked_for).size(), 1U) << "one fence must do for both volumes";
-  not_elsewhere();
+  cluster.expect_fence_requester(before, 1, 2);
+  // The three down events come from nodes 1 and 3 for the first volume, and from node 1 for the second.
+  const auto confirmations = lab.events().since(before, is_power_reply(2, "ok"));
+  ASSERT_FALSE(confirmations.empty());
+  expect_downs_after(lab, 2, before, confirmations.front().at, 3);
+  EXPECT_EQ(lab.events().since(before, is_fence_request).size(), 1U) << "one fence must do for both volumes";
+  expect_no_second_region_on_node3();
 }
 
 }  // namespace failover_watch_cases

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `o2member watch` on a node that runs out of memory.
+// A case in which `o2member watch` runs on a node that is out of memory.
 #include <gtest/gtest.h>
 
 #include "watch_case.h"
@@ -7,24 +7,24 @@
 namespace o2lab {
 namespace failover_watch_memory_cases {
 
-constexpr int kLeftMib = 16;
+constexpr int kFreeMib = 16;
 
 LAB_CASE(
     FailoverWatch, MemoryThatIsShortKeepsNobodyWaiting, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),
     Guards(
         "o2member watch survives the OOM killer, and still fences a dead node and removes its links in time")) {
-  Watched cluster(lab);
+  WatchedCluster cluster(lab);
   const Writers writers(lab, 3, 2);
   Node& first = lab.node(1);
-  // The watch needs corosync, which does not protect itself from the OOM killer.
+  // `o2member watch` needs corosync, which does not protect itself from the OOM killer.
   first.sh("echo -1000 >/proc/$(pidof corosync)/oom_score_adj");
   const size_t before = lab.events().position();
-  const Undo taken = lab.take_memory(first, kLeftMib);
+  const Undo taken = lab.take_memory(first, kFreeMib);
   lab.wait_event("the OOM killer on node 1", before, 60s, line_of(1, "Out of memory"));
   const TimePoint killed = lab.kill(lab.node(3));
   cluster.expect_recovered(3, before, killed, writers);
-  cluster.expect_one_asker(before, 1, 3);
+  cluster.expect_fence_requester(before, 1, 3);
 }
 
 }  // namespace failover_watch_memory_cases

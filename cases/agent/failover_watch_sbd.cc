@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Failover with `o2member watch` and sbd: poison pills on a small disk of their own (the second volume). The
-// audit fence_before_down reads the pills from the log of that disk.
+// Failover cases with `o2member watch` and sbd. The poison pills are on a small dedicated disk (the second
+// volume). The audit fence_before_down finds the pills in the request log of that disk.
 #include <gtest/gtest.h>
 
 #include "sbd.h"
@@ -9,17 +9,19 @@
 namespace o2lab {
 namespace failover_watch_sbd_cases {
 
-/// sbd and the watch without a fencing command, so that it uses sbd; writers on node 3, which is to be cut
-/// off, and on node 1.
-struct SbdWatched {
-  explicit SbdWatched(Lab& lab)
+/// Runs sbd and `o2member watch`, which fences through sbd because it has no fencing command. Writers run on
+/// node 1, and on node 3, which the cases isolate.
+struct SbdCluster {
+  explicit SbdCluster(Lab& lab)
       : sbd(lab),
         cluster(lab, {}, {{1, 2, 3}},
                 [](MemberWatch& watch) { watch.set_fencing("", Sbd::kMessageWait + MemberWatch::kFencing); }),
         writers(lab, 3, 1) {}
-  Window fenced() { return between(cluster.watch().fenced_earliest(), cluster.watch().fenced_latest()); }
+  Window fence_window() {
+    return between(cluster.watch().fenced_earliest(), cluster.watch().fenced_latest());
+  }
   Sbd sbd;
-  Watched cluster;
+  WatchedCluster cluster;
   const Writers writers;
 };
 
@@ -28,14 +30,14 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "without a fencing command, o2member watch resets a cut-off node by an sbd poison pill before its links are removed")) {
-  SbdWatched all(lab);
+  SbdCluster setup(lab);
   const size_t before = lab.events().position();
-  auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill, all.fenced());
+  auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill, setup.fence_window());
   const TimePoint begun = Clock::now();
   const Undo cut = lab.cut({3}, {1, 2});
   fence.wait();
-  all.cluster.expect_recovered(3, before, begun, all.writers, {});
-  all.sbd.end();
+  setup.cluster.expect_recovered(3, before, begun, setup.writers, {});
+  setup.sbd.end();
 }
 
 LAB_CASE(
@@ -43,8 +45,8 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "a node stays a member while its sbd poison pill cannot be written, even if sbd reports it as delivered")) {
-  SbdWatched all(lab);
-  MemberWatch& watch = all.cluster.watch();
+  SbdCluster setup(lab);
+  MemberWatch& watch = setup.cluster.watch();
   Undo unwritable = lab.fault_disk(lab.nodes({1, 2}), disk_eio().writes().of_volume(1));
   const Undo cut = lab.cut({3}, {1, 2});
   watch.wait_said(lab.node(1), "fencing of node number 3 failed", 1, watch.fenced_latest());
@@ -53,11 +55,11 @@ LAB_CASE(
   lab.step("the disk of sbd is writable again");
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::poison_pill, within(watch.fenced_latest()));
-  const TimePoint works = Clock::now();
+  const TimePoint writable_at = Clock::now();
   unwritable.now();
   fence.wait();
-  all.cluster.expect_recovered(3, before, works, all.writers, {});
-  all.sbd.end();
+  setup.cluster.expect_recovered(3, before, writable_at, setup.writers, {});
+  setup.sbd.end();
 }
 
 LAB_CASE(

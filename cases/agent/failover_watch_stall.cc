@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `o2member watch` where nodes would wait for ever while corosync sees nothing wrong.
+// Cases in which `o2member watch` must resolve a stall that corosync cannot detect, and that would otherwise
+// block the nodes forever.
 #include <gtest/gtest.h>
 
 #include "watch_case.h"
@@ -7,41 +8,42 @@
 namespace o2lab {
 namespace failover_watch_stall_cases {
 
-constexpr MemberWatch::Patience kPatience{.stall = 20s};
-/// The stall timeout, the time between two looks, and a busy host.
-constexpr Duration kGivenUp = kPatience.stall + 45s;
+constexpr MemberWatch::Patience kTimeouts{.stall = 20s};
+/// The maximum time until a stall is acted on: the stall timeout, plus the polling interval and a margin for
+/// a busy host.
+constexpr Duration kMaxStall = kTimeouts.stall + 45s;
 
-/// Node 3 says `text` about the fault, resets itself, and is recovered.
-void expect_node_gives_up(Lab& lab, const std::string& text, const std::function<Undo()>& fault) {
-  Watched cluster(lab, kPatience);
+/// Expects node 3 to log `text` about the fault, to reset itself, and to be recovered.
+void expect_node_resets_itself(Lab& lab, const std::string& text, const std::function<Undo()>& fault) {
+  WatchedCluster cluster(lab, kTimeouts);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
-  auto reset = lab.expect_fence(lab.node(3), Cause::own_link, between(kPatience.stall / 2, kGivenUp));
+  auto reset = lab.expect_fence(lab.node(3), Cause::own_link, between(kTimeouts.stall / 2, kMaxStall));
   const Undo held = fault();
-  cluster.watch().wait_said(lab.node(3), text, 1, kGivenUp);
+  cluster.watch().wait_said(lab.node(3), text, 1, kMaxStall);
   cluster.expect_recovered(3, before, reset.wait().at, writers);
 }
 
 LAB_CASE(FailoverWatch, NodeWhoseDiskHangsResetsItself, OnTopology("stack-three-node"), Until(Ready::o2cb),
          UserMode(), Part("10"), Nightly(),
          Guards("a node whose disk hangs resets itself after the stall timeout, and is recovered")) {
-  expect_node_gives_up(lab, "does not answer", [&] { return lab.fault_disk(lab.node(3), disk_hang()); });
+  expect_node_resets_itself(lab, "does not answer", [&] { return lab.fault_disk(lab.node(3), disk_hang()); });
 }
 
 LAB_CASE(
     FailoverWatch, NodeThatOnlyCorosyncReachesResetsItself, OnTopology("stack-three-node"),
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
-        "a node whose OCFS2 connections break while corosync's work is named by o2member check, resets itself, and is recovered")) {
-  expect_node_gives_up(lab, "is broken", [&] {
+        "a node whose OCFS2 connections break while corosync still communicates is reported by o2member check, resets itself, and is recovered")) {
+  expect_node_resets_itself(lab, "is broken", [&] {
     const auto check = [&] { return lab.node(1).run("o2member check --nodes own", 60s); };
     const CommandResult ready = check();
     EXPECT_TRUE(ready.ok() && ready.out.find("mount (on /mnt, used by o2work") != std::string::npos)
         << ready.out;
     Undo cut = lab.degrade_both_ways({3}, {1, 2}, {.drop = true, .match = LinkPolicy::Match::tcp_port});
-    lab.wait_until("o2member check to name node 3", kGivenUp, [&] {
-      const std::string said = check().out;
-      return Seen{said.find("no working connection to node3:") != std::string::npos, said};
+    lab.wait_until("o2member check to name node 3", kMaxStall, [&] {
+      const std::string output = check().out;
+      return Seen{output.find("no working connection to node3:") != std::string::npos, output};
     });
     return cut;
   });
@@ -51,18 +53,21 @@ LAB_CASE(
     FailoverWatch, NodeWhoseConnectionsStayClosedResetsItself, OnTopology("stack-three-node"),
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
-        "a node whose OCFS2 connections are closed and refused while corosync's work resets itself, and is recovered")) {
-  expect_node_gives_up(lab, "is broken", [&] { return lab.degrade_both_ways({3}, {1, 2}, {.reset = true}); });
+        "a node whose OCFS2 connections are reset and refused while corosync still communicates resets itself, and is recovered")) {
+  expect_node_resets_itself(lab, "is broken", [&] {
+    return lab.degrade_both_ways({3}, {1, 2}, {.reset = true});
+  });
 }
 
 LAB_CASE(
     FailoverWatch, WatchThatHangsHasItsNodeFenced, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),
-    Guards("a watch that hangs is killed after the stall timeout, and its node is fenced and recovered")) {
-  Watched cluster(lab, kPatience);
+    Guards(
+        "an o2member watch that hangs is killed after the stall timeout, and its node is fenced and recovered")) {
+  WatchedCluster cluster(lab, kTimeouts);
   const Writers writers(lab, 1, 2);
   const size_t before = lab.events().position();
-  const Window fenced = between(kPatience.stall / 2, kGivenUp + MemberWatch::kFencing);
+  const Window fenced = between(kTimeouts.stall / 2, kMaxStall + MemberWatch::kFencing);
   auto fence = lab.expect_fence(lab.node(1), Cause::host_power, fenced);
   const TimePoint stopped = Clock::now();
   lab.node(1).sh("kill -STOP $(cat /run/o2member.pid)");
@@ -74,32 +79,34 @@ LAB_CASE(
     FailoverWatch, SwitchThatComesBackPortByPortResetsNobody, OnTopology("stack-three-node"),
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
-        "after an outage of the whole network, the first two nodes that meet give the third the patience anew")) {
-  constexpr Duration kLost = 45s;
-  Watched cluster(lab, {.lost = kLost});
+        "after an outage of the whole network, the first two nodes that reconnect wait the full --patience again before they fence the third")) {
+  constexpr Duration kLostTimeout = 45s;
+  WatchedCluster cluster(lab, {.lost = kLostTimeout});
   const size_t before = lab.events().position();
   Undo last = lab.cut({3}, {1, 2});
   {
     const Undo first = lab.cut({1}, {2});
-    lab.let_pass("the switch is off", Corosync::detected_latest(3) + kLost);
+    lab.let_pass("the network is down", Corosync::detected_latest(3) + kLostTimeout);
   }
   cluster.watch().corosync().wait_members(lab.nodes({1, 2}), {1, 2});
   lab.let_pass("two nodes have quorum", 5s);
   last.now();
-  lab.let_pass("their patience ends", kLost);
+  lab.let_pass("wait until the timeout for node 3 would have expired", kLostTimeout);
   expect_nobody_fenced(lab, before);
-  // TCP has been waiting longer and longer between its attempts.
+  // TCP has backed off during the outage, so the next retransmission can take long.
   keep_working(lab, lab.nodes(), 0, 300s);
 }
 
 LAB_CASE(
     FailoverWatch, MountLoopOfTheManualSucceedsEverywhere, OnTopology("stack-three-node"), Until(Ready::o2cb),
     UserMode(), Part("10"), Nightly(),
-    Guards("mounts that fail before the watch has made the node a member do not keep it from becoming one")) {
+    Guards(
+        "mounts that fail before o2member watch has made the node a member do not prevent it from becoming one")) {
   MemberWatch watch(lab.cluster(), lab.hub(), {});
   const std::string mount = "mount -t ocfs2 /dev/shared0 /mnt";
   watch.corosync().start(lab.nodes());
-  // Node 1 waits for the other watches with an empty region, which a failed mount removes.
+  // Node 1 has an empty heartbeat region while it waits for the daemons of the other nodes. A failed mount
+  // removes that region.
   watch.start_again(lab.node(1));
   watch.wait_watching(lab.node(1), 1);
   EXPECT_FALSE(lab.node(1).run(mount, 60s).ok());
@@ -107,7 +114,7 @@ LAB_CASE(
     if (node.number() > 1) watch.start_again(node);
     node.sh("until " + mount + "; do sleep 2; done", 60s);
   });
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(Watched::kRecovery));
+  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(WatchedCluster::kRecovery));
 }
 
 }  // namespace failover_watch_stall_cases

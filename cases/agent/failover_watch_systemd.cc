@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `o2member watch` as a systemd service, with the unit file and fstab line of images/agent.
+// A case that runs `o2member watch` as a systemd service, with the unit file and the fstab line from
+// images/agent.
 #include <gtest/gtest.h>
 
 #include "stack/o2cb_script.h"
@@ -8,12 +9,12 @@
 namespace o2lab {
 namespace failover_watch_systemd_cases {
 
-/// Long enough for a restart of the watch by systemd.
-constexpr MemberWatch::Patience kPatience{.lost = 20s};
-constexpr Duration kBoot = 120s;
+/// The timeout before a lost node is fenced. It is long enough for systemd to restart `o2member watch`.
+constexpr MemberWatch::Patience kTimeouts{.lost = 20s};
+constexpr Duration kBootTimeout = 120s;
 
-/// Replaces init by systemd on a node without corosync and watch, and boots it with both as services and the
-/// volume in fstab.
+/// Replaces init by systemd on a node that runs neither corosync nor `o2member watch`. systemd then starts
+/// both as services and mounts the volume from fstab.
 void boot_systemd(Lab& lab, Node& node, const MemberWatch& watch) {
   using stack_config::into;
   const std::string target = "[Unit]\nRequires=basic.target\nWants=o2member-watch.service remote-fs.target";
@@ -26,7 +27,7 @@ void boot_systemd(Lab& lab, Node& node, const MemberWatch& watch) {
           // Without a machine ID systemd asks questions on the console.
           into("/etc/machine-id", std::string(32, '1')) + "kill -HUP 1");
   std::string state;
-  lab.wait_until("systemd to start all services on " + node.name(), kBoot, [&] {
+  lab.wait_until("systemd to start all services on " + node.name(), kBootTimeout, [&] {
     state = node.run("systemctl is-system-running", 30s).out;
     return Seen{state == "running\n" || state == "degraded\n", state + node.run("systemctl list-jobs").out};
   });
@@ -40,7 +41,7 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards(
         "systemd starts o2member watch before the mount, restarts it without a fence, and unmounts the volume before stopping it at shutdown")) {
-  Watched cluster(lab, kPatience);
+  WatchedCluster cluster(lab, kTimeouts);
   MemberWatch& watch = cluster.watch();
   Node& third = lab.node(3);
   const size_t before = lab.events().position();
@@ -54,16 +55,16 @@ LAB_CASE(
   writer->wait_for(10, 120s);
 
   lab.signal(third, "o2member", "KILL");
-  lab.wait_until("systemd to restart the watch", kPatience.lost, [&] {
+  lab.wait_until("systemd to restart the watch", kTimeouts.lost, [&] {
     const std::string seen = third.run("systemctl show -p NRestarts -p ActiveState o2member-watch").out;
     return Seen{seen == "NRestarts=1\nActiveState=active\n", seen};
   });
-  lab.let_pass("time for a fence of the missing node", kPatience.lost + 10s);
+  lab.let_pass("time for a fence of the missing node", kTimeouts.lost + 10s);
   writer->wait_for(10, 120s);
   writer->stop();
 
   lab.step("shut down node 3");
-  auto down = lab.expect_fence(third, Cause::guest_power_off, within(kBoot));
+  auto down = lab.expect_fence(third, Cause::guest_power_off, within(kBootTimeout));
   const auto poweroff = third.start("systemctl poweroff");
   down.wait();
   cluster.wait_members({1, 2});

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Fencing without a cluster manager: sbd with poison pills on a small disk of its own (the second volume),
-// and the fence agent of the lab's power switch.
+// Cases that test fence methods without a cluster manager: sbd with poison pills on a small dedicated disk
+// (the second volume), and the fence agent of the lab's power switch.
 #include <gtest/gtest.h>
 
 #include "sbd.h"
@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace fencing_stack_cases {
 
-constexpr Duration kCommand = 30s;
+constexpr Duration kCommandTimeout = 30s;
 
 LAB_CASE(FencingStack, PoisonPillResetsExactlyThatNode, OnTopology("stack-three-node"), Nodes(2), Volumes(2),
          Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
@@ -26,8 +26,8 @@ LAB_CASE(
     Until(Ready::o2cb), UserMode(), Part("10"), Nightly(),
     Guards("a node whose sbd process is stopped is reset by its watchdog in time, and no other node is")) {
   Sbd sbd(lab);
-  auto fence =
-      lab.expect_fence(lab.node(2), Cause::watchdog, between(Sbd::kWatchdog / 2, Sbd::kWatchdog + kCommand));
+  auto fence = lab.expect_fence(lab.node(2), Cause::watchdog,
+                                between(Sbd::kWatchdog / 2, Sbd::kWatchdog + kCommandTimeout));
   lab.signal(lab.node(2), "sbd", "STOP");
   const TimePoint stopped = Clock::now();
   lab.interval("sbd stopped to watchdog", fence.wait().at - stopped, within(Sbd::kWatchdogLatest));
@@ -54,13 +54,13 @@ LAB_CASE(
         "the lab's fence agent reports success for a reboot once the node is off, even if it cannot be powered on again")) {
   HostPower& power = lab.cluster().host_power();
   power.set(HostPower::Supply::only_cuts);
-  auto fence = lab.expect_fence(lab.node(2), Cause::host_power, within(kCommand));
-  const CommandResult reboot = lab.node(1).run("fence_o2lab reboot node2", kCommand);
+  auto fence = lab.expect_fence(lab.node(2), Cause::host_power, within(kCommandTimeout));
+  const CommandResult reboot = lab.node(1).run("fence_o2lab reboot node2", kCommandTimeout);
   EXPECT_EQ(reboot.exit_status, 0) << reboot.err;
   EXPECT_NE(reboot.err.find("node2 was switched off, and not on again"), std::string::npos) << reboot.err;
   fence.wait();
   EXPECT_FALSE(lab.node(2).running());
-  EXPECT_EQ(lab.node(1).run("fence_o2lab on node2", kCommand).exit_status, 1);
+  EXPECT_EQ(lab.node(1).run("fence_o2lab on node2", kCommandTimeout).exit_status, 1);
   power.set(HostPower::Supply::works);
 }
 

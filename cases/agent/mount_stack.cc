@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// mount(8) and umount(8) of a volume that Pacemaker manages (o2member(8) in images/agent, MOUNTING BY HAND).
+// Cases for mount(8) and umount(8) of a volume that Pacemaker manages. The manual page o2member(8) in
+// images/agent describes these commands.
 #include <gtest/gtest.h>
 
 #include "judge/fence_order_audit.h"
@@ -9,12 +10,13 @@
 namespace o2lab {
 namespace mount_stack_cases {
 
-/// The helpers give up after 600 s.
-constexpr Duration kHelper = 660s;
+/// The timeout for mount and umount. Their helper programs give up after 600 s.
+constexpr Duration kHelperTimeout = 660s;
 
 constexpr const char* kMount = "mount -v -t o2member /dev/shared0 /mnt";
 
-/// Pacemaker, with timeouts for the resources of mount -t o2member that suit a busy host.
+/// Pacemaker, set up so that the resources that `mount -t o2member` creates have timeouts long enough for a
+/// busy host.
 class Manager : public PacemakerCase {
  public:
   explicit Manager(Lab& lab) : PacemakerCase(lab), begun_(lab.events().position()) {
@@ -24,14 +26,15 @@ class Manager : public PacemakerCase {
           Pacemaker::kNotify / 1s));
     });
   }
-  /// Names of the clone that mount -t o2member creates, and of the resource in it.
+  /// Return the names of the clone that `mount -t o2member` creates, and of the resource inside the clone.
   std::string clone() { return "volume-" + lab_.o2cb().uuid(); }
   std::string member() { return clone() + "-member"; }
 
-  /// Waits until the volume is mounted on exactly these nodes; the others must have no mount and no region.
+  /// Waits until the volume is mounted on exactly the nodes of `expected`. The other nodes must have neither
+  /// a mount nor a heartbeat region.
   void wait_members(const NodeSet& expected) {
-    lab_.o2cb().wait_domain(lab_.nodes(expected), expected, Deadline::in(kMoved));
-    pacemaker_.wait_started(member(), expected, kMoved);
+    lab_.o2cb().wait_domain(lab_.nodes(expected), expected, Deadline::in(kTransitionTimeout));
+    pacemaker_.wait_started(member(), expected, kTransitionTimeout);
     for (Node* node : lab_.nodes()) {
       const bool is_member = expected.count(node->number()) > 0;
       EXPECT_EQ(is_member, mounted_on(*node)) << node->name();
@@ -40,8 +43,8 @@ class Manager : public PacemakerCase {
       }
     }
   }
-  /// Number of o2member resources in the cluster configuration.
-  int resources() {
+  /// Returns the number of o2member resources in the cluster configuration.
+  int resource_count() {
     const std::string xml = lab_.node(1).sh("cibadmin --query --scope resources", 120s);
     int count = 0;
     for (size_t at = 0; (at = xml.find("type=\"o2member\"", at)) != std::string::npos; ++at) ++count;
@@ -49,7 +52,7 @@ class Manager : public PacemakerCase {
   }
   /// Expects mount(8) or umount(8) to fail with exit status 32 and one line that contains `text`.
   void expect_refused(Node& node, const std::string& command, const std::string& text) {
-    const CommandResult result = node.run(command, kHelper);
+    const CommandResult result = node.run(command, kHelperTimeout);
     EXPECT_EQ(result.exit_status, 32) << command;
     EXPECT_NE(result.err.find(text), std::string::npos) << command << ": " << result.err;
     EXPECT_EQ(std::count(result.err.begin(), result.err.end(), '\n'), 1) << command << ": " << result.err;
@@ -77,9 +80,9 @@ LAB_CASE(
         "mount -t o2member on two nodes creates one Pacemaker resource that runs on exactly these nodes, and umount affects one node only")) {
   Manager manager(lab);
   lab.step("mount on nodes 1 and 2 at once");
-  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelper); });
+  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelperTimeout); });
   manager.wait_members({1, 2});
-  EXPECT_EQ(manager.resources(), 1);
+  EXPECT_EQ(manager.resource_count(), 1);
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
 
@@ -95,7 +98,7 @@ LAB_CASE(
 
   lab.step("umount on node 2");
   wait_unused(lab, lab.node(2));
-  lab.node(2).sh("umount -v /mnt", kHelper);
+  lab.node(2).sh("umount -v /mnt", kHelperTimeout);
   EXPECT_FALSE(Manager::mounted_on(lab.node(2)));
   EXPECT_EQ(lab.region(lab.node(2), lab.o2cb().uuid()).remove(), "ENOENT")
       << "umount returned before the resource was stopped";
@@ -103,14 +106,14 @@ LAB_CASE(
   writer->wait_for(5, 120s);
 
   lab.step("mount on node 3");
-  lab.node(3).sh(kMount, kHelper);
+  lab.node(3).sh(kMount, kHelperTimeout);
   manager.wait_members({1, 3});
-  EXPECT_EQ(manager.resources(), 1);
+  EXPECT_EQ(manager.resource_count(), 1);
   writer->wait_for(5, 120s);
   writer->stop();
   for (Node* node : lab.nodes({1, 3})) lab.check_appended(*node, *writer);
   manager.expect_nobody_fenced();
-  manager.let_go();
+  manager.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -122,7 +125,7 @@ LAB_CASE(
   const std::string clone = manager.clone();
   Node& first = lab.node(1);
   Node& second = lab.node(2);
-  first.sh(kMount, kHelper);
+  first.sh(kMount, kHelperTimeout);
   manager.wait_members({1});
 
   lab.step("a mount that fails on node 2");
@@ -131,7 +134,7 @@ LAB_CASE(
   manager.expect_refused(second, "mount -t o2member /dev/shared0 /mnt", "it is planted");
   second.sh("umount /sbin/mount.ocfs2");
   manager.wait_members({1});
-  second.sh(kMount, kHelper);
+  second.sh(kMount, kHelperTimeout);
   manager.wait_members({1, 2});
 
   lab.step("a resource on node 2 that needs the volume");
@@ -143,17 +146,17 @@ LAB_CASE(
   constrain(
       fmt::format(R"(<rsc_colocation id="user-with" rsc="user" with-rsc="{}" score="INFINITY"/>)", clone));
   constrain(R"(<rsc_location id="user-where" rsc="user" node="node2" score="INFINITY"/>)");
-  manager.pacemaker().wait_started("user", {2}, Manager::kMoved);
+  manager.pacemaker().wait_started("user", {2}, Manager::kTransitionTimeout);
   manager.expect_refused(second, "umount /mnt", "needed here by user");
   second.sh("mkdir -p /mnt/top && mount -t tmpfs top /mnt/top");
   manager.expect_refused(second, "umount /mnt", "mounted at /mnt/top");
   manager.wait_members({1, 2});
-  second.sh("umount -f /mnt", kHelper);
+  second.sh("umount -f /mnt", kHelperTimeout);
   manager.wait_members({1});
-  manager.pacemaker().wait_started("user", {1}, Manager::kMoved);
+  manager.pacemaker().wait_started("user", {1}, Manager::kTransitionTimeout);
 
   manager.expect_nobody_fenced();
-  manager.let_go();
+  manager.enter_maintenance_mode();
 }
 
 LAB_CASE(
@@ -163,15 +166,17 @@ LAB_CASE(
         "after umount -i, which bypasses Pacemaker, the next monitor fails and Pacemaker mounts the volume again without fencing")) {
   Manager manager(lab);
   Node& second = lab.node(2);
-  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelper); });
+  on_each(lab.nodes({1, 2}), [](Node& node) { node.sh(kMount, kHelperTimeout); });
   manager.wait_members({1, 2});
   const auto writer = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(5, 120s);
   const size_t before = lab.events().position();
   lab.step("umount -i on node 2");
-  second.sh("umount -i /mnt", kHelper);
-  lab.wait_event("node 2 to unmount", before, Manager::kMoved, line_of(2, "ocfs2: Unmounting device"));
-  lab.wait_event("node 2 to mount again", before, Manager::kMoved, line_of(2, "ocfs2: Mounting device"));
+  second.sh("umount -i /mnt", kHelperTimeout);
+  lab.wait_event("node 2 to unmount", before, Manager::kTransitionTimeout,
+                 line_of(2, "ocfs2: Unmounting device"));
+  lab.wait_event("node 2 to mount again", before, Manager::kTransitionTimeout,
+                 line_of(2, "ocfs2: Mounting device"));
   manager.wait_members({1, 2});
   const std::vector<std::string> failures = manager.pacemaker().view().failures;
   ASSERT_EQ(failures.size(), 1U);
@@ -185,10 +190,10 @@ LAB_CASE(
 
   lab.step("umount through Pacemaker on node 2");
   wait_unused(lab, second);
-  second.sh("umount /mnt", kHelper);
+  second.sh("umount /mnt", kHelperTimeout);
   manager.wait_members({1});
   manager.expect_nobody_fenced();
-  manager.let_go();
+  manager.enter_maintenance_mode();
 }
 
 }  // namespace mount_stack_cases

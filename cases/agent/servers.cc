@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Sets up plain Debian servers with the packages of `make packages` as the manual page says, cuts the power
-// of one, updates them, and removes the packages.
+// Cases that install the packages from `make packages` on plain Debian servers, following the manual page.
+// They then cut the power of one server, update the servers, and remove the packages.
 #include "caseapi/servers.h"
 
 namespace o2lab {
@@ -26,7 +26,7 @@ LAB_CASE(
     Servers, TwoOfBookworm, Nodes(0), Until(Ready::booted), FreshNodes(), RealTime(), TakesLong(),
     OnKernel("stock"), Nightly(),
     Guards(
-        "two servers with Debian 12 survive a power cut and a split, and do the daily work of the manual page")) {
+        "two servers with Debian 12 survive a power cut and a network partition, and the routine operations from the manual page work on them")) {
   test_servers(lab);
 }
 

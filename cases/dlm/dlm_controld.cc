@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The stack controld: Pacemaker starts dlm_controld, mounts the volume and fences.
+// Cases for the cluster stack "controld", in which Pacemaker starts dlm_controld, mounts the volume and
+// fences nodes.
 #include "dlm_case.h"
 #include "pacemaker_case.h"
 #include "sbd.h"
@@ -7,9 +8,10 @@
 namespace o2lab {
 namespace dlm_controld_cases {
 
-/// Pacemaker reports a resource as no longer started as soon as its stop has begun.
+/// Waits until Pacemaker has no pending actions. The status of a resource is not enough, because Pacemaker
+/// stops reporting a resource as started as soon as its stop action begins.
 void wait_idle(Lab& lab) {
-  lab.node(1).sh("crm_resource --wait", PacemakerCase::kMoved);
+  lab.node(1).sh("crm_resource --wait", PacemakerCase::kTransitionTimeout);
 }
 
 LAB_CASE(
@@ -26,13 +28,13 @@ LAB_CASE(
   victim.expect_recovered({1, 2}, recovery_latest(lab));
   lab.step("restart node 3");
   lab.restart(lab.node(3));
-  managed.pacemaker().wait_started("volume0", {1, 2, 3}, PacemakerCase::kMoved);
+  managed.pacemaker().wait_started("volume0", {1, 2, 3}, PacemakerCase::kTransitionTimeout);
   keep_working(lab);
-  managed.let_go();
+  managed.enter_maintenance_mode();
 }
 
 LAB_CASE(Controld, StandbyLeavesInOrder, OnStack("controld"), Nightly(),
-         Guards("a node in standby unmounts and ends its dlm_controld, and is not fenced")) {
+         Guards("a node in standby unmounts the volume, stops its dlm_controld, and is not fenced")) {
   PacemakerCase managed(lab);
   const size_t before = lab.events().position();
   managed.pacemaker().standby(lab.node(3), true);
@@ -41,14 +43,14 @@ LAB_CASE(Controld, StandbyLeavesInOrder, OnStack("controld"), Nightly(),
   EXPECT_FALSE(lab.node(3).run("pidof dlm_controld").ok());
   keep_working(lab, lab.nodes({1, 2}));
   expect_nobody_fenced(lab, before);
-  managed.let_go();
+  managed.enter_maintenance_mode();
 }
 
 LAB_CASE(
     Controld, CutOffIsPoisonedBeforeItsLocksGo, OnStack("controld"), OnFileSystem("ocfs2"), Volumes(2),
     Nightly(), TakesLong(),
     Guards(
-        "with sbd in place of a power switch, a node that is cut off resets itself at its poison pill, and the DLM recovers it only after sbd's message timeout")) {
+        "with sbd instead of a power switch, an isolated node resets itself when it reads its poison pill, and the DLM recovers it only after sbd's message timeout")) {
   PacemakerCase managed(lab);
   lab.step("give the second disk to sbd");
   lab.node(1).sh(
@@ -65,7 +67,7 @@ LAB_CASE(
   fence.wait();
   victim.expect_recovered({1, 2}, recovery_latest(lab));
   expect_nobody_fenced(lab, victim.since());
-  managed.let_go();
+  managed.enter_maintenance_mode();
   sbd.end();
 }
 

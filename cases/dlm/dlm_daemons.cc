@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The stack dlm: its daemons die or stand still, and what they do for locks and mounts.
+// Cases for the cluster stack "dlm" in which a daemon is killed or stopped, and cases for fcntl locks and
+// SCTP.
 #include "dlm_case.h"
 
 namespace o2lab {
 namespace dlm_daemons_cases {
 
-void expect_fenced_without(Lab& lab, const std::string& daemon) {
+void expect_fenced_after_killing(Lab& lab, const std::string& daemon) {
   DlmVictim victim(lab);
   auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(lab.stack().bounds().dead_latest));
   lab.signal(lab.node(3), daemon, "KILL");
@@ -16,18 +17,18 @@ void expect_fenced_without(Lab& lab, const std::string& daemon) {
 LAB_CASE(
     Dlm, NodeWithoutDlmControldIsFenced, OnStack("dlm"), Nightly(),
     Guards("a node whose dlm_controld is killed is fenced and recovered, and loses no acknowledged write")) {
-  expect_fenced_without(lab, "dlm_controld");
+  expect_fenced_after_killing(lab, "dlm_controld");
 }
 
 LAB_CASE(Dlm, NodeWithoutCorosyncIsFenced, OnStack("dlm"), Nightly(),
          Guards("a node whose corosync is killed is fenced and recovered, and loses no acknowledged write")) {
-  expect_fenced_without(lab, "corosync");
+  expect_fenced_after_killing(lab, "corosync");
 }
 
 LAB_CASE(
     Dlm, StoppedDlmControldHoldsUpAMount, OnStack("dlm"), Nightly(),
     Guards(
-        "while dlm_controld stands still on one node, locks work, nobody is fenced and no node joins; the mount succeeds once it goes on")) {
+        "while dlm_controld is stopped on one node, locks work, no node is fenced and no node can join; a pending mount succeeds once dlm_controld continues")) {
   const size_t before = lab.events().position();
   lab.stack().umount(lab.node(2));
   lab.stack().wait_members(lab.nodes({1, 3}), {1, 3}, Deadline::in(30s));
@@ -45,7 +46,7 @@ LAB_CASE(
 LAB_CASE(
     Dlm, FcntlLockGoesFromNodeToNode, OnStack("dlm"), Nightly(),
     Guards(
-        "an fcntl lock has one holder in the cluster, and goes to a waiting node when that lets go or dies")) {
+        "an fcntl lock has one holder in the cluster, and passes to a waiting node when the holder releases it or dies")) {
   auto first = lab.lock(lab.node(1), "/mnt/lock", LockKind::fcntl);
   first->wait_granted(30s);
   const auto second = lab.lock(lab.node(3), "/mnt/lock", LockKind::fcntl);

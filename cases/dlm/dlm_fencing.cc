@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The stack dlm: no lock of a lost node is given away before its fence, whatever happens to the fencing.
+// Cases for the cluster stack "dlm" that check that the locks of a lost node are not released before the node
+// is fenced, even if fencing fails or is delayed.
 #include "dlm_case.h"
 
 namespace o2lab {
@@ -13,7 +14,7 @@ LAB_CASE(
   DlmVictim victim(lab);
   lab.cluster().host_power().set(Supply::refuses);
   lab.kill(lab.node(3));
-  wait_refused(lab, victim.since(), recovery_latest(lab));
+  wait_three_failed_fences(lab, victim.since(), recovery_latest(lab));
   victim.expect_nothing_recovered();
   lab.step("make fencing work");
   lab.cluster().host_power().set(Supply::works);
@@ -27,7 +28,7 @@ LAB_CASE(
   DlmVictim victim(lab);
   lab.cluster().host_power().set(Supply::refuses);
   lab.kill(lab.node(3));
-  lab.wait_event("a fence to fail", victim.since(), recovery_latest(lab), switched(3, "failed"));
+  lab.wait_event("a fence to fail", victim.since(), recovery_latest(lab), is_power_reply(3, "failed"));
   lab.step("node 3 boots");
   lab.cluster().boot({&lab.node(3)});
   victim.expect_nothing_recovered();
@@ -37,8 +38,10 @@ LAB_CASE(
   keep_working(lab);
 }
 
-LAB_CASE(Dlm, FrozenNodeIsFenced, OnStack("dlm"), Nightly(),
-         Guards("a node that is frozen for longer than the token is powered off, and only then recovered")) {
+LAB_CASE(
+    Dlm, FrozenNodeIsFenced, OnStack("dlm"), Nightly(),
+    Guards(
+        "a node that is frozen for longer than corosync's token timeout is powered off, and only then recovered")) {
   DlmVictim victim(lab);
   auto fence = expect_end_of_cut_off(lab, lab.node(3));
   const Undo paused = lab.pause(lab.node(3));
@@ -46,8 +49,10 @@ LAB_CASE(Dlm, FrozenNodeIsFenced, OnStack("dlm"), Nightly(),
   victim.expect_recovered({1, 2}, recovery_latest(lab));
 }
 
-LAB_CASE(Dlm, OneOfTwoIsFencedAndRecoveredByTheOther, OnStack("dlm"), Nodes(2), Nightly(),
-         Guards("of two nodes one has quorum alone: it fences and recovers the other, and keeps working")) {
+LAB_CASE(
+    Dlm, OneOfTwoIsFencedAndRecoveredByTheOther, OnStack("dlm"), Nodes(2), Nightly(),
+    Guards(
+        "in a two-node cluster, the survivor keeps quorum, fences and recovers the other node, and keeps working")) {
   DlmVictim victim(lab, 1);
   lab.kill(lab.node(1));
   victim.expect_recovered({2}, recovery_latest(lab));
@@ -62,21 +67,21 @@ LAB_CASE(
   for (const Node* node : survivors) writers.at(node->number())->stop();
   const size_t before = lab.events().position();
   lab.kill(lab.node(5));
-  int by = 0;
+  int replaying = 0;
   {
     std::map<int, Undo> held;
     for (Node* node : survivors) held.emplace(node->number(), lab.fault_disk(*node, disk_hang().writes()));
     const bool gfs2 = lab.topology().file_system == "gfs2";
-    by = lab.wait_event("a survivor to begin the replay", before, recovery_latest(lab),
-                        line_of(0, gfs2 ? ": Replaying journal" : "Begin replay journal (node 5"))
-             .node;
+    replaying = lab.wait_event("a survivor to begin the replay", before, recovery_latest(lab),
+                               line_of(0, gfs2 ? ": Replaying journal" : "Begin replay journal (node 5"))
+                    .node;
     lab.step("kill the replaying node");
-    lab.kill(lab.node(by));
+    lab.kill(lab.node(replaying));
     ASSERT_TRUE(
         lab.events().since(before, line_of(0, gfs2 ? ": Journal replayed" : "End replay journal")).empty())
         << "the replay was not held";
   }
-  for (const int dead : {by, 5}) wait_replayed(lab, dead, before, recovery_latest(lab) + 30s);
+  for (const int dead : {replaying, 5}) wait_replayed(lab, dead, before, recovery_latest(lab) + 30s);
   for (const auto& [node, writer] : writers) lab.check_appended(*lab.survivors().front(), *writer);
   keep_working(lab);
 }
@@ -87,9 +92,9 @@ LAB_CASE(
   DlmVictim victim(lab, 5);
   lab.cluster().host_power().set(Supply::holds);
   const Undo cut = lab.cut({5}, {1, 2, 3, 4});
-  const Event asked =
-      lab.wait_event("a request to fence node 5", victim.since(), recovery_latest(lab), asked_for);
-  ASSERT_EQ(asked.fields.value("by", 0), 1) << "the lowest node fences";
+  const Event request =
+      lab.wait_event("a request to fence node 5", victim.since(), recovery_latest(lab), is_fence_request);
+  ASSERT_EQ(request.fields.value("by", 0), 1) << "the lowest node fences";
   lab.kill(lab.node(1));
   victim.expect_nothing_recovered();
   auto fence = lab.expect_fence(lab.node(5), Cause::host_power, within(30s));
@@ -98,7 +103,7 @@ LAB_CASE(
   for (const int lost : {1, 5})
     lab.wait_event(fmt::format("a survivor to have node {} fenced", lost), victim.since(),
                    recovery_latest(lab) + 30s, [&](const Event& event) {
-                     return event.node == lost && asked_for(event) && event.fields.value("by", 1) != 1;
+                     return event.node == lost && is_fence_request(event) && event.fields.value("by", 1) != 1;
                    });
   victim.expect_recovered({2, 3, 4}, recovery_latest(lab) + 30s);
 }
@@ -110,7 +115,7 @@ LAB_CASE(
   DlmVictim victim(lab);
   lab.cluster().host_power().set(Supply::holds);
   const Undo cut = lab.cut({3}, {1, 2});
-  lab.wait_event("a request to fence node 3", victim.since(), recovery_latest(lab), asked_for);
+  lab.wait_event("a request to fence node 3", victim.since(), recovery_latest(lab), is_fence_request);
   const Undo back = lab.step_clock(lab.node(1), -1h);
   const Undo ahead = lab.step_clock(lab.node(2), 1h);
   lab.let_pass("no recovery before the fence", 10s);
@@ -122,11 +127,11 @@ LAB_CASE(
 }
 
 LAB_CASE(Dlm, FenceAgentThatLiesIsNamed, OnStack("dlm"), WithoutUmount(), Nightly(),
-         Guards("the audits report a node whose locks are given away while it runs and writes")) {
+         Guards("the audits report a node whose locks are released while it is still running and writing")) {
   lab.expect_audit("fence_before_lock_recovery", "gave away the locks of node3 while that still ran");
   lab.expect_audit("no_write_after_fence", "node3 wrote to shared0 after node");
   for (Node* node : lab.nodes()) node->sh("printf '#!/bin/sh\\ncat >/dev/null\\n' >/usr/sbin/fence_o2lab");
-  // In place and past the journal, so that it needs no lock that it does not have.
+  // The loop overwrites the file in place and bypasses the journal, so node 3 needs no additional lock.
   lab.node(3).sh("dd if=/dev/zero of=/mnt/file bs=64k count=1 conv=fsync status=none");
   const auto writes = lab.node(3).start(
       "while dd if=/dev/zero of=/mnt/file bs=4k count=1 conv=notrunc oflag=direct status=none; do echo written; sleep 1; done");
@@ -140,8 +145,9 @@ LAB_CASE(Dlm, FenceAgentThatLiesIsNamed, OnStack("dlm"), WithoutUmount(), Nightl
   });
 }
 
-/// No part of the cluster has quorum while `split` holds. Healed, dlm_controld finds nodes that come back
-/// with their old locks and ends their corosync, so the cluster is restarted, as its operator must.
+/// Splits the network so that no partition has quorum, and expects no fence and no recovery. When the network
+/// is restored, dlm_controld sees nodes that rejoin with their old locks and kills their corosync. The case
+/// therefore restarts the cluster, as an operator would have to.
 void expect_split_without_quorum_is_safe(Lab& lab, const std::function<Undo()>& split) {
   DlmVictim victim(lab);
   {
@@ -150,10 +156,11 @@ void expect_split_without_quorum_is_safe(Lab& lab, const std::function<Undo()>& 
     lab.let_pass("nobody may fence without quorum", 10s);
     expect_nobody_fenced(lab, victim.since());
     victim.expect_nothing_recovered();
-    // Which nodes are thrown out depends on who meets whom first.
+    // Hold all fence requests, because the order in which the nodes reconnect decides which nodes are
+    // evicted.
     lab.cluster().host_power().set(Supply::holds);
   }
-  lab.let_pass("the nodes meet again", time_for_any_decision(lab));
+  lab.let_pass("the nodes reconnect", time_for_any_decision(lab));
   victim.expect_nothing_recovered();
   lab.step("restart all nodes");
   lab.kill(lab.nodes());
@@ -168,14 +175,14 @@ void expect_split_without_quorum_is_safe(Lab& lab, const std::function<Undo()>& 
 LAB_CASE(
     Dlm, QuorumLostByAllAndBack, OnStack("dlm"), Nightly(),
     Guards(
-        "when every node loses every other and meets it again, no lock is given away without a fence, and no acknowledged write is lost")) {
+        "when all nodes are isolated from each other and then reconnect, no lock is released without a fence, and no acknowledged write is lost")) {
   expect_split_without_quorum_is_safe(lab, [&] { return lab.cut({1, 2, 3}, {1, 2, 3}); });
 }
 
 LAB_CASE(
     Dlm, TwoEqualHalvesHealed, OnStack("dlm"), Nodes(4), Nightly(),
     Guards(
-        "when four nodes split in half and meet again, no lock is given away without a fence, and no acknowledged write is lost")) {
+        "when four nodes split in half and then reconnect, no lock is released without a fence, and no acknowledged write is lost")) {
   expect_split_without_quorum_is_safe(lab, [&] { return lab.cut({1, 2}, {3, 4}); });
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The stack dlm: whose volumes it mounts, and how one changes its stack.
+// Cases that check which volumes the cluster stack "dlm" mounts, and how a volume is moved to another cluster
+// stack.
 #include "dlm_case.h"
 #include "same_data.h"
 
@@ -13,11 +14,11 @@ void umount_everywhere(Lab& lab) {
 LAB_CASE(
     Dlm, VolumeOfAnotherClusterIsRefused, OnStack("dlm"), Nightly(),
     Guards(
-        "a volume with the name of another cluster is not mounted, and the kernel says which names differ")) {
+        "a volume that carries the name of another cluster is not mounted, and the kernel logs both names")) {
   umount_everywhere(lab);
   Node& node = lab.node(1);
   const bool gfs2 = lab.topology().file_system == "gfs2";
-  // mkfs.ocfs2 takes no other name than that of the running cluster: this is ci_cluster of the superblock.
+  // mkfs.ocfs2 accepts only the name of the running cluster, so dd overwrites ci_cluster in the superblock.
   node.sh(
       gfs2
           ? "tunegfs2 -o locktable=other:volume0 /dev/shared0"
@@ -28,12 +29,13 @@ LAB_CASE(
                  line_of(1, "'lab' does not match the application cluster name 'other'"));
 }
 
-/// Has the superblock name the stack that node 1 runs now.
-void move_volume(Lab& lab) {
+/// Writes the cluster stack that node 1 currently runs into the superblock.
+void update_cluster_stack(Lab& lab) {
   lab.node(1).sh("echo y | tunefs.ocfs2 --update-cluster-stack /dev/shared0", 120s);
 }
 
-/// Every node adds a line to one file, in which each must then read `lines`.
+/// Makes every node append a line to one file, and adds these lines to `lines`. Every node must then read
+/// `lines` from the file.
 void write_and_read(Lab& lab, const std::string& stack, std::string& lines) {
   for (Node* node : lab.nodes()) {
     EXPECT_NE(node->sh("grep ' /mnt ' /proc/mounts; cat /sys/fs/ocfs2/cluster_stack").find(stack),
@@ -48,7 +50,7 @@ void write_and_read(Lab& lab, const std::string& stack, std::string& lines) {
 LAB_CASE(
     Dlm, VolumeMovesToUserModeAndBack, OnStack("dlm"), OnFileSystem("ocfs2"), FromPart("10"), Nightly(),
     Guards(
-        "a volume keeps its data when it moves from pcmk to o2cb in user mode and back, and is refused by the stack that it does not name")) {
+        "a volume keeps its data when it moves from pcmk to o2cb in user mode and back, and cannot be mounted with a stack that its superblock does not name")) {
   std::string lines;
   write_and_read(lab, "pcmk", lines);
   umount_everywhere(lab);
@@ -56,18 +58,18 @@ LAB_CASE(
   Topology user_mode = lab.topology();
   user_mode.heartbeat_mode = HeartbeatMode::user;
 
-  lab.step("to o2cb");
+  lab.step("move the volume to o2cb");
   on_each(lab.nodes(), [&](Node& node) {
     node.sh(o2cb_script::configure(user_mode, 3, node.number()) +
                 o2cb_script::make_region(user_mode, uuid, 3, node.number()),
             60s);
   });
-  move_volume(lab);
+  update_cluster_stack(lab);
   for (Node* node : lab.nodes()) lab.stack().mount(*node);
   write_and_read(lab, "o2cb", lines);
   umount_everywhere(lab);
 
-  lab.step("back to pcmk");
+  lab.step("move the volume back to pcmk");
   on_each(lab.nodes(), [&](Node& node) {
     node.sh(o2cb_script::remove_region(user_mode, uuid, node.number()) +
             "echo pcmk >/sys/fs/ocfs2/cluster_stack");
@@ -75,7 +77,7 @@ LAB_CASE(
   EXPECT_FALSE(lab.node(2).run(lab.stack().mount_script(0), 60s).ok())
       << "a volume of o2cb is mounted on pcmk";
   lab.node(2).sh("echo pcmk >/sys/fs/ocfs2/cluster_stack");
-  move_volume(lab);
+  update_cluster_stack(lab);
   for (Node* node : lab.nodes()) lab.stack().mount(*node);
   write_and_read(lab, "pcmk", lines);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// DLM domains created through dlmfs (Documentation/filesystems/dlmfs.rst): a directory is a domain, a file is
-// a lock, held while it is open, and the file's content is the lock value.
+// Cases for DLM domains that are created through dlmfs (Documentation/filesystems/dlmfs.rst). In dlmfs, a
+// directory is a domain and a file is a lock. The lock is held while the file is open, and the content of the
+// file is the lock value block.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -32,27 +33,25 @@ void join_everywhere(Lab& lab, const std::string& domain) {
   for (Node* node : lab.nodes()) ASSERT_EQ(join(lab, node->number(), domain), "ok") << node->name();
 }
 
-/// State of the domain's lock resource "lock" in debugfs of `node`: "EX 1, waiting EX 2" (level and node of
-/// each holder and waiter), or "none" if unknown.
-std::string locks(Node& node, const std::string& domain) {
+/// Returns the state of the domain's lock resource "lock" from debugfs on `node`. The result lists the mode
+/// and node of each holder and waiter, such as "EX 1, waiting EX 2". It is "none" if the node does not know
+/// the resource.
+std::string lock_state(Node& node, const std::string& domain) {
   std::istringstream lines(
       node.sh(fmt::format("cat /sys/kernel/debug/o2dlm/{}/locking_state 2>/dev/null || true", domain)));
   std::vector<std::string> found;
-  bool here = false, known = false;
+  bool in_resource = false, known = false;
   for (std::string line; std::getline(lines, line);) {
     if (line.rfind("NAME:", 0) == 0) {
-      here = line == "NAME:lock";
-      known |= here;
+      in_resource = line == "NAME:lock";
+      known |= in_resource;
     }
     int version = 0, list = 0, level = 0, wanted = 0, owner = 0;
-    if (!here ||
+    if (!in_resource ||
         std::sscanf(line.c_str(), "LOCK:%d,%d,%d,%d,%d,", &version, &list, &level, &wanted, &owner) != 5)
       continue;
-    const int shown = list == 1 ? wanted : level;
-    const std::string name = shown == 5   ? "EX"
-                             : shown == 3 ? "PR"
-                             : shown == 0 ? "NL"
-                                          : std::to_string(shown);
+    const int mode = list == 1 ? wanted : level;
+    const std::string name = mode == 5 ? "EX" : mode == 3 ? "PR" : mode == 0 ? "NL" : std::to_string(mode);
     found.push_back(fmt::format("{}{} {}", list == 0 ? "" : "waiting ", name, owner));
   }
   std::sort(found.begin(), found.end());
@@ -63,20 +62,21 @@ void wait_locks(Lab& lab, int node, const std::string& domain, const std::string
   lab.hub().wait(
       fmt::format("node {} to see the lock of {} as {}", node, domain, wanted), Deadline::in(15s),
       [&] {
-        const std::string now = locks(lab.node(node), domain);
+        const std::string now = lock_state(lab.node(node), domain);
         return Seen{now == wanted, now};
       },
       200ms, WaitHub::Ask::polled);
 }
 
-/// "1 2": members of the domain in debugfs of `node`.
+/// Returns the members of the domain according to debugfs on `node`, such as "1 2".
 std::string members(Node& node, const std::string& domain) {
   return node.sh(fmt::format(
       "sed -n 's/^Domain Map: *//p' /sys/kernel/debug/o2dlm/{}/dlm_state | tr -s ' ' | sed 's/ $//' | tr -d '\\n'",
       domain));
 }
 
-/// A process that requests the lock exclusively and holds it until drop() or the end of this object.
+/// A process that requests the lock in exclusive mode, and holds it until drop() is called or the object is
+/// destroyed.
 class Holder {
  public:
   Holder(Lab& lab, int node, const std::string& domain)
@@ -104,12 +104,12 @@ class Holder {
   std::unique_ptr<RemoteProcess> process_;
 };
 
-/// Passes the lock of a domain with members 1 and 2 from node 1 to node 2, with its value.
+/// Passes the lock and its value block from node 1 to node 2. Both nodes must be members of `domain`.
 void pass_lock(Lab& lab, const std::string& domain) {
-  lab.step("the lock of " + domain);
+  lab.step("pass the lock of domain " + domain);
   Holder first(lab, 1, domain);
   first.wait_held(15s);
-  EXPECT_EQ(locks(lab.node(1), domain), "EX 1");
+  EXPECT_EQ(lock_state(lab.node(1), domain), "EX 1");
   const CommandResult tried =
       lab.node(2).run(fmt::format("dd if=/dev/null of={}{}/lock oflag=nonblock conv=notrunc", kRoot, domain));
   EXPECT_NE(tried.err.find("Text file busy"), std::string::npos) << tried.out << tried.err;
@@ -118,7 +118,7 @@ void pass_lock(Lab& lab, const std::string& domain) {
   EXPECT_FALSE(second.holds());
   first.drop();
   second.wait_held(15s);
-  EXPECT_EQ(locks(lab.node(2), domain), "EX 2");
+  EXPECT_EQ(lock_state(lab.node(2), domain), "EX 2");
   second.drop();
   const std::string file = fmt::format("{}{}/lock", kRoot, domain);
   EXPECT_EQ(lab.calls(lab.node(2)).write(file, "from node2"), "ok");
@@ -140,37 +140,39 @@ LAB_CASE(
   umount_dlmfs(lab);
 }
 
-/// Node 1 waits for a lock that node 2 holds, and gets it only after node 2 has died by `death`.
-void inherit_lock(Lab& lab, const std::string& domain, const std::function<void()>& death, Duration limit) {
+/// Makes node 1 wait for a lock that node 2 holds. `kill_holder` kills node 2, and node 1 must then get the
+/// lock.
+void expect_lock_passes_on_death(Lab& lab, const std::string& domain,
+                                 const std::function<void()>& kill_holder, Duration limit) {
   Holder dying(lab, 2, domain);
   dying.wait_held(15s);
-  Holder heir(lab, 1, domain);
-  // Only the master of the lock knows the holder as well as the waiter.
+  Holder waiter(lab, 1, domain);
+  // Node 1 sees the holder in addition to itself only if node 1 is the master of the lock.
   lab.hub().wait(
       "node 1 to wait for the lock", Deadline::in(15s),
       [&] {
-        const std::string now = locks(lab.node(1), domain);
+        const std::string now = lock_state(lab.node(1), domain);
         return Seen{now == "waiting EX 1" || now == "EX 2, waiting EX 1", now};
       },
       200ms, WaitHub::Ask::polled);
-  death();
-  heir.wait_held(limit);
+  kill_holder();
+  waiter.wait_held(limit);
   EXPECT_EQ(members(lab.node(1), domain), "1");
-  EXPECT_EQ(locks(lab.node(1), domain), "EX 1");
-  heir.drop();
+  EXPECT_EQ(lock_state(lab.node(1), domain), "EX 1");
+  waiter.drop();
 }
 
 LAB_CASE(
     Dlmfs, LockOfADeadNodeIsRecovered, OnStack("o2cb"), Nightly(), Nodes(2), Until(Ready::heartbeat),
     Guards("with disk heartbeat, a dlmfs lock held by a node that dies is granted to the waiting node")) {
   join_everywhere(lab, "free");
-  inherit_lock(
+  expect_lock_passes_on_death(
       lab, "free", [&] { lab.kill(lab.node(2)); }, lab.topology().dead_latest() + 30s);
   EXPECT_EQ(leave(lab, 1, "free"), "ok");
   umount_dlmfs(lab);
 }
 
-/// Creates the region on each of its members and links them, the local node last.
+/// Creates the heartbeat region on every member and links all members in it. Each node links itself last.
 void link_region(Lab& lab, const std::string& name, const NodeSet& members) {
   for (Node* node : lab.nodes(members)) {
     UserRegion region = lab.region(*node, name);
@@ -200,7 +202,7 @@ LAB_CASE(
   EXPECT_EQ(pinned(lab, 1, "A"), "0\n");
   pass_lock(lab, "free");
   for (Node* node : lab.nodes()) node->sh("rm /dlm/free/lock");
-  inherit_lock(
+  expect_lock_passes_on_death(
       lab, "free",
       [&] {
         lab.kill(lab.node(2));
@@ -242,11 +244,12 @@ LAB_CASE(
   umount_dlmfs(lab);
 }
 
-/// Both nodes are in region A and in `domain`; node 2 holds a lock there and removes its own link.
+/// Makes both nodes members of region A and of `domain`. Node 2 then takes a lock and removes its own
+/// membership link, which must fence node 2.
 void remove_own_link(Lab& lab, const std::string& domain) {
   link_region(lab, "A", {1, 2});
   join_everywhere(lab, domain);
-  inherit_lock(
+  expect_lock_passes_on_death(
       lab, domain,
       [&] {
         auto fence = lab.expect_fence(lab.node(2), Cause::own_link, within(10s));

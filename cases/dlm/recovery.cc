@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Recovery in special cases: deleted open files, a recovering node that dies or freezes, and lock masters
-// that die.
+// Cases for recovery in special situations: deleted files that are still open, a recovering node that dies or
+// freezes, and a lock master that dies.
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
@@ -9,11 +9,12 @@
 namespace o2lab {
 namespace recovery_cases {
 
-/// A file that `by` deletes while it is open on `open_on`; its space must be freed after the last close.
+/// A file that node `deleted_by` deletes while the nodes `open_on` have it open. Its space must be freed
+/// after the last close.
 class DeletedFile {
  public:
-  DeletedFile(Lab& lab, const std::string& file, const NodeSet& open_on, int by) : lab_(lab) {
-    lab.node(by).sh(fmt::format("dd if=/dev/zero of={} bs=1M count=4 conv=fsync status=none", file));
+  DeletedFile(Lab& lab, const std::string& file, const NodeSet& open_on, int deleted_by) : lab_(lab) {
+    lab.node(deleted_by).sh(fmt::format("dd if=/dev/zero of={} bs=1M count=4 conv=fsync status=none", file));
     for (const int node : open_on) {
       RemoteProcess& opener =
           *(openers_[node] = lab.node(node).start(fmt::format("exec 9<{} && echo open && read end", file)));
@@ -21,7 +22,7 @@ class DeletedFile {
         return Seen{!opener.lines().empty(), "it is not"};
       });
     }
-    lab.node(by).sh(fmt::format("rm {} && sync", file));
+    lab.node(deleted_by).sh(fmt::format("rm {} && sync", file));
   }
   /// Closes the file on all surviving nodes.
   void close() {
@@ -37,9 +38,10 @@ class DeletedFile {
   std::map<int, std::unique_ptr<RemoteProcess>> openers_;  ///< by node
 };
 
-/// Kills node 3 and waits for its recovery. The audit after the case finds space that was not freed.
-void kill_with_deleted_file(Lab& lab, const NodeSet& open_on, int by) {
-  DeletedFile file(lab, "/mnt/deleted", open_on, by);
+/// Kills node 3 while a deleted file is open, and waits for the recovery. The audit after the case reports
+/// space that was not freed.
+void kill_with_deleted_file(Lab& lab, const NodeSet& open_on, int deleted_by) {
+  DeletedFile file(lab, "/mnt/deleted", open_on, deleted_by);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   wait_replayed(lab, 3, before, recovery_latest(lab) + 30s);
@@ -78,13 +80,13 @@ LAB_CASE(
     files.emplace_back(lab, fmt::format("/mnt/deleted{}", node), NodeSet{node}, node);
   HeldReplay replay(lab);
   lab.step("kill the replaying node");
-  lab.kill(replay.by());
-  replay.let_go(replay.other());
+  lab.kill(replay.replaying_node());
+  replay.release_writes(replay.other_survivor());
   replay.expect_other_recovers_both();
   for (DeletedFile& file : files) file.close();
 }
 
-// Without the fixes it passes whenever the poll comes soon.
+// A kernel without the fixes also passes this case if the DLM happens to poll soon after the death.
 LAB_CASE(
     Recovery, BeginsAndEndsAtOnce, OnStack("o2cb"), FromPart("00"),
     Guards(
@@ -102,25 +104,25 @@ LAB_CASE(
 LAB_CASE(
     Recovery, TwoOfANodeAskADyingMasterForTheLock, OnStack("o2cb"), Nodes(2), Part("00"),
     Guards("when the master of a lock dies, two processes on one node that wait for it both get the lock")) {
-  // The first node to ask masters the lock.
+  // The first node that requests a lock becomes its master.
   lab.node(1).sh("flock /mnt/lock true");
   Node& node = lab.node(2);
-  std::vector<std::unique_ptr<RemoteProcess>> both;
+  std::vector<std::unique_ptr<RemoteProcess>> processes;
   for (int i = 0; i < 2; ++i)
-    both.push_back(
+    processes.push_back(
         node.start("exec 9>/mnt/lock; flock 9 && flock -u 9 && echo had it && read go && flock 9"));
-  for (const auto& one : both)
+  for (const auto& process : processes)
     lab.wait_until("both processes to have held the lock", 30s, [&] {
-      return Seen{!one->lines().empty(), "one still waits"};
+      return Seen{!process->lines().empty(), "one still waits"};
     });
   const Undo paused = lab.pause(lab.node(1));
-  for (const auto& one : both) one->write("\n");
+  for (const auto& process : processes) process->write("\n");
   lab.wait_until("both processes to request the lock again", 10s, [&] {
     const std::string seen = node.sh("cat /proc/[0-9]*/stack | grep -c dlmconvert_remote || true");
     return Seen{seen == "2\n", seen};
   });
   lab.kill(lab.node(1));
-  for (const auto& one : both) one->wait(Deadline::in(recovery_latest(lab) + 30s)).check();
+  for (const auto& process : processes) process->wait(Deadline::in(recovery_latest(lab) + 30s)).check();
 }
 
 LAB_CASE(
@@ -129,8 +131,8 @@ LAB_CASE(
         "when a node dies while it replays a journal, the last node replays both journals, and no acknowledged write is lost")) {
   HeldReplay replay(lab);
   lab.step("kill the replaying node");
-  lab.kill(replay.by());
-  replay.let_go(replay.other());
+  lab.kill(replay.replaying_node());
+  replay.release_writes(replay.other_survivor());
   replay.expect_other_recovers_both();
 }
 
@@ -139,21 +141,22 @@ LAB_CASE(
     Guards(
         "a node frozen for less than its dead time during a journal replay is not declared dead, and completes the replay")) {
   HeldReplay replay(lab);
-  const bool beats = lab.has_disk_heartbeat();
-  if (beats) lab.wait_heartbeat_write(replay.by());
-  const Duration pause = beats ? longest_unmissed_pause(lab) : lab.stack().bounds().harmless_pause;
+  const bool has_heartbeat = lab.has_disk_heartbeat();
+  if (has_heartbeat) lab.wait_heartbeat_write(replay.replaying_node());
+  const Duration pause = has_heartbeat ? longest_unmissed_pause(lab) : lab.stack().bounds().harmless_pause;
   const size_t before = lab.events().position();
   const TimePoint since = Clock::now();
   {
-    // lab.pause() would wait for the held disk requests.
-    const Undo stopped = lab.slow_cpu(replay.by(), 0);
+    // lab.pause() would wait for the held disk requests, so the node gets no CPU time instead.
+    const Undo stopped = lab.slow_cpu(replay.replaying_node(), 0);
     lab.let_pass("the replaying node is frozen", pause);
   }
-  if (beats) {
-    lab.wait_heartbeat_write(replay.by());
-    EXPECT_GE(longest_gap(lab, replay.by(), since), pause) << "the replaying node was not frozen";
+  if (has_heartbeat) {
+    lab.wait_heartbeat_write(replay.replaying_node());
+    EXPECT_GE(longest_heartbeat_gap(lab, replay.replaying_node(), since), pause)
+        << "the replaying node was not frozen";
   }
-  replay.expect_it_ends();
+  replay.expect_replay_completes();
   nobody_misses(lab, {1, 2}, before);
 }
 
@@ -161,7 +164,8 @@ LAB_CASE(
     Recovery, MasterDiesWhileItHandsOverItsLocks, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "when a lock's master dies while migrating it, the holder keeps the lock and the waiting node gets it next")) {
-  // Node 1 mounts last, so that it masters few locks, and asks first for this one, so that it masters it.
+  // Node 1 mounts last, so that it is the master of few locks. It requests this lock first, so that it
+  // becomes the master of this one.
   for (const int node : {2, 3, 1}) lab.o2cb().mount(lab.node(node));
   auto first = lab.lock(lab.node(1), "/mnt/lock");
   first->wait_granted(30s);
@@ -171,12 +175,12 @@ LAB_CASE(
   auto wanted = lab.lock(lab.node(3), "/mnt/lock");
   const auto work = lab.append(lab.node(3), "/mnt/log3");
   const std::string state = "/sys/kernel/debug/o2dlm/" + lab.o2cb().uuid();
-  // flock(2) lock resources begin with F; "mas" is the current master.
+  // The names of flock(2) lock resources begin with F. The field "mas" is the current master.
   const auto migrating = [&] {
     return lab.node(1).run(fmt::format("grep '^F.*MIG.*mas=  1' {}/mle_state", state));
   };
 
-  // Delayed messages make the migration long enough to be seen, but stay below the idle timeout.
+  // The delay makes the migration last long enough to be observed, and stays below the idle timeout.
   const Undo slow = lab.degrade(
       {1}, {2, 3}, {.delay = lab.topology().idle_timeout / 4, .match = LinkPolicy::Match::tcp_port});
   const auto leaving = lab.node(1).start("umount -i /mnt");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Faults on one node's path to the shared disk, for heartbeat, data or both.
+// Cases with faults on one node's path to the shared disk. A fault affects heartbeat I/O, data I/O, or both.
 #include <gtest/gtest.h>
 
 #include "disk/disk_log.h"
@@ -36,14 +36,14 @@ LAB_CASE(
   const size_t before = lab.events().position();
   {
     const Undo hung = lab.fault_disk(lab.node(2), disk_hang().but_heartbeat());
-    lab.let_pass("data of node 2 hangs", hang_for);
+    lab.let_pass("data I/O of node 2 hangs", hang_for);
   }
-  lab.step("data of node 2 flows again");
+  lab.step("data I/O of node 2 works again");
   writer->wait_for(10, 30s);
   writer->stop();
   nobody_misses_anybody(lab, before);
   EXPECT_GE(writer->longest_stall(since), hang_for - 1s) << "the writer did not stall";
-  EXPECT_EQ(slow_beats(lab, lab.node(2), since, hang_for / 2), 0) << "heartbeat hung as well";
+  EXPECT_EQ(count_slow_heartbeats(lab, lab.node(2), since, hang_for / 2), 0) << "heartbeat hung as well";
   EXPECT_TRUE(lab.events()
                   .since(before, [](const Event& event) { return event.is(event_type::kDiskPathFull); })
                   .empty());
@@ -79,7 +79,8 @@ LAB_CASE(Disk, SlowHeartbeatUnderTheTimeoutFencesNobody, OnStack("o2cb"), Nightl
     lab.let_pass("every heartbeat write is slow", 8 * Topology::heartbeat_period);
   }
   for (Node* node : lab.nodes())
-    EXPECT_GE(slow_beats(lab, *node, since, 1s), 3) << "heartbeat of " << node->name() << " was not slow";
+    EXPECT_GE(count_slow_heartbeats(lab, *node, since, 1s), 3)
+        << "heartbeat of " << node->name() << " was not slow";
   nobody_misses_anybody(lab, before);
   keep_working(lab);
 }
@@ -112,7 +113,8 @@ LAB_CASE(
       lab.let_pass(fmt::format("hang {}", round), hang_for);
     }
     lab.wait_heartbeat_write(lab.node(2));
-    EXPECT_GE(longest_gap(lab, lab.node(2), since), hang_for) << "hang " << round << " delayed no heartbeat";
+    EXPECT_GE(longest_heartbeat_gap(lab, lab.node(2), since), hang_for)
+        << "hang " << round << " delayed no heartbeat";
   }
   nobody_misses_anybody(lab, before);
   keep_working(lab);
@@ -171,15 +173,15 @@ LAB_CASE(Disk, CrawlingDataLeavesHeartbeatAlone, Nightly(),
   const int64_t before = writer->acknowledged();
   {
     const Undo slow = lab.fault_disk(lab.node(2), disk_rate(64 << 10).but_heartbeat());
-    lab.let_pass("data of node 2 is slow", 5 * Topology::heartbeat_period);
+    lab.let_pass("data I/O of node 2 is slow", 5 * Topology::heartbeat_period);
   }
   const TimePoint until = Clock::now();
-  const int64_t crawled = writer->acknowledged() - before;
-  EXPECT_GT(crawled, 0) << "the writer made no progress";
+  const int64_t records_while_slow = writer->acknowledged() - before;
+  EXPECT_GT(records_while_slow, 0) << "the writer made no progress";
   writer->wait_for(10, 30s);
   writer->stop();
   nobody_misses_anybody(lab, position);
-  EXPECT_EQ(slow_beats(lab, lab.node(2), since, 3s), 0) << "heartbeat was slow as well";
+  EXPECT_EQ(count_slow_heartbeats(lab, lab.node(2), since, 3s), 0) << "heartbeat was slow as well";
   DiskLog log(lab.cluster().path(2).log_file());
   log.refresh();
   uint64_t bytes = 0;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Requests of one node fail with EIO: how it reacts, and that the others are not affected.
+// Cases in which the disk requests of one node fail with EIO. They check how that node reacts, and that the
+// other nodes are not affected.
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
@@ -23,9 +24,9 @@ LAB_CASE(
   const CommandResult written = lab.node(2).run("dd if=/dev/zero of=/mnt/new bs=4k count=1 conv=fsync", 60s);
   EXPECT_FALSE(written.ok()) << "dd reported success";
   EXPECT_NE(written.err.find("nput/output error"), std::string::npos) << written.err;
-  lab.node(2).sh("touch /mnt/change");  // goes into the journal, which is committed 5 s later
+  lab.node(2).sh("touch /mnt/change");  // This change enters the journal, which is committed 5 s later.
   lab.wait_event("node 2 to abort its journal", before, 30s, line_of(2, "Aborting journal on device"));
-  lab.step("the next change");
+  lab.step("make another change");
   auto death = lab.expect_fence(lab.node(2), Cause::panic, within(30s));
   const auto next = lab.node(2).start("touch /mnt/next");
   death.wait();
@@ -36,10 +37,10 @@ LAB_CASE(
 LAB_CASE(
     DiskError, UmountWithoutTheDiskLeavesNothingToReplay, Nodes(2), UserMode(), Part("10"), Nightly(),
     Guards(
-        "the journal that a umount leaves dirty because its disk fails undoes no later change of another node when it is replayed")) {
+        "replaying the journal that an umount left dirty because of a disk failure does not undo later changes of another node")) {
   const std::string state = "cd /mnt && find . -type f -printf '%p %s %m ' -exec md5sum {} ';' | sort";
   lab.node(2).sh("cd /mnt && for name in a b c; do seq 9999 >$name; done && sync a b c .");
-  lab.node(1).sh(state);  // which has node 2 checkpoint its journal
+  lab.node(1).sh(state);  // This read makes node 2 checkpoint its journal.
   remove_disk(lab, lab.node(2));
   lab.node(2).sh("umount /mnt", 60s);
   lab.node(1).sh("cd /mnt && rm a && mv b d && seq 99999 >c && chmod 600 d");
@@ -65,11 +66,11 @@ LAB_CASE(
     DiskError, ReadsOfDataFail, OnFileSystem("ocfs2"), Nightly(),
     Guards(
         "a failed data read returns EIO to the program, fences no node, and succeeds again once the disk works")) {
-  // Too large for inline data.
+  // The file is too large to be stored as inline data.
   lab.node(1).sh("dd if=/dev/urandom of=/mnt/data bs=64k count=16 conv=fsync");
   const std::string wanted = lab.node(1).sh("md5sum /mnt/data");
-  // Looked up before the fault: ocfs2_lookup() (fs/ocfs2/namei.c) caches a failed directory read as a missing
-  // name.
+  // Node 2 looks the file up before the fault, because ocfs2_lookup() (fs/ocfs2/namei.c) caches a failed
+  // directory read as a negative dentry.
   lab.node(2).sh("ls -l /mnt/data");
   {
     const Undo failing = lab.fault_disk(lab.node(2), disk_eio().reads().but_heartbeat());

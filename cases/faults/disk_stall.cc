@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The storage stalls: for all nodes, for some, or during a mount, an umount or a recovery.
+// Cases in which the storage stalls: for all nodes, for some nodes, or during a mount, an umount or a
+// recovery.
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
@@ -28,7 +29,7 @@ LAB_CASE(
   writer->stop();
   for (Node* node : lab.nodes()) {
     lab.wait_heartbeat_write(*node);
-    EXPECT_GE(longest_gap(lab, *node, since), 2 * lab.topology().write_timeout())
+    EXPECT_GE(longest_heartbeat_gap(lab, *node, since), 2 * lab.topology().write_timeout())
         << node->name() << " wrote heartbeats during the stall";
   }
   nobody_misses_anybody(lab, before);
@@ -72,7 +73,7 @@ LAB_CASE(DiskStall, DuringMountOnlyDelaysIt, OnStack("o2cb"), Nightly(), Until(R
   mounting->wait(Deadline::in(60s)).check();
   lab.wait_heartbeat_write(lab.node(2));
   lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(30s));
-  EXPECT_GE(longest_gap(lab, lab.node(2), since), hang_for) << "no heartbeat write was delayed";
+  EXPECT_GE(longest_heartbeat_gap(lab, lab.node(2), since), hang_for) << "no heartbeat write was delayed";
   writer->wait_for(10, 30s);
   writer->stop();
   lab.check_appended(lab.node(2), *writer);
@@ -98,7 +99,7 @@ LAB_CASE(
   }
   leaving->wait(Deadline::in(60s)).check();
   lab.o2cb().wait_domain(lab.nodes({1, 3}), {1, 3}, Deadline::in(30s));
-  EXPECT_GE(longest_gap(lab, lab.node(2), since), hang_for) << "no heartbeat write was delayed";
+  EXPECT_GE(longest_heartbeat_gap(lab, lab.node(2), since), hang_for) << "no heartbeat write was delayed";
   EXPECT_TRUE(lab.events().since(before, line_of(0, "replay journal (node 2")).empty())
       << "node 2 was recovered although it left cleanly";
   lab.check_appended(lab.node(1), *writer);
@@ -110,8 +111,8 @@ LAB_CASE(
     Guards(
         "a node that loses its disk while it replays a dead node's journal fences itself, and the last node recovers both")) {
   HeldReplay replay(lab);
-  Node& stalled = replay.by();
-  replay.let_go(replay.other());
+  Node& stalled = replay.replaying_node();
+  replay.release_writes(replay.other_survivor());
   lab.wait_heartbeat_write(stalled);
   auto fence = lab.expect_fence(stalled, Cause::disk_timeout, disk_timeout_window(lab));
   const Undo hung = lab.fault_disk(stalled, disk_hang());

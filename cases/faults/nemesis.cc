@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Random faults from a seed: only the nodes that are hit are lost, and no acknowledged write.
+// Cases that inject random faults, generated from a seed. Only the victims of fatal faults may die, and no
+// acknowledged write may be lost.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -15,7 +16,7 @@ namespace nemesis_cases {
 /// Tolerable faults may shift the time of a fence by this much.
 constexpr Duration kToleranceSlack = 2s;
 
-Window wider(Window window) {
+Window with_slack(Window window) {
   return between(window.not_before - kToleranceSlack, window.within + kToleranceSlack);
 }
 
@@ -40,8 +41,8 @@ std::vector<Undo> hang_disks(Lab& lab, Node& victim) {
 }
 
 /// Applies the fatal fault and returns once the victim is dead.
-void apply_fatal(Lab& lab, FatalFault blow, Node& victim) {
-  switch (blow) {
+void apply_fatal(Lab& lab, FatalFault fatal, Node& victim) {
+  switch (fatal) {
     case FatalFault::power_cut:
       lab.kill(victim);
       return;
@@ -50,16 +51,18 @@ void apply_fatal(Lab& lab, FatalFault blow, Node& victim) {
       return;
     case FatalFault::disk_hang: {
       if (!lab.has_disk_heartbeat()) {
-        // No node watches its disk, so the lab ends it as an operator would.
+        // Without disk heartbeat a node does not detect a hung disk, so the lab powers it off as an operator
+        // would.
         const std::vector<Undo> hung = hang_disks(lab, victim);
         lab.let_pass("the disks hang", 5s);
         lab.kill(victim);
         return;
       }
       lab.wait_heartbeat_write(victim);
-      // The last heartbeat write to another volume may be up to one beat older.
-      const Duration older = lab.spec().volumes > 1 ? Topology::heartbeat_period : 0s;
-      auto fence = lab.expect_fence(victim, Cause::disk_timeout, wider(disk_timeout_window(lab, older)));
+      // The last heartbeat write to another volume can be up to one heartbeat period older.
+      const Duration extra_age = lab.spec().volumes > 1 ? Topology::heartbeat_period : 0s;
+      auto fence =
+          lab.expect_fence(victim, Cause::disk_timeout, with_slack(disk_timeout_window(lab, extra_age)));
       const std::vector<Undo> hung = hang_disks(lab, victim);
       fence.wait();
       return;
@@ -73,58 +76,59 @@ void apply_fatal(Lab& lab, FatalFault blow, Node& victim) {
   }
 }
 
-/// Drops the delayed writes of a dead node, which would otherwise land after the replay, as that begins at
-/// once in user mode.
-void lose_late_writes(Lab& lab, const Node& dead) {
+/// Discards the delayed writes of a dead node. In user mode the journal replay begins immediately, so these
+/// writes would otherwise reach the disk after the replay.
+void discard_delayed_writes(Lab& lab, const Node& dead) {
   for (int volume = 0; volume < lab.spec().volumes && !dead.running(); ++volume)
     if (DiskPath& path = lab.cluster().path(dead.number(), volume); path.alive()) path.lose_writes();
 }
 
-/// In user mode a node does not fence itself: the cluster manager, here the lab, powers it off and then
-/// removes its links.
-void apply_fatal_in_user_mode(Lab& lab, FatalFault blow, Node& victim) {
-  if (blow == FatalFault::crash) {
+/// Applies the fatal fault in user mode, where a node does not fence itself. The lab acts as the cluster
+/// manager: it powers the node off and then removes the node's membership links.
+void apply_fatal_in_user_mode(Lab& lab, FatalFault fatal, Node& victim) {
+  if (fatal == FatalFault::crash) {
     crash(lab, victim);
   } else {
     std::vector<Undo> fault;
-    if (blow == FatalFault::disk_hang) fault = hang_disks(lab, victim);
-    if (blow == FatalFault::isolation) fault.push_back(cut_off(lab, victim));
+    if (fatal == FatalFault::disk_hang) fault = hang_disks(lab, victim);
+    if (fatal == FatalFault::isolation) fault.push_back(cut_off(lab, victim));
     if (!fault.empty())
       lab.let_pass("connections time out before the manager acts", lab.topology().idle_timeout + 2s);
     lab.kill(victim);
   }
-  lose_late_writes(lab, victim);
+  discard_delayed_writes(lab, victim);
   remove_links_of(lab, victim.number());
 }
 
-/// Below every timeout of a three-node lab, the shortest of which is 8 s.
-LinkPolicy bad_link(const std::vector<ScheduleRound::Trouble>& troubles, int node) {
+/// Returns the link policy for the tolerable network faults of `node`. The delays stay below every timeout of
+/// a three-node lab, the shortest of which is 8 s.
+LinkPolicy tolerable_link_policy(const std::vector<ScheduleRound::Trouble>& faults, int node) {
   LinkPolicy policy;
-  for (const auto& [what, where] : troubles) {
-    if (where != node) continue;
-    if (what == TolerableFault::late_frames) {
+  for (const auto& [fault, target] : faults) {
+    if (target != node) continue;
+    if (fault == TolerableFault::late_frames) {
       policy.delay = 150ms;
       policy.jitter = 100ms;
     }
-    if (what == TolerableFault::lost_frames) policy.loss = policy.duplicate = policy.reorder = 0.05;
+    if (fault == TolerableFault::lost_frames) policy.loss = policy.duplicate = policy.reorder = 0.05;
   }
   return policy;
 }
 
-/// Applies all tolerable faults until the guards are destroyed.
-std::vector<Undo> apply_tolerable(Lab& lab, const std::vector<ScheduleRound::Trouble>& troubles) {
+/// Applies all tolerable faults. They last until the returned objects are destroyed.
+std::vector<Undo> apply_tolerable(Lab& lab, const std::vector<ScheduleRound::Trouble>& faults) {
   std::vector<Undo> out;
   for (Node* node : lab.nodes()) {
     NodeSet others = numbers_of(lab.nodes());
     others.erase(node->number());
-    if (const LinkPolicy policy = bad_link(troubles, node->number()); policy != LinkPolicy{})
+    if (const LinkPolicy policy = tolerable_link_policy(faults, node->number()); policy != LinkPolicy{})
       out.push_back(lab.degrade({node->number()}, others, policy));
   }
-  for (const auto& [what, where] : troubles) {
-    Node& node = lab.node(where);
-    if (what == TolerableFault::slow_disk) out.push_back(lab.fault_disk(node, disk_delay(150ms, 100ms)));
-    if (what == TolerableFault::clock_step) out.push_back(lab.step_clock(node, 1h));
-    if (what != TolerableFault::short_pause) continue;
+  for (const auto& [fault, target] : faults) {
+    Node& node = lab.node(target);
+    if (fault == TolerableFault::slow_disk) out.push_back(lab.fault_disk(node, disk_delay(150ms, 100ms)));
+    if (fault == TolerableFault::clock_step) out.push_back(lab.step_clock(node, 1h));
+    if (fault != TolerableFault::short_pause) continue;
     const Undo paused = lab.pause(node);
     lab.let_pass("the node is paused", 1s);
   }
@@ -142,8 +146,8 @@ class Writers {
     running_[node.number()] = all_.back().get();
     all_.back()->wait_for(1, 60s);
   }
-  void lost(const Node& node) { running_.erase(node.number()); }
-  void all_go_on(Duration limit) {
+  void forget(const Node& node) { running_.erase(node.number()); }
+  void wait_all_progress(Duration limit) {
     for (const auto& [node, writer] : running_) writer->wait_for(3, limit);
   }
   void check() {
@@ -158,11 +162,11 @@ class Writers {
   std::map<int, Appender*> running_;
 };
 
-/// A recorded mix of work on every node for one round: appends, overwrites (buffered, O_DIRECT, mapped),
-/// renames and a counter under one lock.
-class Work {
+/// The recorded workload of one round, on every node: appends, overwrites (buffered, O_DIRECT and mapped),
+/// renames, and a counter that is protected by one lock.
+class RoundWorkload {
  public:
-  Work(Lab& lab, size_t round)
+  RoundWorkload(Lab& lab, size_t round)
       : lab_(lab),
         history_(lab.history(numbers_of(lab.nodes()),
                              {.directory = fmt::format(
@@ -181,15 +185,15 @@ class Work {
   std::unique_ptr<History> history_;
 };
 
-/// Waits until the domain of every volume is exactly the running nodes.
+/// Waits until the DLM domain of every volume consists of exactly the running nodes.
 void wait_domains(Lab& lab, Duration limit) {
   const Deadline deadline = Deadline::in(limit);
-  const std::vector<Node*> left = lab.survivors();
+  const std::vector<Node*> running = lab.survivors();
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
-    lab.stack().wait_members(left, numbers_of(left), deadline, volume);
+    lab.stack().wait_members(running, numbers_of(running), deadline, volume);
 }
 
-void come_back(Lab& lab, Node& node) {
+void restart_and_rejoin(Lab& lab, Node& node) {
   const std::vector<Node*> others = lab.survivors();
   lab.restart(node);
   if (lab.spec().heartbeat_mode == HeartbeatMode::user) {
@@ -204,8 +208,8 @@ void come_back(Lab& lab, Node& node) {
   wait_domains(lab, 60s);
 }
 
-void one_round(Lab& lab, const ScheduleRound& round, size_t number, Writers& writers) {
-  Work work(lab, number);
+void run_round(Lab& lab, const ScheduleRound& round, size_t number, Writers& writers) {
+  RoundWorkload work(lab, number);
   {
     const std::vector<Undo> tolerable = apply_tolerable(lab, round.troubles);
     lab.let_pass("tolerable faults", round.lead);
@@ -216,35 +220,36 @@ void one_round(Lab& lab, const ScheduleRound& round, size_t number, Writers& wri
         apply_fatal_in_user_mode(lab, *round.blow, victim);
       else
         apply_fatal(lab, *round.blow, victim);
-      writers.lost(victim);
+      writers.forget(victim);
     }
     lab.step("the others keep working");
-    writers.all_go_on(recovery_latest(lab) + 30s);
+    writers.wait_all_progress(recovery_latest(lab) + 30s);
   }
   wait_domains(lab, recovery_latest(lab) + 30s);
   lab.step("check the history of this round on all nodes");
   work.check();
   if (!round.blow) return;
   lab.step(fmt::format("restart node{}", round.victim));
-  come_back(lab, lab.node(round.victim));
+  restart_and_rejoin(lab, lab.node(round.victim));
   writers.begin(lab.node(round.victim));
 }
 
-/// `power_fails`: at last for all nodes and the disks.
-void follow(Lab& lab, int rounds, bool power_fails = false) {
+/// Runs `rounds` rounds of random faults. With `power_fails`, the power of all nodes and disks is cut after
+/// the last round.
+void run_schedule(Lab& lab, int rounds, bool power_fails = false) {
   const Schedule schedule = lab.make_schedule(rounds);
   Writers writers(lab);
-  writers.all_go_on(60s);
+  writers.wait_all_progress(60s);
   for (size_t i = 0; i < schedule.rounds.size(); ++i) {
     lab.step(fmt::format("round {} of {}: {}", i + 1, schedule.rounds.size(), describe(schedule.rounds[i])));
     if (power_fails) flush_on_sync(lab);
-    one_round(lab, schedule.rounds[i], i + 1, writers);
+    run_round(lab, schedule.rounds[i], i + 1, writers);
   }
   if (power_fails) {
     flush_on_sync(lab);
-    writers.all_go_on(60s);
-    lab.step("the power fails for all");
-    for (const Node* node : lab.nodes()) writers.lost(*node);
+    writers.wait_all_progress(60s);
+    lab.step("cut the power of all nodes and disks");
+    for (const Node* node : lab.nodes()) writers.forget(*node);
     lab.cut_power(0.5);
     power_on(lab, lab.nodes());
   }
@@ -256,7 +261,7 @@ LAB_CASE(
     Nemesis, RandomFaultsCostOnlyTheirVictims, TakesLong(),
     Guards(
         "random faults take down only the nodes that must fail, each for the right cause, and no acknowledged write is lost")) {
-  follow(lab, 3);
+  run_schedule(lab, 3);
 }
 
 LAB_CASE(
@@ -264,28 +269,28 @@ LAB_CASE(
     Guards(
         "six rounds of random faults on five nodes take down only the nodes that must fail, and lose no acknowledged write")) {
   // Use --repeat for more rounds: each repetition has another seed.
-  follow(lab, 6);
+  run_schedule(lab, 6);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsAndThenAPowerFailure, OnStack("o2cb"), Nightly(),
     Guards(
         "no acknowledged write is lost when, after random faults, the power fails for all nodes and the disk")) {
-  follow(lab, 2, true);
+  run_schedule(lab, 2, true);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsOnTwoVolumes, Volumes(2), Nightly(),
     Guards(
         "with two volumes under load, random faults take down only the nodes that must fail, and lose no acknowledged write")) {
-  follow(lab, 3);
+  run_schedule(lab, 3);
 }
 
 LAB_CASE(
     Nemesis, RandomFaultsInUserMode, UserMode(), Part("10"), Nightly(),
     Guards(
         "in user mode, nodes hit by random faults are fenced, unlinked and recovered, can rejoin, and lose no acknowledged write")) {
-  follow(lab, 3);
+  run_schedule(lab, 3);
 }
 
 }  // namespace nemesis_cases

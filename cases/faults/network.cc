@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A bad but working network: slow, lossy, one-way, flapping, or blocked for o2net only. Checks quorum
+// Cases with a degraded network: slow, lossy, one-way, flapping, or blocked only for o2net. They check quorum
 // decisions, fences, connections and data.
 #include <gtest/gtest.h>
 
@@ -12,10 +12,11 @@ namespace network_cases {
 
 using Match = LinkPolicy::Match;
 
-const NodeSet kThree = {1, 2, 3};
-const Links kAllOfThree = {{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}};
+const NodeSet kAllNodes = {1, 2, 3};
+const Links kAllLinks = {{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}};
 
-/// Console lines with `text` of `node` (0: any) since `position`.
+/// Returns the number of console lines of `node` since `position` that contain `text`. Node 0 stands for any
+/// node.
 size_t count_lines(Lab& lab, size_t position, int node, const std::string& text) {
   return lab.events()
       .since(position,
@@ -41,13 +42,13 @@ LAB_CASE(
     Guards(
         "frame delays of 250 to 750 ms with reordering close no connection, trigger no quorum decision and stop no work")) {
   SharedWork work(lab);
-  const Counted counted(lab, kAllOfThree);
-  Row row(lab, {});
-  Undo slow = lab.degrade_both_ways(kThree, kThree, {.delay = 500ms, .jitter = 250ms});
+  const LinkCounters counters(lab, kAllLinks);
+  QuorumExpectation quorum(lab, {});
+  Undo slow = lab.degrade_both_ways(kAllNodes, kAllNodes, {.delay = 500ms, .jitter = 250ms});
   work.wait_for(2, 120s);
-  row.judge();
-  expect_connections_kept(lab, row.since());
-  counted.expect_each("delayed", &PairStats::delayed);
+  quorum.verify();
+  expect_connections_kept(lab, quorum.since());
+  counters.expect_each("delayed", &PairStats::delayed);
   slow.now();
   work.check();
 }
@@ -56,47 +57,47 @@ LAB_CASE(
     Network, DelayOverTheIdleTimeoutIsSilenceThatEnds, Nightly(), Until(Ready::heartbeat), FromPart("01"),
     Guards(
         "frames delayed longer than the idle timeout close no connection and trigger no quorum decision if they arrive before the deadline")) {
-  Row row(lab, {});
-  const Undo slow = lab.degrade_both_ways(kThree, kThree, {.delay = lab.topology().idle_timeout + 1s});
-  for (const int node : kThree) {
-    NodeSet others = kThree;
+  QuorumExpectation quorum(lab, {});
+  const Undo slow = lab.degrade_both_ways(kAllNodes, kAllNodes, {.delay = lab.topology().idle_timeout + 1s});
+  for (const int node : kAllNodes) {
+    NodeSet others = kAllNodes;
     others.erase(node);
-    row.wait_idle(node, others);
+    quorum.wait_idle(node, others);
   }
-  wait_recovered(lab, row.since(), kAllOfThree, lab.topology().still_up_delay());
-  row.judge();
-  expect_connections_kept(lab, row.since());
+  wait_recovered(lab, quorum.since(), kAllLinks, lab.topology().still_up_delay());
+  quorum.verify();
+  expect_connections_kept(lab, quorum.since());
 }
 
 LAB_CASE(
     Network, DelayPastTheDecisionIsALostLink, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards("a node whose frames are delayed past the quorum deadline fences itself, and the others stay")) {
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo slow =
       lab.degrade_both_ways({3}, {1, 2}, {.delay = 2 * lab.topology().quorum_decision_latest()});
-  row.judge();
+  quorum.verify();
 }
 
-/// Works on links that lose, duplicate, reorder, delay and corrupt frames. Only TCP segments are corrupted:
-/// ARP has no checksum, and real Ethernet would drop such a frame.
+/// Runs a workload over links that lose, duplicate, reorder, delay and corrupt frames. Only TCP segments are
+/// corrupted, because ARP has no checksum and real Ethernet would drop a corrupted ARP frame.
 void work_on_a_bad_network(Lab& lab) {
   SharedWork work(lab);
-  const Counted counted(lab, kAllOfThree);
-  Row row(lab, {});
-  Undo bad = lab.degrade_links(kAllOfThree, {.loss = 0.1,
-                                             .corrupt = 0.1,
-                                             .duplicate = 0.1,
-                                             .delay = 5ms,
-                                             .jitter = 5ms,
-                                             .reorder = 0.1,
-                                             .match = Match::tcp_port});
+  const LinkCounters counters(lab, kAllLinks);
+  QuorumExpectation quorum(lab, {});
+  Undo bad = lab.degrade_links(kAllLinks, {.loss = 0.1,
+                                           .corrupt = 0.1,
+                                           .duplicate = 0.1,
+                                           .delay = 5ms,
+                                           .jitter = 5ms,
+                                           .reorder = 0.1,
+                                           .match = Match::tcp_port});
   work.wait_for(10, 180s);
-  row.judge();
-  expect_connections_kept(lab, row.since());
-  counted.expect_each("lost", &PairStats::lost);
-  counted.expect_each("corrupted", &PairStats::corrupted);
-  counted.expect_each("duplicated", &PairStats::duplicated);
-  counted.expect_each("reordered", &PairStats::reordered);
+  quorum.verify();
+  expect_connections_kept(lab, quorum.since());
+  counters.expect_each("lost", &PairStats::lost);
+  counters.expect_each("corrupted", &PairStats::corrupted);
+  counters.expect_each("duplicated", &PairStats::duplicated);
+  counters.expect_each("reordered", &PairStats::reordered);
   bad.now();
   work.check();
 }
@@ -115,21 +116,24 @@ LAB_CASE(
   work_on_a_bad_network(lab);
 }
 
-LAB_CASE(Network, LowestThatIsNotHeardStays, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat), Nightly(),
-         Guards("when node 2 no longer hears node 1 but node 1 still hears node 2, node 2 fences itself")) {
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},
-          lab.topology().keepalive_delay);
-  const Undo mute = lab.cut_one_way({1}, {2});
-  row.judge();
+LAB_CASE(
+    Network, LowestThatIsNotHeardStays, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat), Nightly(),
+    Guards(
+        "when frames from node 1 to node 2 are dropped but the other direction works, node 2 fences itself")) {
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},
+                           lab.topology().keepalive_delay);
+  const Undo one_way_cut = lab.cut_one_way({1}, {2});
+  quorum.verify();
 }
 
 LAB_CASE(
     Network, RingOneWayLosesEverybody, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "three nodes that each receive frames from only one other node have no working link, and all fence themselves")) {
-  Row row(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}}, lab.topology().keepalive_delay);
+  QuorumExpectation quorum(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}},
+                           lab.topology().keepalive_delay);
   const Undo ring = lab.degrade_links({{2, 1}, {3, 2}, {1, 3}}, {.drop = true});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
@@ -138,29 +142,30 @@ LAB_CASE(
         "when two of three nodes lose only each other, no node fences itself, and blocked work resumes once the link heals")) {
   SharedWork work(lab);
   work.wait_for(3, 60s);
-  Row row(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
   Undo cut = lab.cut({1}, {3});
-  row.judge();
+  quorum.verify();
   cut.now();
-  // TCP doubles its retransmission timeout after each loss, so the link stays silent for about as long again.
-  wait_recovered(lab, row.since(), {{1, 3}, {3, 1}}, 2 * lab.topology().quorum_decision_latest());
+  // TCP doubles its retransmission timeout after each loss. The link therefore stays silent after the repair
+  // for about as long as it was cut.
+  wait_recovered(lab, quorum.since(), {{1, 3}, {3, 1}}, 2 * lab.topology().quorum_decision_latest());
   work.wait_for(3, 60s);
-  expect_connections_kept(lab, row.since());
+  expect_connections_kept(lab, quorum.since());
   work.check();
 }
 
 LAB_CASE(Network, HealedLinkLeavesNoDecisionBehind, Until(Ready::heartbeat), Nightly(), FromPart("01"),
          Guards("after a long silence of one link, no quorum decision is made when a node leaves later")) {
-  Row silent(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
+  QuorumExpectation silent(lab, {{1, stays(2, 3)}, {3, stays(2, 3)}});
   Undo cut = lab.cut({1}, {3});
-  silent.judge();
-  lab.let_pass("the silent link to be reported again",
+  silent.verify();
+  lab.let_pass("wait until the silent link is reported as idle again",
                lab.topology().still_up_delay() + lab.topology().idle_timeout);
   cut.now();
   wait_recovered(lab, silent.since(), {{1, 3}, {3, 1}}, 4 * lab.topology().quorum_decision_latest());
-  Row row(lab, {});
+  QuorumExpectation quorum(lab, {});
   lab.o2cb().stop_heartbeat(lab.node(2));
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
@@ -169,20 +174,20 @@ LAB_CASE(
         "links that repeatedly fail for less than the idle timeout close no connection and trigger no quorum decision")) {
   SharedWork work(lab);
   work.wait_for(3, 60s);
-  const Counted counted(lab, {{1, 3}, {2, 3}, {3, 1}, {3, 2}});
-  Row row(lab, {});
+  const LinkCounters counters(lab, {{1, 3}, {2, 3}, {3, 1}, {3, 2}});
+  QuorumExpectation quorum(lab, {});
   for (int flap = 0; flap < 15; ++flap) {
     Undo cut = lab.cut({3}, {1, 2});
     lab.let_pass(fmt::format("flap {}: down", flap), lab.topology().idle_timeout / 10);
     cut.now();
-    lab.let_pass("up", lab.topology().idle_timeout / 5);
+    lab.let_pass("the links are up", lab.topology().idle_timeout / 5);
   }
   lab.let_pass("time for a quorum decision after the last flap", lab.topology().quorum_decision_latest());
-  row.judge();
-  EXPECT_TRUE(lab.events().since(row.since(), line_of(0, "has been idle for")).empty());
+  quorum.verify();
+  EXPECT_TRUE(lab.events().since(quorum.since(), line_of(0, "has been idle for")).empty());
   work.wait_for(3, 60s);
-  expect_connections_kept(lab, row.since());
-  counted.expect_each("dropped", &PairStats::dropped_by_policy);
+  expect_connections_kept(lab, quorum.since());
+  counters.expect_each("dropped", &PairStats::dropped_by_policy);
   work.check();
 }
 
@@ -191,34 +196,34 @@ LAB_CASE(
     Guards(
         "the quorum deadline runs from the last silence of a link, however often it failed and recovered before")) {
   const Links silent = {{1, 3}, {2, 3}, {3, 1}, {3, 2}};
-  Row flaps(lab, {});
+  QuorumExpectation flaps(lab, {});
   for (int flap = 0; flap < 3; ++flap) {
     const size_t before = lab.events().position();
     lab.step(fmt::format("flap {}", flap));
-    Row row(lab, {});
+    QuorumExpectation quorum(lab, {});
     {
       const Undo cut = lab.cut({3}, {1, 2});
-      for (const int other : {1, 2}) row.wait_idle(other, {3});
-      row.wait_idle(3, {1, 2});
+      for (const int other : {1, 2}) quorum.wait_idle(other, {3});
+      quorum.wait_idle(3, {1, 2});
     }
     wait_recovered(lab, before, silent, lab.topology().still_up_delay());
     flaps.expect_undecided();
   }
-  lab.step("cut the links for good");
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  lab.step("cut the links permanently");
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo cut = lab.cut({3}, {1, 2});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
     Network, LineTooSlowForAKeepaliveIsLost, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "a node whose links are too slow to deliver a keepalive before the quorum deadline fences itself")) {
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   // The shortest frame with a keepalive is 78 bytes.
   const double rate = 78 / to_seconds(2 * lab.topology().quorum_decision_latest());
   const Undo slow = lab.degrade_both_ways({3}, {1, 2}, {.rate = rate, .queue = 1000});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
@@ -227,16 +232,16 @@ LAB_CASE(
         "keepalives arrive in time over congested links of 3,000 bytes/s, so no connection closes and no data is lost")) {
   constexpr double kRate = 3000;
   SharedWork work(lab);
-  const Counted counted(lab, kAllOfThree);
-  Row row(lab, {});
-  Undo slow = lab.degrade_both_ways(kThree, kThree, {.rate = kRate, .queue = 6000});
+  const LinkCounters counters(lab, kAllLinks);
+  QuorumExpectation quorum(lab, {});
+  Undo slow = lab.degrade_both_ways(kAllNodes, kAllNodes, {.rate = kRate, .queue = 6000});
   Bursts bursts(lab);
   work.wait_for(2, 180s);
-  row.judge();
-  // A ping that starts late waits for only part of the burst.
+  quorum.verify();
+  // A ping that is sent late waits for only part of the burst, so half of the burst's duration is enough.
   EXPECT_GE(to_seconds(bursts.stop()), Bursts::kBytes / kRate / 2) << "the line was not full";
-  expect_connections_kept(lab, row.since());
-  counted.expect_each("delayed", &PairStats::delayed);
+  expect_connections_kept(lab, quorum.since());
+  counters.expect_each("delayed", &PairStats::delayed);
   slow.now();
   work.check();
 }
@@ -245,23 +250,23 @@ LAB_CASE(
     Network, O2netPortCutAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
     Guards(
         "a node whose o2net port is blocked fences itself even though ping and other TCP traffic get through")) {
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo blocked = lab.degrade_both_ways({3}, {1, 2}, {.drop = true, .match = Match::tcp_port});
-  row.wait_idle(3, {1, 2});
+  quorum.wait_idle(3, {1, 2});
   for (const int other : {1, 2}) {
     lab.node(3).sh(fmt::format("ping -c 2 -W 5 10.77.0.{}", other));
     lab.node(3).sh(fmt::format("nc -w 5 10.77.0.{} 22 < /dev/null | grep -q SSH", other));
   }
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(Network, FirstSynLostOnlyDelaysAConnection, OnStack("o2cb"), Until(Ready::o2cb),
          Guards("all nodes connect even if the first SYN of every connection is lost")) {
-  const Counted counted(lab, {{2, 1}, {3, 1}, {3, 2}});
+  const LinkCounters counters(lab, {{2, 1}, {3, 1}, {3, 2}});
   const size_t before = lab.events().position();
-  const Undo lost = lab.degrade_both_ways(kThree, kThree, {.drop = true, .match = Match::first_syn});
+  const Undo lost = lab.degrade_both_ways(kAllNodes, kAllNodes, {.drop = true, .match = Match::first_syn});
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
-  counted.expect_each("first SYNs", &PairStats::dropped_by_policy);
+  counters.expect_each("first SYNs", &PairStats::dropped_by_policy);
   expect_connections_kept(lab, before);
 }
 
@@ -269,17 +274,18 @@ LAB_CASE(
     Network, FirstSynOfAReconnectionLostFencesNobody, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
     Nightly(),
     Guards(
-        "a reset connection is remade in time, without a quorum decision, even if its first SYN is lost")) {
-  const Counted counted(lab, {{2, 1}});
-  Row row(lab, {});
+        "a reset connection is re-established in time, without a quorum decision, even if its first SYN is lost")) {
+  const LinkCounters counters(lab, {{2, 1}});
+  QuorumExpectation quorum(lab, {});
   const Undo lost = lab.degrade({2}, {1}, {.drop = true, .match = Match::first_syn});
   {
     const Undo reset = lab.reset_connections(1, 2);
-    lab.wait_event("node 2 to lose the connection", row.since(), 10s, line_of(2, "No longer connected to"));
+    lab.wait_event("node 2 to lose the connection", quorum.since(), 10s,
+                   line_of(2, "No longer connected to"));
   }
-  row.judge();
+  quorum.verify();
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(5s));
-  counted.expect_each("first SYNs", &PairStats::dropped_by_policy);
+  counters.expect_each("first SYNs", &PairStats::dropped_by_policy);
 }
 
 LAB_CASE(
@@ -288,9 +294,10 @@ LAB_CASE(
         "o2net retries after a connection attempt has timed out, and all nodes connect once the network works")) {
   const size_t before = lab.events().position();
   {
-    const Undo blocked = lab.degrade_both_ways(kThree, kThree, {.drop = true, .match = Match::tcp_port});
+    const Undo blocked =
+        lab.degrade_both_ways(kAllNodes, kAllNodes, {.drop = true, .match = Match::tcp_port});
     for (Node* node : lab.nodes()) lab.o2cb().start_heartbeat(*node);
-    for (const int node : kThree)
+    for (const int node : kAllNodes)
       lab.wait_until(fmt::format("node {} to give up connecting to both others", node),
                      lab.topology().idle_timeout + 60s, [&] {
                        const size_t lines =
@@ -298,7 +305,7 @@ LAB_CASE(
                        return Seen{lines >= 2, fmt::format("{} lines", lines)};
                      });
   }
-  lab.o2cb().wait_connected(lab.nodes(), kThree, Deadline::in(60s));
+  lab.o2cb().wait_connected(lab.nodes(), kAllNodes, Deadline::in(60s));
   EXPECT_EQ(count_lines(lab, before, 0, "fencing this node"), 0u);
 }
 
@@ -306,11 +313,11 @@ LAB_CASE(
     Network, NobodyDecidesInUserMode, Nightly(), UserMode(), Part("10"),
     Guards(
         "in user mode, a node that loses both peers causes no quorum decision, and is recovered once userspace has fenced it")) {
-  Row row(lab, {});
+  QuorumExpectation quorum(lab, {});
   const Undo cut = lab.cut({3}, {1, 2});
-  for (const int other : {1, 2}) row.wait_idle(other, {3});
-  row.wait_idle(3, {1, 2});
-  row.judge();
+  for (const int other : {1, 2}) quorum.wait_idle(other, {3});
+  quorum.wait_idle(3, {1, 2});
+  quorum.verify();
   lab.step("userspace fences node 3");
   lab.kill(lab.node(3));
   recover_in_user_mode(lab, 3);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One network fault at a time (all at once: network.cc), and silence that ends just before or just after a
-// timeout.
+// Cases with a single kind of network fault (network.cc combines them), and cases in which a link is silent
+// until just before or just after a timeout.
 #include <gtest/gtest.h>
 
 #include "network_case.h"
@@ -11,23 +11,23 @@ namespace network_alone_cases {
 
 using Match = LinkPolicy::Match;
 
-const NodeSet kThree = {1, 2, 3};
-const Links kAllOfThree = {{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}};
+const NodeSet kAllNodes = {1, 2, 3};
+const Links kAllLinks = {{1, 2}, {1, 3}, {2, 1}, {2, 3}, {3, 1}, {3, 2}};
 
-/// Works with `policy` on every link: `count` must show its effect, and it must disturb neither nodes nor
-/// data.
-void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, Count count) {
+/// Runs a workload with `policy` on every link. The switch counter `count` must show that the policy took
+/// effect, and neither the nodes nor the data may be affected.
+void expect_harmless(Lab& lab, const LinkPolicy& policy, const char* name, LinkCounter count) {
   SharedWork work(lab);
-  const Counted counted(lab, kAllOfThree);
-  Row row(lab, {});
-  Undo bad = lab.degrade_links(kAllOfThree, policy);
+  const LinkCounters counters(lab, kAllLinks);
+  QuorumExpectation quorum(lab, {});
+  Undo bad = lab.degrade_links(kAllLinks, policy);
   work.wait_for(10, 180s);
-  row.judge();
-  expect_connections_kept(lab, row.since());
-  counted.expect_each(name, count);
+  quorum.verify();
+  expect_connections_kept(lab, quorum.since());
+  counters.expect_each(name, count);
   bad.now();
   work.check();
-  nobody_misses_anybody(lab, row.since());
+  nobody_misses_anybody(lab, quorum.since());
 }
 
 LAB_CASE(Network, LossAloneDisturbsNobody, Nightly(),
@@ -50,47 +50,50 @@ LAB_CASE(Network, FlippedBitsAloneDisturbNobody, Nightly(),
   expect_harmless(lab, {.corrupt = 0.1, .match = Match::tcp_port}, "corrupted", &PairStats::corrupted);
 }
 
-// A delay gives one silence of known length, while after a cut TCP would stay silent for about as long again.
-// Only o2net frames are delayed, as a node without ARP replies counts as gone.
+// The following cases delay frames instead of cutting the link. A delay causes one silence of known length,
+// whereas TCP's backoff would roughly double the silence of a cut. Only o2net frames are delayed, because a
+// node that does not reply to ARP is treated as unreachable.
 
 LAB_CASE(
     Network, SilenceJustUnderTheIdleTimeoutIsNone, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "replies that arrive half a second before the idle timeout cause no idle report, closed connection or quorum decision")) {
-  const Counted counted(lab, kAllOfThree);
-  Row row(lab, {});
-  // TCP takes the first frames for lost and sends no others for a whole round trip.
-  const Duration answer = lab.topology().idle_timeout - lab.topology().keepalive_delay - 500ms;
-  const Undo late = lab.degrade_both_ways(kThree, kThree, {.delay = answer / 2, .match = Match::tcp_port});
-  row.judge();
-  counted.expect_each("delayed", &PairStats::delayed);
-  EXPECT_TRUE(lab.events().since(row.since(), line_of(0, "has been idle for")).empty());
-  expect_connections_kept(lab, row.since());
-  nobody_misses_anybody(lab, row.since());
+  const LinkCounters counters(lab, kAllLinks);
+  QuorumExpectation quorum(lab, {});
+  // TCP considers the first frames lost, and sends no other data for a whole round trip.
+  const Duration round_trip = lab.topology().idle_timeout - lab.topology().keepalive_delay - 500ms;
+  const Undo late =
+      lab.degrade_both_ways(kAllNodes, kAllNodes, {.delay = round_trip / 2, .match = Match::tcp_port});
+  quorum.verify();
+  counters.expect_each("delayed", &PairStats::delayed);
+  EXPECT_TRUE(lab.events().since(quorum.since(), line_of(0, "has been idle for")).empty());
+  expect_connections_kept(lab, quorum.since());
+  nobody_misses_anybody(lab, quorum.since());
 }
 
 LAB_CASE(
     Network, SilenceJustUnderTheDecisionFencesNobody, Nightly(), Until(Ready::heartbeat), FromPart("01"),
-    Guards("a node that is heard again one second before the quorum deadline triggers no quorum decision")) {
-  Row row(lab, {});
-  // One way only, as a delayed reply to node 3 would add to the silence.
+    Guards(
+        "a node whose frames arrive again one second before the quorum deadline triggers no quorum decision")) {
+  QuorumExpectation quorum(lab, {});
+  // Only one direction is delayed, because a delayed reply to node 3 would lengthen the silence.
   const Undo late = lab.degrade(
       {3}, {1, 2}, {.delay = lab.topology().quorum_decision_earliest() - 1s, .match = Match::tcp_port});
-  for (const int other : {1, 2}) row.wait_idle(other, {3});
-  row.judge();
-  expect_connections_kept(lab, row.since());
-  nobody_misses_anybody(lab, row.since());
+  for (const int other : {1, 2}) quorum.wait_idle(other, {3});
+  quorum.verify();
+  expect_connections_kept(lab, quorum.since());
+  nobody_misses_anybody(lab, quorum.since());
 }
 
 LAB_CASE(
     Network, SilenceJustOverTheDecisionFences, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
-        "a node that would be heard again just after the quorum deadline fences itself, and the others stay")) {
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+        "a node whose frames would arrive again just after the quorum deadline fences itself, and the other nodes stay up")) {
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
   const Undo late = lab.degrade_both_ways(
       {3}, {1, 2}, {.delay = lab.topology().quorum_decision_latest() + kHostSlack, .match = Match::tcp_port});
-  row.judge();
-  nobody_misses(lab, {1, 2}, row.since());
+  quorum.verify();
+  nobody_misses(lab, {1, 2}, quorum.since());
 }
 
 }  // namespace network_alone_cases

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The ways in which a node can die: each is reported with its cause and recovered.
+// Cases for the ways in which a node can die. Each death must be reported with its cause, and the node must
+// be recovered.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,14 +9,15 @@
 namespace o2lab {
 namespace node_death_cases {
 
-/// The death is noticed, then domain and journal are recovered, slowly on a loaded host.
+/// Returns the maximum time to detect a death and to recover the DLM domain and the journal, with a margin
+/// for a loaded host.
 Duration replay_latest(const Lab& lab) {
   return lab.stack().bounds().dead_latest + 30s;
 }
 
-/// Ends node 3 by `end` while it writes and holds a lock that node 2 wants. Its records must survive and the
-/// lock must be granted.
-void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& end) {
+/// Calls `kill_node` to kill node 3 while node 3 writes and holds a lock for which node 2 waits. The records
+/// of node 3 must survive, and node 2 must get the lock.
+void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& kill_node) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto held = lab.lock(lab.node(3), "/mnt/lock");
   held->wait_granted(30s);
@@ -23,7 +25,7 @@ void expect_recovered_after(Lab& lab, Cause cause, const std::function<void()>& 
   writer->wait_for(20, 60s);
   const size_t before = lab.events().position();
   auto death = lab.expect_fence(lab.node(3), cause, within(60s));
-  end();
+  kill_node();
   death.wait();
   wait_replayed(lab, 3, before, replay_latest(lab));
   wanted->wait_granted(30s);
@@ -51,8 +53,9 @@ LAB_CASE(
   expect_recovered_after(lab, Cause::guest_reboot, [&] { lab.reboot(lab.node(3)); });
 }
 
-/// Nodes that hold a slot, and the number of dirty journals, read from disk by debugfs.ocfs2.
-std::string left_on_volume(Node& node) {
+/// Returns the nodes that hold a slot and the number of dirty journals, as debugfs.ocfs2 reads them from the
+/// disk.
+std::string slots_and_dirty_journals(Node& node) {
   return node.sh(
       "debugfs.ocfs2 -n -R slotmap /dev/shared0 | tail -n +2 | while read slot number; do\n"
       "  [ -z \"$number\" ] || echo \"node $number\"\n"
@@ -68,10 +71,10 @@ LAB_CASE(NodeDeath, PowerDownAfterUmount, OnFileSystem("ocfs2"), Nightly(),
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
   writer->wait_for(20, 60s);
   writer->stop();
-  EXPECT_EQ(left_on_volume(lab.node(1)), "node 1\nnode 2\nnode 3\n3\n");
+  EXPECT_EQ(slots_and_dirty_journals(lab.node(1)), "node 1\nnode 2\nnode 3\n3\n");
   const size_t before = lab.events().position();
   lab.stack().umount(lab.node(3));
-  EXPECT_EQ(left_on_volume(lab.node(1)), "node 1\nnode 2\n2\n");
+  EXPECT_EQ(slots_and_dirty_journals(lab.node(1)), "node 1\nnode 2\n2\n");
   auto death = lab.expect_fence(lab.node(3), Cause::guest_power_off, within(60s));
   lab.power_down(lab.node(3));
   death.wait();
@@ -92,9 +95,9 @@ LAB_CASE(
   writer->wait_for(20, 60s);
   survivor->wait_for(5, 60s);
   const size_t before = lab.events().position();
-  const int first_life = lab.node(3).incarnation();
+  const int first_incarnation = lab.node(3).incarnation();
   lab.reset(lab.node(3));
-  EXPECT_EQ(lab.node(3).incarnation(), first_life + 1);
+  EXPECT_EQ(lab.node(3).incarnation(), first_incarnation + 1);
   lab.stack().mount(lab.node(3));
   wait_replayed(lab, 3, before, replay_latest(lab));
   lab.stack().wait_members(lab.nodes(), {1, 2, 3}, Deadline::in(60s));
@@ -106,7 +109,8 @@ LAB_CASE(
 
 LAB_CASE(NodeDeath, LockMasterDiesWhileOthersWait, Nightly(), Nodes(4),
          Guards("a lock whose master dies is granted to the waiting nodes, one at a time")) {
-  // The first node to ask masters the lock (dlm_get_lock_resource() in fs/ocfs2/dlm/dlmmaster.c).
+  // The first node that requests a lock becomes its master (dlm_get_lock_resource() in
+  // fs/ocfs2/dlm/dlmmaster.c).
   const auto held = lab.lock(lab.node(4), "/mnt/lock");
   held->wait_granted(30s);
   std::map<int, std::unique_ptr<FileLock>> wanted;
@@ -145,7 +149,7 @@ LAB_CASE(NodeDeath, TwoOfFiveDieWhileAThirdMounts, OnFileSystem("ocfs2"), Nightl
   mount.wait_held();
   lab.step("kill nodes 4 and 5");
   lab.kill(lab.nodes({4, 5}));
-  mount.go_on(replay_latest(lab) + 120s);
+  mount.release(replay_latest(lab) + 120s);
   lab.stack().wait_members(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(replay_latest(lab)));
   for (const int dead : {4, 5}) wait_replayed(lab, dead, before, replay_latest(lab));
   lab.check_appended(lab.node(3), *fourth);

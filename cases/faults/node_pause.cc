@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A node that is frozen and resumes later, without any of its clocks showing it.
+// Cases in which a node is frozen and later resumes. The clocks of the node stop too, so the node cannot
+// notice the pause.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -48,7 +49,8 @@ LAB_CASE(
   }
   writer->wait_for(20, 60s);
   lab.wait_heartbeat_write(lab.node(3));
-  EXPECT_GE(longest_gap(lab, lab.node(3), since), pause_for) << "the heartbeat of node 3 did not stop";
+  EXPECT_GE(longest_heartbeat_gap(lab, lab.node(3), since), pause_for)
+      << "the heartbeat of node 3 did not stop";
   lab.let_pass("time for a quorum decision", lab.topology().quorum_decision_latest());
   nobody_misses_anybody(lab, before);
   lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(30s));

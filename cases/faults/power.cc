@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The power fails for all nodes and the shared disk, which loses what was not flushed.
+// Cases in which the power fails for all nodes and for the shared disk. The disk loses the writes that were
+// not flushed.
 #include <gtest/gtest.h>
 
 #include "power_case.h"
@@ -11,10 +12,10 @@ namespace power_cases {
 LAB_CASE(
     Power, AcknowledgedWritesOutliveItsLoss, OnStack("o2cb"),
     Guards(
-        "after a power failure of all nodes and the disk, the first node back replays all journals, and every write that was synced is there")) {
+        "after a power failure of all nodes and the disk, the first node that mounts replays all journals, and every synced write is present")) {
   flush_on_sync(lab);
   const auto writers = write_on_each(lab, 20);
-  const Unsynced unsynced(lab);
+  const UnsyncedWork unsynced(lab);
   lab.step("the power fails");
   lab.cut_power();
   power_on(lab, {&lab.node(1)});
@@ -26,7 +27,7 @@ LAB_CASE(
 LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, OnStack("o2cb"), Nodes(2),
          Guards("fdatasync flushes the disk also when the journal has nothing to commit")) {
   flush_on_sync(lab);
-  // On a quiet volume: any later commit, of any node, would flush the disk as well.
+  // The volume must be otherwise idle, because a later journal commit of any node would also flush the disk.
   lab.node(1).sh(
       "xfs_io -fd -c 'pwrite -S 0x61 0 8k' -c syncfs -c 'pwrite -S 0x62 0 4k' -c fdatasync /mnt/f");
   lab.cut_power();
@@ -37,7 +38,7 @@ LAB_CASE(Power, SyncedOverwriteOutlivesItsLoss, OnStack("o2cb"), Nodes(2),
 LAB_CASE(
     Power, FlushOfAnyNodeCoversTheWritesOfAll, Nodes(2), Until(Ready::booted),
     Guards(
-        "what one node has written outlives a power failure once another one has flushed the disk, and what nobody has flushed is lost")) {
+        "a write of one node survives a power failure once another node has flushed the disk, and a write that no node has flushed is lost")) {
   const auto write = [&](int mib, const std::string& text) {
     lab.node(1).sh(fmt::format("printf '%-4096s' {} | dd of=/dev/shared0 bs=4096 seek={} oflag=direct", text,
                                mib * 256));

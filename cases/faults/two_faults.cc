@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Two faults at once, where one changes the right outcome of the other.
+// Cases with two simultaneous faults, in which one fault changes the correct outcome of the other.
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
@@ -10,9 +10,9 @@ namespace o2lab {
 namespace two_faults_cases {
 
 /// A writer on every node, whose acknowledged records must survive.
-class Written {
+class AllWriters {
  public:
-  explicit Written(Lab& lab) : lab_(lab), writers_(write_on_each(lab, 10)) {}
+  explicit AllWriters(Lab& lab) : lab_(lab), writers_(write_on_each(lab, 10)) {}
   /// Expects the journals of `dead` to be replayed, no acknowledged record to be lost, and the survivors to
   /// keep working.
   void expect_survived(const NodeSet& dead, size_t since) {
@@ -26,52 +26,52 @@ class Written {
 
  private:
   Lab& lab_;
-  const std::map<int, std::unique_ptr<Appender>> writers_;  ///< by node
+  const std::map<int, std::unique_ptr<Appender>> writers_;  ///< indexed by node number
 };
 
 LAB_CASE(
     TwoFaults, DiskHangOnTheLargerSideOfASplitLeavesTheLowest, OnStack("o2cb"), Nightly(),
     Guards(
         "when node 1 is cut off and node 2 fences on its hung disk, node 3 fences by quorum and node 1 stays")) {
-  Written work(lab);
-  const Counted counted(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
+  AllWriters work(lab);
+  const LinkCounters counters(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
   lab.wait_heartbeat_write(lab.node(2));
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}});
   auto fence = lab.expect_fence(lab.node(2), Cause::disk_timeout, disk_timeout_window(lab));
   Undo cut = lab.cut({1}, {2, 3});
   Undo hung = lab.fault_disk(lab.node(2), disk_hang());
   fence.wait();
-  row.judge();
-  counted.expect_each("dropped", &PairStats::dropped_by_policy);
+  quorum.verify();
+  counters.expect_each("dropped", &PairStats::dropped_by_policy);
   cut.now();
   hung.now();
-  work.expect_survived({2, 3}, row.since());
+  work.expect_survived({2, 3}, quorum.since());
 }
 
 LAB_CASE(
     TwoFaults, DiskHangOnTheCutOffNodeLeavesNothingToDecide, OnStack("o2cb"), Nightly(),
     Guards(
         "a cut-off node whose disk hangs fences on the disk timeout, which comes first, and no quorum decision follows")) {
-  Written work(lab);
-  const Counted counted(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
+  AllWriters work(lab);
+  const LinkCounters counters(lab, {{1, 2}, {1, 3}, {2, 1}, {3, 1}});
   lab.wait_heartbeat_write(lab.node(1));
-  Row row(lab, {});
+  QuorumExpectation quorum(lab, {});
   auto fence = lab.expect_fence(lab.node(1), Cause::disk_timeout, disk_timeout_window(lab));
   Undo cut = lab.cut({1}, {2, 3});
   Undo hung = lab.fault_disk(lab.node(1), disk_hang());
   fence.wait();
-  row.wait_idle(2, {1});
-  row.wait_idle(3, {1});
-  row.judge();
-  counted.expect_each("dropped", &PairStats::dropped_by_policy);
+  quorum.wait_idle(2, {1});
+  quorum.wait_idle(3, {1});
+  quorum.verify();
+  counters.expect_each("dropped", &PairStats::dropped_by_policy);
   cut.now();
   hung.now();
-  work.expect_survived({1}, row.since());
+  work.expect_survived({1}, quorum.since());
 }
 
-/// Hangs the disk of node 3 and returns once it negotiates its write timeout, shortly before it fences
-/// itself.
-Undo hang_until_it_negotiates(Lab& lab) {
+/// Hangs the disk of node 3. Returns when node 3 begins to negotiate its heartbeat write timeout, which is
+/// shortly before it fences itself.
+Undo hang_disk_until_negotiation(Lab& lab) {
   const size_t before = lab.events().position();
   Undo hung = lab.fault_disk(lab.node(3), disk_hang());
   lab.wait_event("node 3 to negotiate its write timeout", before,
@@ -85,30 +85,30 @@ LAB_CASE(
     TwoFaults, LinkLostDuringAnothersFencingIsDecidedWithoutIt, OnStack("o2cb"), Nightly(),
     Guards(
         "a node that is about to fence on its disk timeout is not counted when the other two nodes lose each other")) {
-  Written work(lab);
-  const Counted counted(lab, {{1, 2}, {2, 1}});
+  AllWriters work(lab);
+  const LinkCounters counters(lab, {{1, 2}, {2, 1}});
   lab.wait_heartbeat_write(lab.node(3));
   auto fence = lab.expect_fence(lab.node(3), Cause::disk_timeout, disk_timeout_window(lab));
-  Undo hung = hang_until_it_negotiates(lab);
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  Undo hung = hang_disk_until_negotiation(lab);
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
   Undo cut = lab.cut({1}, {2});
   fence.wait();
-  row.judge();
-  counted.expect_each("dropped", &PairStats::dropped_by_policy);
+  quorum.verify();
+  counters.expect_each("dropped", &PairStats::dropped_by_policy);
   cut.now();
   hung.now();
-  work.expect_survived({2, 3}, row.since());
+  work.expect_survived({2, 3}, quorum.since());
 }
 
 LAB_CASE(
     TwoFaults, PauseDuringAnothersFencingIsOutlived, OnStack("o2cb"), Nightly(),
     OnTopology("patient-three-node"),
     Guards("a node frozen for less than its dead time while another fences itself is not declared dead")) {
-  Written work(lab);
+  AllWriters work(lab);
   lab.wait_heartbeat_write(lab.node(3));
   auto fence = lab.expect_fence(lab.node(3), Cause::disk_timeout, disk_timeout_window(lab));
-  Row row(lab, {});
-  Undo hung = hang_until_it_negotiates(lab);
+  QuorumExpectation quorum(lab, {});
+  Undo hung = hang_disk_until_negotiation(lab);
   lab.wait_heartbeat_write(lab.node(2));
   const TimePoint since = Clock::now();
   EXPECT_TRUE(lab.node(3).running()) << "too late: node 3 has fenced itself";
@@ -118,9 +118,10 @@ LAB_CASE(
     fence.wait();
   }
   hung.now();
-  row.judge();
-  EXPECT_GE(longest_gap(lab, lab.node(2), since), longest_unmissed_pause(lab)) << "node 2 was not frozen";
-  work.expect_survived({3}, row.since());
+  quorum.verify();
+  EXPECT_GE(longest_heartbeat_gap(lab, lab.node(2), since), longest_unmissed_pause(lab))
+      << "node 2 was not frozen";
+  work.expect_survived({3}, quorum.since());
 }
 
 }  // namespace two_faults_cases

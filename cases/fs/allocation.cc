@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Allocation failures injected into configfs and sysfs calls: each must return ENOMEM and change nothing.
+// Cases that inject memory allocation failures into configfs and sysfs calls. Each call must return ENOMEM
+// and change nothing.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -14,62 +15,66 @@
 namespace o2lab {
 namespace allocation_cases {
 
-/// A call and the call that undoes it.
-struct Attempt {
-  std::string what;
-  std::function<std::string(ConfigCalls&)> make;
+/// A configfs or sysfs call, together with the call that undoes it.
+struct UndoableCall {
+  std::string description;
+  std::function<std::string(ConfigCalls&)> run;
   std::function<std::string(ConfigCalls&)> undo;
-  /// Also accepted: configfs can run out of memory after the link was allowed
+  /// A result that is accepted in addition to a plain ENOMEM. configfs can run out of memory after o2cb has
+  /// accepted a link, which causes an up event and a down event
   /// (Documentation/filesystems/ocfs2-heartbeat.rst).
-  std::string up_and_down = {};
+  std::string alternative_result = {};
 };
 
-/// All visible state: configfs items, links and attributes, the heartbeat mode and the live nodes.
+/// Returns all visible state: the configfs items, links and attributes, the heartbeat mode and the live
+/// nodes.
 std::vector<std::string> state_of(Node& node) {
   std::istringstream lines(node.sh(
       "cd /sys/kernel/config; find . -exec ls -ld --time-style=+ {} +; grep -r . . ; cat /sys/fs/o2cb/heartbeat_mode /sys/kernel/debug/o2hb/livenodes"));
   std::vector<std::string> out;
   for (std::string line; std::getline(lines, line);) out.push_back(line);
-  // Recreated entries change their position in the directory.
+  // The lines are sorted because an entry that is created again changes its position in the directory.
   std::sort(out.begin(), out.end());
   return out;
 }
 
-/// Fails the first, second, … allocation of the call until none is left; returns their number.
-int fail_each(Lab& lab, Node& node, const Attempt& attempt) {
+/// Repeats the call and fails its first allocation, then its second, and so on. Returns the number of
+/// allocations.
+int fail_each_allocation(Lab& lab, Node& node, const UndoableCall& call) {
   ConfigCalls calls = lab.calls(node);
   const std::vector<std::string> before = state_of(node);
-  constexpr int kMost = 200;
+  constexpr int kMaxAllocations = 200;
   int refused = 0;
-  for (int nth = 1; nth <= kMost; ++nth) {
+  for (int nth = 1; nth <= kMaxAllocations; ++nth) {
     ConfigCalls failing = calls.failing(nth);
-    std::string answer = attempt.make(failing);
-    const bool injected = answer.starts_with("injected ");
-    if (injected) answer = answer.substr(answer.find(' ') + 1);
-    if (answer.starts_with("ok")) {
-      // The kernel can do without this allocation, or none is left: the call must have succeeded completely.
-      EXPECT_TRUE(attempt.undo(calls).starts_with("ok")) << attempt.what << ", allocation " << nth;
+    std::string result = call.run(failing);
+    const bool injected = result.starts_with("injected ");
+    if (injected) result = result.substr(result.find(' ') + 1);
+    if (result.starts_with("ok")) {
+      // Either the kernel tolerates the failure of this allocation, or the call has fewer allocations. In
+      // both cases the call must have succeeded completely.
+      EXPECT_TRUE(call.undo(calls).starts_with("ok")) << call.description << ", allocation " << nth;
     } else {
-      if (answer != attempt.up_and_down) {
-        EXPECT_EQ(answer, "ENOMEM") << attempt.what << ", allocation " << nth
+      if (result != call.alternative_result) {
+        EXPECT_EQ(result, "ENOMEM") << call.description << ", allocation " << nth
                                     << ": expected ENOMEM and no event";
       }
       ++refused;
     }
-    EXPECT_EQ(state_of(node), before) << attempt.what << ", allocation " << nth;
+    EXPECT_EQ(state_of(node), before) << call.description << ", allocation " << nth;
     if (!injected) {
-      EXPECT_EQ(answer.substr(0, 2), "ok") << attempt.what << " without a failure";
-      EXPECT_GT(refused, 0) << attempt.what << ": no allocation failed";
+      EXPECT_EQ(result.substr(0, 2), "ok") << call.description << " without a failure";
+      EXPECT_GT(refused, 0) << call.description << ": no allocation failed";
       return nth - 1;
     }
     if (testing::Test::HasFailure()) return nth;
   }
-  ADD_FAILURE() << attempt.what << " still allocates after " << kMost;
-  return kMost;
+  ADD_FAILURE() << call.description << " still allocates after " << kMaxAllocations;
+  return kMaxAllocations;
 }
 
-void report(Lab& lab, const Attempt& attempt, int failures) {
-  lab.events().add(0, "case", "allocations_failed", {{"call", attempt.what}, {"count", failures}});
+void log_allocation_count(Lab& lab, const UndoableCall& call, int failures) {
+  lab.events().add(0, "case", "allocations_failed", {{"call", call.description}, {"count", failures}});
 }
 
 LAB_CASE(
@@ -85,33 +90,35 @@ LAB_CASE(
   const std::string link = region + "/link";
   const std::string self = cluster + "/node/node1";
   const auto mkdir = [](const std::string& dir) {
-    return Attempt{"mkdir " + dir, [dir](ConfigCalls& c) { return c.mkdir(dir); },
-                   [dir](ConfigCalls& c) { return c.rmdir(dir); }};
+    return UndoableCall{"mkdir " + dir, [dir](ConfigCalls& c) { return c.mkdir(dir); },
+                        [dir](ConfigCalls& c) { return c.rmdir(dir); }};
   };
   const auto rmdir = [](const std::string& dir) {
-    return Attempt{"rmdir " + dir, [dir](ConfigCalls& c) { return c.rmdir(dir); },
-                   [dir](ConfigCalls& c) { return c.mkdir(dir); }};
+    return UndoableCall{"rmdir " + dir, [dir](ConfigCalls& c) { return c.rmdir(dir); },
+                        [dir](ConfigCalls& c) { return c.mkdir(dir); }};
   };
   const auto write = [](const std::string& file, const std::string& text, const std::string& old) {
-    return Attempt{"write " + file, [file, text](ConfigCalls& c) { return c.write(file, text); },
-                   [file, old](ConfigCalls& c) { return c.write(file, old); }};
+    return UndoableCall{"write " + file, [file, text](ConfigCalls& c) { return c.write(file, text); },
+                        [file, old](ConfigCalls& c) { return c.write(file, old); }};
   };
-  const Attempt ln{"ln " + link, [&](ConfigCalls& c) { return c.ln(self, link); },
-                   [&](ConfigCalls& c) { return c.rm(link); },
-                   "ENOMEM, A 1 up, global 1 up, A 1 down, global 1 down"};
-  const Attempt rm{"rm " + link, [&](ConfigCalls& c) { return c.rm(link); },
-                   [&](ConfigCalls& c) { return c.ln(self, link); }};
-  const auto all = [&](const std::vector<Attempt>& attempts) {
-    for (const Attempt& attempt : attempts) report(lab, attempt, fail_each(lab, node, attempt));
+  const UndoableCall ln{"ln " + link, [&](ConfigCalls& c) { return c.ln(self, link); },
+                        [&](ConfigCalls& c) { return c.rm(link); },
+                        "ENOMEM, A 1 up, global 1 up, A 1 down, global 1 down"};
+  const UndoableCall rm{"rm " + link, [&](ConfigCalls& c) { return c.rm(link); },
+                        [&](ConfigCalls& c) { return c.ln(self, link); }};
+  const auto test_calls = [&](const std::vector<UndoableCall>& undoable_calls) {
+    for (const UndoableCall& call : undoable_calls)
+      log_allocation_count(lab, call, fail_each_allocation(lab, node, call));
   };
-  all({mkdir(cluster + "/node/node2"), mkdir(region), write(cluster + "/fence_method", "panic\n", "reset\n"),
+  test_calls(
+      {mkdir(cluster + "/node/node2"), mkdir(region), write(cluster + "/fence_method", "panic\n", "reset\n"),
        write(cluster + "/heartbeat/dead_threshold", "9", fmt::format("{}", lab.topology().dead_threshold))});
   ASSERT_EQ(calls.mkdir(region), "ok");
-  all({ln});
+  test_calls({ln});
   ASSERT_EQ(calls.ln(self, link), "ok, A 1 up, global 1 up");
-  all({rm});
+  test_calls({rm});
   ASSERT_EQ(calls.rm(link), "ok, A 1 down, global 1 down");
-  all({rmdir(region), write(self + "/local", "0", "1")});
+  test_calls({rmdir(region), write(self + "/local", "0", "1")});
 }
 
 LAB_CASE(
@@ -126,16 +133,17 @@ LAB_CASE(
   const std::string self = cluster + "/node/node1";
   ASSERT_EQ(calls.rmdir(self), "ok");
   ASSERT_EQ(calls.rmdir(cluster), "ok");
-  const Attempt mkdir{"mkdir " + cluster, [&](ConfigCalls& c) { return c.mkdir(cluster); },
-                      [&](ConfigCalls& c) { return c.rmdir(cluster); }};
-  const Attempt mode{"write disk",
-                     [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "disk\n"); },
-                     [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "user\n"); }};
-  for (const Attempt& attempt : {mkdir, mode}) report(lab, attempt, fail_each(lab, node, attempt));
+  const UndoableCall mkdir{"mkdir " + cluster, [&](ConfigCalls& c) { return c.mkdir(cluster); },
+                           [&](ConfigCalls& c) { return c.rmdir(cluster); }};
+  const UndoableCall mode{"write disk",
+                          [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "disk\n"); },
+                          [](ConfigCalls& c) { return c.write(o2cb_script::kHeartbeatMode, "user\n"); }};
+  for (const UndoableCall& call : {mkdir, mode})
+    log_allocation_count(lab, call, fail_each_allocation(lab, node, call));
   ASSERT_EQ(calls.mkdir(cluster), "ok");
-  const Attempt rmdir{"rmdir " + cluster, [&](ConfigCalls& c) { return c.rmdir(cluster); },
-                      [&](ConfigCalls& c) { return c.mkdir(cluster); }};
-  report(lab, rmdir, fail_each(lab, node, rmdir));
+  const UndoableCall rmdir{"rmdir " + cluster, [&](ConfigCalls& c) { return c.rmdir(cluster); },
+                           [&](ConfigCalls& c) { return c.mkdir(cluster); }};
+  log_allocation_count(lab, rmdir, fail_each_allocation(lab, node, rmdir));
 }
 
 }  // namespace allocation_cases

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The withdraw of GFS2, and the audits of GFS2 volumes.
+// Cases for the withdraw of a GFS2 file system, and for the audits of GFS2 volumes.
 #include "caseapi/lab.h"
 
 namespace o2lab {
 namespace gfs2_audit_cases {
 
-/// Makes a file, unmounts everywhere and writes `bytes` (as printf takes them) at `offset` of its gfs2_dinode
-/// (include/uapi/linux/gfs2_ondisk.h).
+/// Creates a file, unmounts the volume on all nodes, and overwrites the file's gfs2_dinode
+/// (include/uapi/linux/gfs2_ondisk.h) at `offset`. `bytes` is a printf format string.
 void damage_inode(Lab& lab, int offset, const std::string& bytes) {
   const std::string inode = lab.node(1).sh("touch /mnt/file && stat -c %i /mnt/file");
   on_each(lab.nodes(), [&](Node& node) { lab.stack().umount(node); });
@@ -17,26 +17,27 @@ void damage_inode(Lab& lab, int offset, const std::string& bytes) {
 LAB_CASE(Gfs2, DamagedVolumeIsNamed, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
          Guards("the audit reports a damaged GFS2 volume")) {
   lab.expect_audit("fsck_clean", "Link count inconsistent");
-  constexpr int kLastByteOfLinks = 55;
-  damage_inode(lab, kLastByteOfLinks, "\\5");
+  constexpr int kNlinkLowByte = 55;
+  damage_inode(lab, kNlinkLowByte, "\\5");
 }
 
 LAB_CASE(
     Gfs2, DestroyedInodeIsNamed, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
-    Guards("the audit tells a file whose inode is destroyed from an inode that a dead node never wrote")) {
+    Guards(
+        "the audit distinguishes a file whose inode is destroyed from an inode that a dead node never wrote")) {
   lab.expect_audit("fsck_clean", "Directory entry 'file'");
   lab.expect_audit("fsck_clean", "is marked as an inode and holds none");
   damage_inode(lab, 0, "bad!");
 }
 
 LAB_CASE(Gfs2, WithdrawIsAReportOfTheKernel, OnStack("dlm"), OnFileSystem("gfs2"), WithoutUmount(), Nightly(),
-         Guards("the judge notices a node that finds a GFS2 volume inconsistent")) {
+         Guards("the lab detects the kernel report of a node that finds a GFS2 volume inconsistent")) {
   lab.expect_report(ReportKind::ocfs2_error, "fatal: ");
   lab.expect_report(ReportKind::ocfs2_error, "about to withdraw");
   damage_inode(lab, 0, "bad!");
   lab.stack().mount(lab.node(2));
   const size_t before = lab.events().position();
-  const auto look = lab.node(2).start("stat /mnt/file");
+  const auto stat_process = lab.node(2).start("stat /mnt/file");
   lab.wait_event("the report of node 2", before, 30s, [](const Event& event) {
     return event.node == 2 && event.is(event_source::kConsole, name_of(ReportKind::ocfs2_error));
   });
@@ -61,8 +62,8 @@ LAB_CASE(
   lab.kill(failing);
 }
 
-/// Makes /mnt/deleted with indirect blocks and an extended attribute, and keeps it open on `holder` until the
-/// input of the returned process ends.
+/// Creates /mnt/deleted with indirect blocks and an extended attribute. The returned process keeps the file
+/// open on `holder` until its stdin is closed.
 std::unique_ptr<RemoteProcess> open_new_file(Lab& lab, Node& holder) {
   lab.node(1).sh("head -c 4M /dev/zero >/mnt/deleted && setfattr -n user.a -v b /mnt/deleted && sync");
   auto process = holder.start("exec 3</mnt/deleted && echo open && cat");
@@ -74,8 +75,8 @@ LAB_CASE(Gfs2, UnlinkedInodeWithoutADeathIsReported, OnStack("dlm"), OnFileSyste
          Guards("the audit reports a deleted file that GFS2 has not freed although no node died")) {
   lab.expect_audit("deleted_files_gone", "1 inodes are unlinked and not freed");
   const auto holder = open_new_file(lab, lab.node(2));
-  // The last node to close a deleted file frees it, unless its mount is read-only. Newer kernels also have
-  // the deleting node try again.
+  // The last node that closes a deleted file frees it, unless its mount is read-only. On newer kernels the
+  // deleting node also retries, so both mounts become read-only.
   lab.node(2).sh("mount -o remount,ro /mnt", 60s);
   lab.node(1).sh("rm /mnt/deleted", 60s);
   lab.node(1).sh("mount -o remount,ro /mnt", 60s);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Node maps of one region and of all regions, and how mounts and DLM domains use them.
+// Cases for the node map of one heartbeat region and the global map of all regions, and for how mounts and
+// DLM domains use these maps.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,9 +9,9 @@
 namespace o2lab {
 namespace maps_cases {
 
-constexpr const char* kUnion = Probe::kUnbound;
+constexpr const char* kGlobalMap = Probe::kUnbound;
 
-/// "1 0 1 ENOENT": the status of each node in a region.
+/// Returns the status of each of `nodes` in `region`, such as "1 0 1 ENOENT".
 std::string status_of(Probe& probe, const std::string& region, const std::vector<int>& nodes) {
   std::string out;
   for (const int node : nodes) out += (out.empty() ? "" : " ") + probe.status(region, node);
@@ -27,8 +28,9 @@ void wait_map(Lab& lab, Probe& probe, const std::string& region, const std::stri
       250ms, WaitHub::Ask::polled);
 }
 
-/// Waits until the callbacks of `probe` have received these events; a map changes before they are called.
-void wait_told(Lab& lab, Probe& probe, const std::string& wanted) {
+/// Waits until the callbacks of `probe` have received the events `wanted`. The kernel updates a map before it
+/// calls the callbacks.
+void wait_callback_events(Lab& lab, Probe& probe, const std::string& wanted) {
   lab.hub().wait(
       "callbacks to receive " + wanted, Deadline::in(lab.topology().dead_latest() + 20s),
       [&] {
@@ -46,7 +48,7 @@ LAB_CASE(
   Probe probe = lab.probe(lab.node(1));
   UserRegion a = lab.region(lab.node(1), "A");
   UserRegion b = lab.region(lab.node(1), "B");
-  EXPECT_EQ(probe.map(kUnion), "");
+  EXPECT_EQ(probe.map(kGlobalMap), "");
   EXPECT_EQ(probe.map("A"), "ENOENT");
   EXPECT_EQ(status_of(probe, "A", {1, 2}), "ENOENT ENOENT");
   ASSERT_EQ(a.make(), "ok");
@@ -60,10 +62,10 @@ LAB_CASE(
   links(b, {2, 3});
   EXPECT_EQ(probe.map("A"), "1 2");
   EXPECT_EQ(probe.map("B"), "2 3");
-  EXPECT_EQ(probe.map(kUnion), "1 2 3");
+  EXPECT_EQ(probe.map(kGlobalMap), "1 2 3");
   EXPECT_EQ(status_of(probe, "A", {1, 2, 3, 4}), "1 1 0 0");
   EXPECT_EQ(status_of(probe, "B", {1, 2, 3, 4}), "0 1 1 0");
-  EXPECT_EQ(status_of(probe, kUnion, {1, 2, 3, 4}), "1 1 1 0");
+  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2, 3, 4}), "1 1 1 0");
   for (const char* name : {"AB", "a", "C", "lab"}) {
     EXPECT_EQ(probe.map(name), "ENOENT") << name;
     EXPECT_EQ(probe.status(name, 1), "ENOENT") << name;
@@ -71,12 +73,12 @@ LAB_CASE(
   lab.step("members leave");
   EXPECT_EQ(a.unlink(2), "ok, A 2 down");
   EXPECT_EQ(probe.map("A"), "1");
-  EXPECT_EQ(probe.map(kUnion), "1 2 3") << "node 2 is still in B";
+  EXPECT_EQ(probe.map(kGlobalMap), "1 2 3") << "node 2 is still in B";
   EXPECT_EQ(b.unlink(2), "ok, B 2 down, global 2 down");
   EXPECT_EQ(a.unlink(1), "ok, A 1 down, global 1 down");
   EXPECT_EQ(probe.map("A"), "");
-  EXPECT_EQ(probe.map(kUnion), "3");
-  EXPECT_EQ(status_of(probe, kUnion, {1, 2, 3}), "0 0 1");
+  EXPECT_EQ(probe.map(kGlobalMap), "3");
+  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2, 3}), "0 0 1");
   EXPECT_EQ(a.remove(), "ok");
   EXPECT_EQ(probe.map("A"), "ENOENT");
   EXPECT_EQ(probe.status("A", 1), "ENOENT");
@@ -92,13 +94,13 @@ LAB_CASE(Maps, FirstAndLastNumberCount, Nodes(1), Until(Ready::o2cb), UserMode()
   ASSERT_EQ(region.make(), "ok");
   EXPECT_EQ(region.link(0), "ok, A 0 up, global 0 up");
   EXPECT_EQ(region.link(254), "ok, A 254 up, global 254 up");
-  for (const char* name : {"A", kUnion}) {
+  for (const char* name : {"A", kGlobalMap}) {
     EXPECT_EQ(probe.map(name), "0 254");
     EXPECT_EQ(status_of(probe, name, {0, 1, 253, 254, 255}), "1 0 0 1 0");
   }
   EXPECT_EQ(region.unlink(0), "ok, A 0 down, global 0 down");
   EXPECT_EQ(region.unlink(254), "ok, A 254 down, global 254 down");
-  EXPECT_EQ(probe.map(kUnion), "");
+  EXPECT_EQ(probe.map(kGlobalMap), "");
 }
 
 LAB_CASE(Maps, MountWaitsForTheMembersOfItsOwnRegion, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
@@ -157,10 +159,10 @@ LAB_CASE(
   for (Node* node : lab.nodes()) o2cb.mount(*node, 0);
   for (Node* node : lab.nodes({1, 2})) o2cb.mount(*node, 1);
   EXPECT_EQ(three.map(b), "ENOENT") << "node 3 does not use this volume";
-  for (Probe* probe : {&one, &two, &three}) EXPECT_EQ(probe->map(kUnion), "1 2 3");
+  for (Probe* probe : {&one, &two, &three}) EXPECT_EQ(probe->map(kGlobalMap), "1 2 3");
   o2cb.wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(20s), 0);
   o2cb.wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(20s), 1);
-  ASSERT_EQ(one.add(kUnion, 5), "ok");
+  ASSERT_EQ(one.add(kGlobalMap, 5), "ok");
   ASSERT_EQ(one.add(a, 6), "ok");
   ASSERT_EQ(one.add(b, 7), "ok");
   lab.step("node 2 leaves the second volume");
@@ -168,18 +170,18 @@ LAB_CASE(
   EXPECT_EQ(one.map(b), "1 2") << "the volume is still mounted";
   o2cb.umount(lab.node(2), 1);
   wait_map(lab, one, b, "1");
-  wait_told(lab, one, b + " 2 down");
+  wait_callback_events(lab, one, b + " 2 down");
   EXPECT_EQ(two.map(b), "ENOENT");
   for (Probe* probe : {&one, &two, &three}) {
     EXPECT_EQ(probe->map(a), "1 2 3");
-    EXPECT_EQ(probe->map(kUnion), "1 2 3");
+    EXPECT_EQ(probe->map(kGlobalMap), "1 2 3");
   }
   o2cb.wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(20s));
   lab.step("node 2 leaves the first volume, its last one");
   o2cb.stop_heartbeat(lab.node(2), 0);
   o2cb.umount(lab.node(2), 0);
-  wait_told(lab, one, fmt::format("{0} 2 down, global 2 down, {1} 2 down", b, a));
-  EXPECT_EQ(one.map(a) + ", " + one.map(b) + ", " + one.map(kUnion), "1 3, 1, 1 3");
+  wait_callback_events(lab, one, fmt::format("{0} 2 down, global 2 down, {1} 2 down", b, a));
+  EXPECT_EQ(one.map(a) + ", " + one.map(b) + ", " + one.map(kGlobalMap), "1 3, 1, 1 3");
   o2cb.wait_connected(lab.nodes({1, 3}), {1, 3}, Deadline::in(20s));
 }
 
@@ -209,15 +211,15 @@ LAB_CASE(
   lab.o2cb().start_heartbeat(lab.node(1), 1);
   Probe probe = lab.probe(lab.node(1));
   Probe other = lab.probe(lab.node(2));
-  for (Probe* one : {&probe, &other}) wait_map(lab, *one, kUnion, "1 2");
+  for (Probe* one : {&probe, &other}) wait_map(lab, *one, kGlobalMap, "1 2");
   EXPECT_EQ(status_of(probe, a, {1, 2, 3}), "1 1 0");
   EXPECT_EQ(status_of(probe, b, {1, 2, 3}), "1 0 0");
-  EXPECT_EQ(status_of(probe, kUnion, {1, 2, 3}), "1 1 0");
+  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2, 3}), "1 1 0");
   EXPECT_EQ(status_of(other, b, {1, 2}), "ENOENT ENOENT");
   lab.o2cb().stop_heartbeat(lab.node(2), 0);
-  wait_map(lab, probe, kUnion, "1");
+  wait_map(lab, probe, kGlobalMap, "1");
   EXPECT_EQ(status_of(probe, a, {1, 2}), "1 0");
-  EXPECT_EQ(status_of(probe, kUnion, {1, 2}), "1 0");
+  EXPECT_EQ(status_of(probe, kGlobalMap, {1, 2}), "1 0");
 }
 
 }  // namespace maps_cases

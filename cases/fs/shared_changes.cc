@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One node changes what another has just looked at, and syncs nothing.
+// Cache coherency cases: one node changes something that another node has just read, and does not sync.
 #include <gtest/gtest.h>
 
 #include "same_data.h"
@@ -8,45 +8,49 @@
 namespace o2lab {
 namespace shared_changes_cases {
 
-/// Shell commands, run in a folder of their own.
+/// One change to test. The members are shell commands, which run in a directory of their own.
 struct Change {
-  const char* what;
-  const char* prepare;  ///< on node 1
-  const char* change;   ///< on node 1
-  const char* look;     ///< on node 2 before the change, on both after it
-  const char* wanted;   ///< the words that `look` prints after the change
+  const char* name;      ///< name of the change and of its directory
+  const char* prepare;   ///< runs on node 1
+  const char* change;    ///< runs on node 1
+  const char* inspect;   ///< runs on node 2 before the change, and on both nodes after it
+  const char* expected;  ///< expected output of `inspect` after the change
 };
 
-constexpr const char* kFunctions = R"(
+constexpr const char* kShellFunctions = R"(
 as_user() { setpriv --reuid 7 --regid 7 --clear-groups "$@"; }
 may() { if ("$@") >/dev/null 2>&1; then echo yes; else echo no; fi; }
 io() { local f=$1 c a=(); shift; for c; do a+=(-c "$c"); done; xfs_io -f "${a[@]}" $f >/dev/null; }
 attributes() { setfattr --restore=<(echo "# file: $1"; printf "user.%s=$2\n" "${@:3}"); }
 )";
 
-void try_changes(Lab& lab, const std::vector<Change>& changes) {
-  const auto in_folder = [&](int node, const Change& row, const std::string& commands) {
+void test_changes(Lab& lab, const std::vector<Change>& changes) {
+  const auto run_in_directory = [&](int node, const Change& change, const std::string& commands) {
     const std::string script = fmt::format("{0}[ -d '/mnt/{1}' ] || mkdir '/mnt/{1}'; cd '/mnt/{1}'; {2}",
-                                           kFunctions, row.what, commands);
+                                           kShellFunctions, change.name, commands);
     return lab.node(node).sh("exec bash -ec " + shell_quoted(script), 120s);
   };
-  const auto look = [&](int node, const Change& row) {
-    return in_folder(node, row, fmt::format("set -f; echo -n $(set +f; exec 2>&1; {})", row.look));
+  const auto inspect = [&](int node, const Change& change) {
+    return run_in_directory(node, change,
+                            fmt::format("set -f; echo -n $(set +f; exec 2>&1; {})", change.inspect));
   };
-  for (const Change& row : changes) {
-    lab.step(row.what);
-    in_folder(1, row, row.prepare);
-    EXPECT_NE(look(2, row), row.wanted) << row.what << ": it is so before the change";
-    in_folder(1, row, row.change);
+  for (const Change& change : changes) {
+    lab.step(change.name);
+    run_in_directory(1, change, change.prepare);
+    EXPECT_NE(inspect(2, change), change.expected) << change.name << ": it is so before the change";
+    run_in_directory(1, change, change.change);
     for (const int node : {2, 1})
-      expect_same_data(lab, look(node, row), row.wanted, fmt::format("{}, on node {}", row.what, node));
+      expect_same_data(lab, inspect(node, change), change.expected,
+                       fmt::format("{}, on node {}", change.name, node));
   }
 }
 
-// GFS2 never takes an earlier atime from another node.
-LAB_CASE(SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
-         Guards("rights, owners, ACLs, flags and times that one node changes hold on the other at once")) {
-  try_changes(
+// This case is limited to OCFS2, because GFS2 never accepts an earlier atime from another node.
+LAB_CASE(
+    SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
+    Guards(
+        "permissions, owners, ACLs, flags and timestamps that one node changes take effect on the other node immediately")) {
+  test_changes(
       lab,
       {{"mode", ">f", "chmod 4600 f", "may as_user cat f; stat -c %a f", "no 4600"},
        {"owner", ">f; chmod 600 f; chown 7:7 f", "chown 70000:80000 f", "may as_user cat f; stat -c %u:%g f",
@@ -67,8 +71,8 @@ LAB_CASE(SharedChanges, RightsAndTimes, OnFileSystem("ocfs2"), Nodes(2),
 LAB_CASE(
     SharedChanges, NamesAndAttributes, OnFileSystem("ocfs2"), Nodes(2),
     Guards(
-        "names and extended attributes that one node makes, replaces or removes are so on the other at once")) {
-  try_changes(
+        "names and extended attributes that one node creates, replaces or removes are visible on the other node immediately")) {
+  test_changes(
       lab,
       {{"new name", ":", "echo new >f", "cat f", "new"},
        {"replaced file", "echo old >f; ln f kept", "echo new >g; mv g f", "cat f; stat -c %h kept", "new 1"},
@@ -94,8 +98,9 @@ LAB_CASE(
         "attributes g $(printf %09000d 2) a", "getfattr --only-values -n user.a f g | tr -s 0", "0102"}});
 }
 
-/// 0x61 is "a", 0x62 "b"; `o2work runs` prints each run of equal bytes.
-const std::vector<Change> kContent{
+/// Changes to file content. `o2work runs` prints each run of equal bytes as COUNT*HEX; 0x61 is "a" and 0x62
+/// is "b".
+const std::vector<Change> kContentChanges{
     {"inline data grows out", "io f 'w -S 0x61 0 100'", "io f 'w -S 0x62 20000 10'", "o2work runs f",
      "100*61 19900*00 10*62"},
     {"inline data shrinks", "io f 'w -S 0x61 0 200'", "io f 't 50' 't 150' 'fpunch 10 10'", "o2work runs f",
@@ -131,9 +136,9 @@ const std::vector<Change> kContent{
      "io g 't 5000'; io h 'fpunch 70000 90000'", "o2work runs h g f",
      "70000*61 90000*00 40000*61 5000*61 200000*61"}};
 
-void try_content(Lab& lab, const UsedDisk& disk) {
+void test_content_changes(Lab& lab, const UsedDisk& disk) {
   mount_used_disk(lab, disk);
-  try_changes(lab, kContent);
+  test_changes(lab, kContentChanges);
   // The audit then compares what node 1 reads from the disk with what node 2 has in its page cache.
   lab.node(1).sh("sync; echo 3 >/proc/sys/vm/drop_caches");
 }
@@ -141,22 +146,23 @@ void try_content(Lab& lab, const UsedDisk& disk) {
 LAB_CASE(
     SharedChanges, Content, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
     Guards(
-        "each way to change a file or its clone changes those bytes and no others, and shows no old data of the disk")) {
-  try_content(lab, {.cluster = 65536});
+        "each method of changing a file or its clone changes only the intended bytes, and exposes no stale data from the disk")) {
+  test_content_changes(lab, {.cluster = 65536});
 }
 
 LAB_CASE(SharedChanges, ContentOnSmallBlocks, OnFileSystem("ocfs2"), Nightly(), Nodes(2), Until(Ready::o2cb),
-         Guards("each way to change a file changes only those bytes, with blocks of 512 bytes")) {
-  try_content(lab, {.block = 512});
+         Guards("each method of changing a file changes only the intended bytes, with blocks of 512 bytes")) {
+  test_content_changes(lab, {.block = 512});
 }
 
 LAB_CASE(
     SharedChanges, PagesUnderWriteback, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
-    Guards("a node gives up a file only when its pages are written and dropped, however slow its disk is")) {
-  // With data=ordered the journal has written them before.
+    Guards(
+        "a node releases the lock on a file only after its pages are written and invalidated, however slow its disk is")) {
+  // With data=ordered, the journal commit would already have written the pages.
   mount_used_disk(lab, {.mount_options = "data=writeback"});
   lab.node(1).sh("xfs_io -f -c 'pwrite -S 0x61 0 64k' -c fsync /mnt/f");
-  // To open the file later would take a shared lock first.
+  // Node 1 opens the file now, because a later open would take a shared lock before the hole punch.
   const auto puncher = lab.node(1).start("exec stdbuf -oL xfs_io /mnt/f");
   puncher->write("file\n");
   lab.wait_until("node 1 to open the file", 30s, [&] {

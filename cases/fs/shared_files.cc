@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What several nodes do to the same files, in turn and at once: after each step every node compares what it
-// sees with what must be there, with what it saw earlier still in its memory.
+// Cases in which several nodes operate on the same files, in turn and concurrently. After each step, every
+// node compares the files with their expected state, while its caches still hold what it read earlier.
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -12,117 +12,124 @@
 namespace o2lab {
 namespace shared_files_cases {
 
-/// Runs `o2work turns` on every node. The seed says what each step does, and so what every file must hold.
-class Turns {
+/// Runs `o2work turns` on every node. The seed determines what each step does, and therefore the expected
+/// content of every file.
+class LockstepWorkload {
  public:
-  /// `cluster`: cluster size of the volume in bytes.
-  Turns(Lab& lab, int cluster, uint64_t seed) : lab_(lab) {
+  /// `cluster` is the cluster size of the volume in bytes.
+  LockstepWorkload(Lab& lab, int cluster, uint64_t seed) : lab_(lab) {
     for (Node* node : lab.nodes()) {
-      Player& player = *players_.emplace_back(std::make_unique<Player>());
-      player.name = node->name();
-      player.process = node->start(
+      Participant& participant = *participants_.emplace_back(std::make_unique<Participant>());
+      participant.name = node->name();
+      participant.process = node->start(
           fmt::format("exec o2work turns /mnt/turns --node {} --nodes {} --seed {} --unit {} --most {}",
                       node->number(), lab.nodes().size(), seed, cluster, std::max(256 << 10, 4 * cluster)),
-          [this, &player](const StampedLine& line) {
+          [this, &participant](const StampedLine& line) {
             {
               const std::lock_guard lock(mutex_);
-              player.answers.push_back(line.text);
+              participant.replies.push_back(line.text);
             }
             lab_.hub().notify();
           });
-      answer(player, "ready");
+      read_reply(participant, "ready");
     }
   }
 
-  /// Ends at the first step after which a node sees something else than what must be there.
+  /// Runs `steps` steps, or stops after the first step at which a node sees an unexpected state.
   void run(int steps) {
-    for (int step = 1; step <= steps && !wrong_; ++step) {
+    for (int step = 1; step <= steps && !mismatch_; ++step) {
       std::string errors;
-      for (const std::string& did : ask(fmt::format("do {}", step), "did ")) {
-        errors += fmt::format(" {}", std::atoi(did.c_str()));
-        if (did == "0") continue;
-        done_.push_back(fmt::format("\n  step {}: {}", step, did));
-        log_ << done_.back().substr(3) << std::endl;  // the kernel may end the case at any time
+      for (const std::string& result : broadcast(fmt::format("do {}", step), "did ")) {
+        errors += fmt::format(" {}", std::atoi(result.c_str()));
+        if (result == "0") continue;
+        step_log_.push_back(fmt::format("\n  step {}: {}", step, result));
+        // Flush each line, because a kernel crash can end the case at any time.
+        log_ << step_log_.back().substr(3) << std::endl;
       }
-      ask(fmt::format("look {}{}", step, errors), "looked ");
+      broadcast(fmt::format("look {}{}", step, errors), "looked ");
     }
-    ask("all", "looked ");
+    broadcast("all", "looked ");
   }
 
  private:
-  struct Player {
+  struct Participant {
     std::string name;
-    std::deque<std::string> answers;
+    std::deque<std::string> replies;
     std::unique_ptr<RemoteProcess> process;  // declared last, as its thread uses the members above
   };
 
-  /// Gives all nodes an order at once. Returns what follows `last` in the line that ends each answer.
-  std::vector<std::string> ask(const std::string& order, const std::string& last) {
-    for (const auto& player : players_) player->process->write(order + "\n");
+  /// Sends `command` to all nodes at once. Each reply ends with a line that begins with `final_prefix`;
+  /// returns the rest of that line for each node.
+  std::vector<std::string> broadcast(const std::string& command, const std::string& final_prefix) {
+    for (const auto& participant : participants_) participant->process->write(command + "\n");
     std::vector<std::string> out;
-    for (const auto& player : players_) out.push_back(answer(*player, last));
+    for (const auto& participant : participants_) out.push_back(read_reply(*participant, final_prefix));
     return out;
   }
 
-  /// Reads lines of the node until one begins with `last`. Any other says what is wrong.
-  std::string answer(Player& player, const std::string& last) {
+  /// Reads the node's output until a line begins with `final_prefix`, and returns the rest of that line.
+  /// Every other line describes a mismatch and fails the case.
+  std::string read_reply(Participant& participant, const std::string& final_prefix) {
     std::string line;
     for (;;) {
-      lab_.hub().wait(fmt::format("{} to answer \"{}\"", player.name, last), Deadline::in(120s), [&] {
-        const std::lock_guard lock(mutex_);
-        if (player.answers.empty()) return Seen{false, "no answer"};
-        line = player.answers.front();
-        player.answers.pop_front();
-        return Seen{true, line};
-      });
-      if (line.starts_with(last)) return line.substr(last.size());
-      lab_.fail_by_data(player.name + " " + line + latest(line));
-      wrong_ = true;
+      lab_.hub().wait(fmt::format("{} to answer \"{}\"", participant.name, final_prefix), Deadline::in(120s),
+                      [&] {
+                        const std::lock_guard lock(mutex_);
+                        if (participant.replies.empty()) return Seen{false, "no answer"};
+                        line = participant.replies.front();
+                        participant.replies.pop_front();
+                        return Seen{true, line};
+                      });
+      if (line.starts_with(final_prefix)) return line.substr(final_prefix.size());
+      lab_.fail_by_data(participant.name + " " + line + recent_steps(line));
+      mismatch_ = true;
     }
   }
 
-  /// The latest steps that changed the file that `line` is about.
-  std::string latest(const std::string& line) const {
+  /// Returns the most recent steps that changed the file that `line` mentions.
+  std::string recent_steps(const std::string& line) const {
     const size_t at = line.find("file ");
     const std::string file =
         at == std::string::npos ? "" : line.substr(at, line.find_first_not_of("0123456789", at + 5) - at);
     std::string out;
     int count = 0;
-    for (auto one = done_.rbegin(); one != done_.rend() && count < 12; ++one)
-      if (one->find(file) != std::string::npos) out = *one + out, ++count;
+    for (auto entry = step_log_.rbegin(); entry != step_log_.rend() && count < 12; ++entry)
+      if (entry->find(file) != std::string::npos) out = *entry + out, ++count;
     return out;
   }
 
   Lab& lab_;
-  bool wrong_ = false;
+  bool mismatch_ = false;
   std::mutex mutex_;
-  std::vector<std::string> done_;
+  std::vector<std::string> step_log_;
   std::ofstream log_{lab_.cluster().plan().log_dir / "turns.log"};
-  std::vector<std::unique_ptr<Player>> players_;
+  std::vector<std::unique_ptr<Participant>> participants_;
 };
 
 void take_turns(Lab& lab, const UsedDisk& disk, int steps, uint64_t seed) {
   mount_used_disk(lab, disk);
-  Turns(lab, disk.cluster, seed).run(steps);
+  LockstepWorkload(lab, disk.cluster, seed).run(steps);
 }
 
 LAB_CASE(
     SharedFiles, NodesTakeTheSameTurnsEachTime, OnFileSystem("ocfs2"), Until(Ready::o2cb),
     Guards(
-        "whatever one node does to a file, its clones, names and attributes, the others see exactly that at once")) {
-  // A fixed seed, so that what the quick selection notices does not depend on luck.
+        "every change that one node makes to a file, its clones, names and attributes is visible on the other nodes immediately")) {
+  // The seed is fixed, so that the result of the quick selection does not depend on chance.
   take_turns(lab, {.cluster = 16384}, 300, 1);
 }
 
-LAB_CASE(SharedFiles, NodesTakeTurns, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
-         Guards("nodes see exactly what the others do to files, in steps that differ from run to run")) {
+LAB_CASE(
+    SharedFiles, NodesTakeTurns, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
+    Guards(
+        "every node sees exactly the changes that the other nodes make to files, with random steps that differ between runs")) {
   take_turns(lab, {}, 400, lab.seed());
 }
 
 LAB_CASE(
     SharedFiles, NodesTakeTurnsOnLargeClusters, OnFileSystem("ocfs2"), Nightly(), Until(Ready::o2cb),
     Guards(
-        "with clusters of 1 MiB, writes and clones of a part leave the rest of the cluster alone and never show old data")) {
+        "with clusters of 1 MiB, a write or clone of part of a cluster leaves the rest unchanged and never exposes stale data")) {
   take_turns(lab, {.cluster = 1 << 20, .mount_options = "localalloc=2"}, 100, lab.seed());
 }
 

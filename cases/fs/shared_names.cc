@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Names that several nodes make, remove and list at the same time.
+// Cases in which several nodes create, remove and list the same directory entries at the same time.
 #include <gtest/gtest.h>
 
 #include "same_data.h"
@@ -9,14 +9,15 @@ namespace shared_names_cases {
 
 constexpr int kNames = 120;
 
-/// Lets all nodes try the same names at once. Returns a string of 1 and 0 for each, for what it got.
+/// Makes all nodes try the same names at once. Returns one string per node, with a 1 for each name at which
+/// the node succeeded and a 0 for the others.
 std::vector<std::string> race(Lab& lab, const std::string& option = "") {
   std::vector<std::unique_ptr<RemoteProcess>> racers;
   for (Node* node : lab.nodes())
     racers.push_back(node->start(
         fmt::format("exec o2work race /mnt/race --count {} --node {} {}", kNames, node->number(), option),
         [&lab](const StampedLine&) { lab.hub().notify(); }));
-  // Name by name: a node that is ahead would get them all without a race.
+  // The nodes proceed in lockstep, because a node that is ahead would win every name without a race.
   for (size_t name = 0; name < kNames; ++name) {
     for (const auto& racer : racers)
       lab.wait_until(fmt::format("all nodes to be ready for name {}", name), 60s, [&] {
@@ -32,13 +33,14 @@ std::vector<std::string> race(Lab& lab, const std::string& option = "") {
   return out;
 }
 
-/// The node that got each name, "1213…"; fails the case unless exactly one did.
-std::string winners(Lab& lab, const std::vector<std::string>& got) {
+/// Returns the number of the winning node for each name, such as "1213…". Fails the case unless each name has
+/// exactly one winner.
+std::string winners(Lab& lab, const std::vector<std::string>& results) {
   std::string out(kNames, '-');
   for (int name = 0; name < kNames; ++name) {
     int count = 0;
-    for (size_t node = 0; node < got.size(); ++node)
-      if (got[node].at(name) == '1') out[name] = static_cast<char>('1' + node), ++count;
+    for (size_t node = 0; node < results.size(); ++node)
+      if (results[node].at(name) == '1') out[name] = static_cast<char>('1' + node), ++count;
     if (count != 1) lab.fail_by_data(fmt::format("{} nodes got name {}", count, name));
   }
   return out;
@@ -47,7 +49,7 @@ std::string winners(Lab& lab, const std::vector<std::string>& got) {
 LAB_CASE(
     SharedNames, OneNodeGetsEachName, Nodes(2),
     Guards(
-        "of nodes that make or remove the same file, directory, hard link or symlink at once, exactly one succeeds, and all see which")) {
+        "when several nodes create or remove the same file, directory, hard link or symlink at once, exactly one succeeds, and all nodes see its result")) {
   lab.node(1).sh("mkdir /mnt/race");
   const std::string made = winners(lab, race(lab));
   for (Node* node : lab.nodes()) {
@@ -66,16 +68,16 @@ LAB_CASE(
 LAB_CASE(
     SharedNames, ListingHasEachNameOnce, Nodes(2), Nightly(),
     Guards(
-        "a name that is there all the time is listed exactly once while another node fills and empties the directory")) {
+        "a name that exists throughout is listed exactly once while another node fills and empties the directory")) {
   lab.node(1).sh("mkdir /mnt/list");
-  // Short enough for one read of the directory by glibc.
+  // The names are short enough for glibc to read the directory with one system call.
   const auto changer =
       lab.node(2).start("exec o2work listing /mnt/list --stay 300 --make 250 --node 2 --length 10");
   lab.wait_until("node 2 to have made the names", 60s, [&] {
     return Seen{!changer->lines().empty(), "not yet"};
   });
   const auto lister = lab.node(1).start("exec o2work listing /mnt/list --stay 300");
-  lab.let_pass("one node lists what another changes", 10s);
+  lab.let_pass("node 1 lists the directory while node 2 changes it", 10s);
   lister->close_stdin();
   lister->wait(Deadline::in(60s)).check();
   changer->close_stdin();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Space, inodes, slots and quotas that a dead node had used or was about to free.
+// Cases for the recovery of space, inodes, slots and quotas that a dead node had used or was about to free.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,28 +8,30 @@
 namespace o2lab {
 namespace space_recovery_cases {
 
-/// Node 2 of two dies right after it has deleted files, before it has flushed its truncate log.
-class DeletesAndDies {
+/// A two-node scenario in which node 2 deletes files and dies before it has flushed its truncate log.
+class DeathAfterDelete {
  public:
-  explicit DeletesAndDies(Lab& lab) : lab_(lab), node_(lab.node(2)) {
+  explicit DeathAfterDelete(Lab& lab) : lab_(lab), node_(lab.node(2)) {
     lab.node(1).sh("echo 1 >/sys/kernel/tracing/events/ocfs2/ocfs2_truncate_log_recovery_num/enable");
-    write();
+    write_files();
     node_.sh("rm /mnt/big*");
-    // The node's allocators keep what they have grown to; its window goes back.
+    // Measure the baseline after an umount. The node's allocators keep the size to which they have grown, but
+    // its local allocation window is returned.
     lab.o2cb().umount(node_);
-    free_ = free();
+    initial_free_blocks_ = free_blocks();
     lab.o2cb().mount(node_);
   }
 
-  void die() {
+  void kill_with_log_in_journal() {
     const size_t before = delete_and_die("");
     const auto found = [](const Event& event) { return event.is(event_type::kTruncateLogRecovery); };
     wait_replayed(lab_, 2, before, recovery_latest(lab_) + 30s);
     lab_.wait_event("node 1 to find entries in the truncate log of node 2", before, 10s, found);
   }
-  /// The same with the log in its place on disk, not only in the journal.
-  void write_out_and_die() {
-    // An inode that leaves the memory takes the journal's blocks with it to the disk.
+  /// Kills node 2 after its truncate log has been written to its final location on disk, not only to the
+  /// journal.
+  void kill_with_log_on_disk() {
+    // Evicting an inode from memory checkpoints the journaled blocks.
     const size_t before = delete_and_die("&& echo 2 >/proc/sys/vm/drop_caches");
     EXPECT_EQ(lab_.node(1).sh(
                   "debugfs.ocfs2 -n -R 'stat //truncate_log:0001' /dev/shared0 | grep -c 'Used: [1-9]' || :"),
@@ -40,22 +42,24 @@ class DeletesAndDies {
 
   void expect_all_free() {
     lab_.wait_until("the space of the deleted files to be free", 30s, [&] {
-      const int64_t now = free();
-      return Seen{now == free_, fmt::format("{} blocks are free, {} were", now, free_)};
+      const int64_t now = free_blocks();
+      return Seen{now == initial_free_blocks_,
+                  fmt::format("{} blocks are free, {} were", now, initial_free_blocks_)};
     });
   }
-  int64_t free() { return std::stoll(lab_.node(1).sh("sync; stat -f -c %f /mnt")); }
+  int64_t free_blocks() { return std::stoll(lab_.node(1).sh("sync; stat -f -c %f /mnt")); }
 
  private:
-  void write() {
+  void write_files() {
     node_.sh("cd /mnt && for i in 1 2 3 4 5 6 7 8; do head -c 2M /dev/zero >big$i; done; sync", 60s);
   }
-  size_t delete_and_die(const std::string& then) {
-    write();
+  size_t delete_and_die(const std::string& extra_command) {
+    write_files();
     const size_t before = lab_.events().position();
-    // sync(2) would flush the log as well, and so would two seconds of idle time, which the lab skips.
-    const auto deleting = node_.start("cd /mnt && rm big* && echo deleted >last && sync last " + then +
-                                      " && echo done && while :; do :; done");
+    // sync(2) would flush the truncate log. Two seconds of idle time would too, and the lab fast-forwards
+    // idle time, so the node runs a busy loop.
+    const auto deleting = node_.start("cd /mnt && rm big* && echo deleted >last && sync last " +
+                                      extra_command + " && echo done && while :; do :; done");
     lab_.wait_until("node 2 to delete its files", 30s, [&] {
       return Seen{!deleting->lines().empty(), "it has not"};
     });
@@ -65,42 +69,42 @@ class DeletesAndDies {
 
   Lab& lab_;
   Node& node_;
-  int64_t free_ = 0;
+  int64_t initial_free_blocks_ = 0;
 };
 
 LAB_CASE(
     SpaceRecovery, DeletedRightBeforeTheDeath, OnStack("o2cb"), Nodes(2),
     Guards(
-        "space that a dead node was about to free is freed once: the survivor can fill the volume, and the node frees nothing of that when it comes back")) {
-  DeletesAndDies two(lab);
-  two.die();
-  two.expect_all_free();
+        "space that a dead node was about to free is freed exactly once: the survivor can fill the volume, and the node does not free that space again when it returns")) {
+  DeathAfterDelete scenario(lab);
+  scenario.kill_with_log_in_journal();
+  scenario.expect_all_free();
   lab.step("fill the volume");
   lab.node(1).sh(
       "cd /mnt && fallocate -l $(($(stat -f -c %f .) * 4096 - (8 << 20))) all && dd if=/dev/zero of=rest bs=4k 2>/dev/null; sync",
       60s);
-  EXPECT_EQ(two.free(), 0);
-  come_back(lab, 2);
-  lab.let_pass("node 2 would flush a truncate log", 5s);
-  EXPECT_EQ(two.free(), 0);
+  EXPECT_EQ(scenario.free_blocks(), 0);
+  restart_and_mount(lab, 2);
+  lab.let_pass("time in which node 2 would flush a truncate log", 5s);
+  EXPECT_EQ(scenario.free_blocks(), 0);
 }
 
 LAB_CASE(
     SpaceRecovery, DeletedBeforeEachOfTwoDeaths, OnStack("o2cb"), Nightly(), Nodes(2),
     Guards(
         "space that a dead node was about to free is freed, also when its survivor recovers it for the second time")) {
-  DeletesAndDies two(lab);
-  two.write_out_and_die();
-  two.expect_all_free();
-  come_back(lab, 2);
-  two.write_out_and_die();
-  two.expect_all_free();
+  DeathAfterDelete scenario(lab);
+  scenario.kill_with_log_on_disk();
+  scenario.expect_all_free();
+  restart_and_mount(lab, 2);
+  scenario.kill_with_log_on_disk();
+  scenario.expect_all_free();
 }
 
 LAB_CASE(
     SpaceRecovery, SlotOfTheDead, OnStack("o2cb"), Until(Ready::heartbeat), FormattedBy("-N 2"),
     Guards(
-        "a node gets the slot of a dead one once that is recovered, not earlier, and with all that the dead node had written")) {
+        "a node gets the slot of a dead node only after that slot is recovered, and sees everything that the dead node had written")) {
   for (const int node : {1, 2}) lab.o2cb().mount(lab.node(node));
   EXPECT_EQ(failed_mount(lab, lab.node(3)), "EINVAL") << "with both slots taken";
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
@@ -124,12 +128,12 @@ void mount_with_quotas(Node& node) {
   node.sh(o2cb_script::mount(0) + " -o usrquota,grpquota", 120s);
 }
 
-void put(Node& node, const std::string& file, int mib, int user) {
+void write_file_for_user(Node& node, const std::string& file, int mib, int user) {
   node.sh(fmt::format("cd /mnt && head -c {1}M /dev/zero >{0} && chown {2} {0} && sync", file, mib, user));
 }
 
-/// Kills node 2; the quotas must then be right. `used`: KiB and files of each user.
-void die_with_quotas(Lab& lab, const std::map<int, std::pair<int, int>>& used) {
+/// Kills node 2 and expects the quota usage `used`, which maps each user ID to KiB and number of files.
+void kill_and_expect_quotas(Lab& lab, const std::map<int, std::pair<int, int>>& used) {
   const size_t before = lab.events().position();
   lab.kill(lab.node(2));
   lab.wait_event("node 1 to recover the quotas of node 2", before, recovery_latest(lab) + 30s,
@@ -150,24 +154,24 @@ LAB_CASE(SpaceRecovery, QuotasOfTheDead, Nodes(2), Until(Ready::heartbeat),
          FormattedBy("--fs-features=usrquota,grpquota"),
          Guards("quotas count what a dead node had written and what it had deleted")) {
   for (Node* node : lab.nodes()) mount_with_quotas(*node);
-  put(lab.node(1), "kept", 3, 1001);
-  put(lab.node(1), "deleted", 2, 1002);
-  put(lab.node(1), "other", 1, 1002);
-  put(lab.node(2), "new", 2, 1001);
+  write_file_for_user(lab.node(1), "kept", 3, 1001);
+  write_file_for_user(lab.node(1), "deleted", 2, 1002);
+  write_file_for_user(lab.node(1), "other", 1, 1002);
+  write_file_for_user(lab.node(2), "new", 2, 1001);
   lab.node(2).sh("rm /mnt/deleted; sync");
-  die_with_quotas(lab, {{1001, {5120, 2}}, {1002, {1024, 1}}});
+  kill_and_expect_quotas(lab, {{1001, {5120, 2}}, {1002, {1024, 1}}});
 }
 
 LAB_CASE(SpaceRecovery, QuotasAfterTwoDeaths, Nightly(), Nodes(2), Until(Ready::heartbeat),
          FormattedBy("--fs-features=usrquota,grpquota"),
-         Guards("quotas count what a dead node had written once, also when it dies again")) {
+         Guards("quotas count the writes of a dead node exactly once, even if the node dies a second time")) {
   for (Node* node : lab.nodes()) mount_with_quotas(*node);
-  put(lab.node(2), "first", 2, 1001);
-  die_with_quotas(lab, {{1001, {2048, 1}}});
+  write_file_for_user(lab.node(2), "first", 2, 1001);
+  kill_and_expect_quotas(lab, {{1001, {2048, 1}}});
   lab.restart(lab.node(2));
   mount_with_quotas(lab.node(2));
-  put(lab.node(2), "second", 1, 1001);
-  die_with_quotas(lab, {{1001, {3072, 2}}});
+  write_file_for_user(lab.node(2), "second", 1, 1001);
+  kill_and_expect_quotas(lab, {{1001, {3072, 2}}});
 }
 
 }  // namespace space_recovery_cases

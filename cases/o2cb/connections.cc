@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Quorum decisions, connection events and locking while o2net connections and nodes come and go.
+// Cases for quorum decisions, connection events and locking while o2net connections and nodes are added and
+// removed.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -12,9 +13,10 @@
 namespace o2lab {
 namespace connections_cases {
 
-/// Short, so that a round takes about a second; the kernel only requires more than the keepalive delay.
-constexpr Duration kIdle = 400ms;
-constexpr Duration kKeepalive = 100ms;
+/// Short o2net timeouts, so that a round takes about a second. The kernel only requires the idle timeout to
+/// exceed the keepalive delay.
+constexpr Duration kIdleTimeout = 400ms;
+constexpr Duration kKeepaliveDelay = 100ms;
 
 void set_short_timeouts(Lab& lab) {
   const auto ms = [](Duration d) { return std::to_string(d / 1ms); };
@@ -22,8 +24,8 @@ void set_short_timeouts(Lab& lab) {
   for (Node* node : lab.nodes()) {
     ConfigCalls calls = lab.calls(*node);
     for (const auto& [attribute, value] :
-         {std::pair("keepalive_delay_ms", kKeepalive), std::pair("idle_timeout_ms", kIdle),
-          std::pair("reconnect_delay_ms", kKeepalive)}) {
+         {std::pair("keepalive_delay_ms", kKeepaliveDelay), std::pair("idle_timeout_ms", kIdleTimeout),
+          std::pair("reconnect_delay_ms", kKeepaliveDelay)}) {
       EXPECT_EQ(calls.write(fmt::format("{}/{}", dir, attribute), ms(value)), "ok") << attribute;
       EXPECT_EQ(calls.read(fmt::format("{}/{}", dir, attribute)), ms(value) + "\n");
     }
@@ -42,8 +44,9 @@ class Random {
   std::mt19937_64 engine_;
 };
 
-/// Number of connection events `name` since `position`, as seen by `node` (0: any).
-size_t count(Lab& lab, size_t position, int node, const std::string& name) {
+/// Returns the number of connection events of type `name` on `node` since `position`. Node 0 stands for any
+/// node.
+size_t count_connection_events(Lab& lab, size_t position, int node, const std::string& name) {
   return lab.events()
       .since(position,
              [&](const Event& e) {
@@ -54,7 +57,7 @@ size_t count(Lab& lab, size_t position, int node, const std::string& name) {
 }
 
 /// Waits until no node reports another one as idle.
-void wait_all_heard(Lab& lab, size_t position) {
+void wait_no_idle_connection(Lab& lab, size_t position) {
   lab.wait_until("all nodes to hear each other", 10s, [&] {
     std::map<std::pair<int, std::string>, std::string> last;
     for (const Event& event :
@@ -73,7 +76,8 @@ void wait_all_heard(Lab& lab, size_t position) {
   });
 }
 
-/// "1: not fencing this node, …; ": all quorum decisions on the consoles since `position`, by node.
+/// Returns all quorum decisions on the consoles since `position`, sorted by node, such as "1: not fencing
+/// this node, …; ".
 std::string decisions(Lab& lab, size_t position) {
   std::multimap<int, std::string> by_node;
   for (const Event& event :
@@ -95,29 +99,31 @@ LAB_CASE(
   const TimePoint end = Clock::now() + 20s;
   int rounds = 0;
   for (; Clock::now() < end; ++rounds) {
-    const int one = 1 + random.below(3);
+    const int target = 1 + random.below(3);
     NodeSet others = {1, 2, 3};
-    others.erase(one);
+    others.erase(target);
     if (random.below(2) == 0) others.erase(random.below(2) == 0 ? others.begin() : std::prev(others.end()));
-    const bool over = random.below(2) == 0;
-    const Duration time = over ? random.between(kIdle, kIdle + 300ms) : random.between(kIdle / 2, kIdle);
+    const bool exceeds_timeout = random.below(2) == 0;
+    const Duration time = exceeds_timeout ? random.between(kIdleTimeout, kIdleTimeout + 300ms)
+                                          : random.between(kIdleTimeout / 2, kIdleTimeout);
     {
-      const Undo cut = random.below(3) == 0 ? lab.cut_one_way({one}, others) : lab.cut({one}, others);
-      lab.let_pass(fmt::format("round {}: node {} cut off from {}", rounds, one, text_of(others)), time);
+      const Undo cut = random.below(3) == 0 ? lab.cut_one_way({target}, others) : lab.cut({target}, others);
+      lab.let_pass(fmt::format("round {}: node {} cut off from {}", rounds, target, text_of(others)), time);
     }
     // TCP doubles its retransmission timeout after each loss, so repeated cuts would keep the link silent for
     // too long.
     if (rounds % 4 == 3)
-      wait_all_heard(lab, before);
+      wait_no_idle_connection(lab, before);
     else
-      lab.let_pass("healed", random.between(50ms, kIdle / 2));
+      lab.let_pass("the links are restored", random.between(50ms, kIdleTimeout / 2));
   }
-  wait_all_heard(lab, before);
-  lab.step(fmt::format("{} rounds, {} idle reports", rounds, count(lab, before, 0, "idle")));
-  EXPECT_GE(count(lab, before, 0, "idle"), 10u) << "the cuts were too short to be noticed";
-  EXPECT_EQ(count(lab, before, 0, "down"), 0u) << "an idle connection was closed";
+  wait_no_idle_connection(lab, before);
+  lab.step(
+      fmt::format("{} rounds, {} idle reports", rounds, count_connection_events(lab, before, 0, "idle")));
+  EXPECT_GE(count_connection_events(lab, before, 0, "idle"), 10u) << "the cuts were too short to be noticed";
+  EXPECT_EQ(count_connection_events(lab, before, 0, "down"), 0u) << "an idle connection was closed";
   EXPECT_EQ(decisions(lab, before), "");
-  // A missed connection event would make quorum count wrong from here on.
+  // If o2cb had missed a connection event, the next quorum decision would count the wrong number of nodes.
   const size_t last = lab.events().position();
   const Undo cut = lab.cut({2}, {3});
   for (const int node : {2, 3})
@@ -129,7 +135,7 @@ LAB_CASE(
                    });
 }
 
-/// How often `observer` has reported its connection to `peer` as idle.
+/// Returns how often `observer` has reported its connection to `peer` as idle since `position`.
 size_t times_idle(Lab& lab, size_t position, int observer, int peer) {
   return lab.events()
       .since(position,
@@ -142,7 +148,8 @@ size_t times_idle(Lab& lab, size_t position, int observer, int peer) {
       .size();
 }
 
-/// The kernel accepts a new dead threshold only before heartbeat starts.
+/// Sets the dead threshold and the idle timeout on all nodes. The kernel accepts a new dead threshold only
+/// before the heartbeat starts.
 void set_timeouts(Lab& lab, const Topology& timeouts) {
   const std::string dir = o2cb_script::cluster_dir(timeouts);
   for (Node* node : lab.nodes())
@@ -154,8 +161,8 @@ void set_timeouts(Lab& lab, const Topology& timeouts) {
     }
 }
 
-/// Leaves a quorum decision pending: a link that stays silent past its decision requests another one, but
-/// nothing triggers it (qs_pending in fs/ocfs2/cluster/quorum.c).
+/// Waits until nodes 1 and 2 have a pending quorum decision. A link that stays silent after a decision
+/// requests another decision, but nothing triggers that one (qs_pending in fs/ocfs2/cluster/quorum.c).
 void leave_decision_pending(Lab& lab, const Topology& timeouts, size_t since) {
   const std::string stay = "not fencing this node, heartbeating: 3, connected: 2, lowest: 1 ";
   const Duration decision = timeouts.quorum_decision_latest() + 2s;
@@ -171,7 +178,8 @@ void leave_decision_pending(Lab& lab, const Topology& timeouts, size_t since) {
   const Duration delay = timeouts.still_up_delay() + timer_slack(timeouts.still_up_delay()) + 2s;
   if (!traced) return lab.let_pass("until the next decision is due", delay);
   lab.wait_until("the next decision to be due", delay, [&] {
-    const size_t one = count(lab, since, 1, "still_up"), two = count(lab, since, 2, "still_up");
+    const size_t one = count_connection_events(lab, since, 1, "still_up"),
+                 two = count_connection_events(lab, since, 2, "still_up");
     return Seen{one >= 2 && two >= 2, fmt::format("{} and {} times", one, two)};
   });
 }
@@ -182,7 +190,7 @@ LAB_CASE(
         "a node that dies while connected triggers no quorum decision on the survivors, not even one left pending by an earlier silence")) {
   Topology timeouts = lab.topology();
   timeouts.dead_threshold = 4;
-  timeouts.idle_timeout = 18s;  // longer than a node takes to die
+  timeouts.idle_timeout = 18s;  // longer than the time until a node is declared dead
   set_timeouts(lab, timeouts);
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
   const size_t before = lab.events().position();
@@ -198,13 +206,14 @@ LAB_CASE(
   EXPECT_EQ(decisions(lab, due), "");
 }
 
-/// Makes and removes one membership link in a loop; every call must return.
-class Linker {
+/// A process that creates and removes one membership link in a loop. Every call must return.
+class LinkToggler {
  public:
-  Linker(Lab& lab, Node& node, const std::string& region, int target, int seed)
+  LinkToggler(Lab& lab, Node& node, const std::string& region, int target, int seed)
       : hub_(lab.hub()), name_(fmt::format("{}, node {} in region {}", node.name(), target, region)) {
     const std::string cluster = o2cb_script::cluster_dir(lab.topology());
-    // Mostly linked in A, rarely in B, so that the node often goes up and down as a whole.
+    // The link exists most of the time in region A and rarely in region B, so that the node often goes up and
+    // down globally.
     const std::string seldom = "0.0$((RANDOM % 10))", mostly = "0.$((RANDOM % 3))$((RANDOM % 10))";
     const std::string script = fmt::format(
         "RANDOM={0}; node={1}/node/node{2}; link={1}/heartbeat/{3}/node{2}\n"
@@ -217,7 +226,7 @@ class Linker {
     process_ = node.start("exec bash -c " + shell_quoted(script), [this](const StampedLine& line) {
       {
         const std::lock_guard lock(mutex_);
-        if (line.text != "ok" && wrong_.empty()) wrong_ = line.text;
+        if (line.text != "ok" && first_error_.empty()) first_error_ = line.text;
         last_ = line.at;
         ++calls_;
       }
@@ -230,12 +239,12 @@ class Linker {
   /// Throws ErrorKind::check when a call has failed or hangs.
   void check() const {
     const std::lock_guard lock(mutex_);
-    if (!wrong_.empty()) fail(ErrorKind::check, "{}: call {} returned {}", name_, calls_, wrong_);
-    if (Clock::now() - last_ > kLimit)
-      fail(ErrorKind::check, "{}: call {} did not return within {}", name_, calls_ + 1, human(kLimit));
+    if (!first_error_.empty()) fail(ErrorKind::check, "{}: call {} returned {}", name_, calls_, first_error_);
+    if (Clock::now() - last_ > kCallTimeout)
+      fail(ErrorKind::check, "{}: call {} did not return within {}", name_, calls_ + 1, human(kCallTimeout));
   }
   void wait_end() {
-    process_->wait(Deadline::in(kLimit)).check();
+    process_->wait(Deadline::in(kCallTimeout)).check();
     check();
   }
   int calls() const {
@@ -244,29 +253,29 @@ class Linker {
   }
 
  private:
-  static constexpr Duration kLimit = 15s;
+  static constexpr Duration kCallTimeout = 15s;
 
   WaitHub& hub_;
   const std::string name_;
   mutable std::mutex mutex_;
-  std::string wrong_;
+  std::string first_error_;
   TimePoint last_ = Clock::now();
   int calls_ = 0;
-  std::unique_ptr<RemoteProcess> process_;  // last: its thread uses the others
+  std::unique_ptr<RemoteProcess> process_;  // Declared last, because its thread uses the members above.
 };
 
-using Linkers = std::vector<std::unique_ptr<Linker>>;
+using LinkTogglers = std::vector<std::unique_ptr<LinkToggler>>;
 
 /// Prints the stacks of blocked tasks on the console.
 void show_blocked_tasks(Lab& lab) {
   for (Node* node : lab.survivors()) node->run("echo w > /proc/sysrq-trigger", 5s);
 }
 
-/// Lets the calls run for `time`, and fails if one hangs.
-void watch(Lab& lab, const Linkers& linkers, const std::string& why, Duration time) {
-  lab.let_pass(why, time);
+/// Lets the togglers run for `time`, and fails if one of their calls has failed or hangs.
+void run_and_check(Lab& lab, const LinkTogglers& togglers, const std::string& step, Duration time) {
+  lab.let_pass(step, time);
   try {
-    for (const auto& linker : linkers) linker->check();
+    for (const auto& toggler : togglers) toggler->check();
   } catch (const Error&) {
     show_blocked_tasks(lab);
     throw;
@@ -274,23 +283,23 @@ void watch(Lab& lab, const Linkers& linkers, const std::string& why, Duration ti
 }
 
 /// Resets the connection, takes an interface down, or cuts the link.
-void disturb(Lab& lab, const Linkers& linkers, Random& random) {
+void disturb(Lab& lab, const LinkTogglers& togglers, Random& random) {
   const int one = 1 + random.below(2);
-  const Duration time = random.between(100ms, 2 * kIdle);
+  const Duration time = random.between(100ms, 2 * kIdleTimeout);
   switch (random.below(4)) {
     case 0: {
       const Undo reset = lab.reset_connections(one, 3 - one);
-      return watch(lab, linkers, "connections are reset", time / 2);
+      return run_and_check(lab, togglers, "connections are reset", time / 2);
     }
     case 1: {
       const std::string set = "ip link set dev $(ip -o link | awk -F': ' '/52:54:00:cc/ { print $2 }') ";
       lab.node(one).sh(set + "down");
       const Undo up([&, set] { lab.node(one).sh(set + "up"); });
-      return watch(lab, linkers, "an interface is down", time);
+      return run_and_check(lab, togglers, "an interface is down", time);
     }
     default: {
       const Undo cut = lab.cut({1}, {2});
-      return watch(lab, linkers, "a link is cut", time);
+      return run_and_check(lab, togglers, "a link is cut", time);
     }
   }
 }
@@ -299,34 +308,35 @@ LAB_CASE(
     Connections, LinksComeAndGoWhileConnectionsDo, Nightly(), Nodes(2), Until(Ready::o2cb), UserMode(),
     OnKernel("debug"), FromPart("10"),
     Guards(
-        "making and removing membership links on eight threads never deadlocks with connections that are cut, reset and remade")) {
+        "creating and removing membership links on eight threads never deadlocks with connections that are cut, reset and re-established")) {
   set_short_timeouts(lab);
   for (Node* node : lab.nodes())
     for (const char* name : {"A", "B"}) EXPECT_EQ(lab.region(*node, name).make(), "ok");
   const size_t before = lab.events().position();
   Random random(lab.seed());
-  Linkers linkers;
+  LinkTogglers togglers;
   for (Node* node : lab.nodes())
     for (const char* name : {"A", "B"})
       for (const int target : {1, 2})
-        linkers.push_back(std::make_unique<Linker>(lab, *node, name, target, random.below(32768)));
+        togglers.push_back(std::make_unique<LinkToggler>(lab, *node, name, target, random.below(32768)));
   const TimePoint end = Clock::now() + 30s;
   while (Clock::now() < end) {
-    disturb(lab, linkers, random);
-    watch(lab, linkers, "undisturbed", random.between(200ms, 2 * kIdle));
+    disturb(lab, togglers, random);
+    run_and_check(lab, togglers, "the network works normally", random.between(200ms, 2 * kIdleTimeout));
   }
-  for (Node* node : lab.nodes()) node->sh(fmt::format("touch {}", Linker::kStop));
+  for (Node* node : lab.nodes()) node->sh(fmt::format("touch {}", LinkToggler::kStop));
   int calls = 0;
-  for (const auto& linker : linkers) {
-    linker->wait_end();
-    calls += linker->calls();
+  for (const auto& toggler : togglers) {
+    toggler->wait_end();
+    calls += toggler->calls();
   }
   lab.step(fmt::format("{} calls, connections {} times up, {} times idle, {} times lost", calls,
-                       count(lab, before, 0, "up"), count(lab, before, 0, "idle"),
-                       count(lab, before, 0, "shutdown")));
+                       count_connection_events(lab, before, 0, "up"),
+                       count_connection_events(lab, before, 0, "idle"),
+                       count_connection_events(lab, before, 0, "shutdown")));
   for (const int node : {1, 2}) {
-    EXPECT_GE(count(lab, before, node, "up"), 5u) << "connections of node " << node;
-    EXPECT_GE(count(lab, before, node, "down"), 5u) << "connections of node " << node;
+    EXPECT_GE(count_connection_events(lab, before, node, "up"), 5u) << "connections of node " << node;
+    EXPECT_GE(count_connection_events(lab, before, node, "down"), 5u) << "connections of node " << node;
   }
   lab.step("both nodes can link and connect again");
   for (Node* node : lab.nodes()) {

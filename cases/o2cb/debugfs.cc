@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The debugfs files of o2hb, o2net and o2dlm: correct, and safe to read at any time.
+// Cases that check that the debugfs files of o2hb, o2net and o2dlm are correct and safe to read at any time.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -18,34 +18,35 @@ std::string read(Node& node, const std::string& file) {
   return node.sh("cat " + (kDebugfs + file));
 }
 
-/// "1 2 3 \n", as the kernel lists them.
-std::string listed(const NodeSet& nodes) {
+/// Formats a node list as the kernel does, such as "1 2 3 \n".
+std::string kernel_node_list(const NodeSet& nodes) {
   std::string out;
   for (const int node : nodes) out += fmt::format("{} ", node);
   return out + "\n";
 }
 
-/// "10.77.0.1 - 10.77.0.2 node2 ok, …": the connections in o2net/sock_containers, sorted and without ports,
-/// as either end may have connected.
+/// Returns the connections in o2net/sock_containers, sorted, such as "10.77.0.1 - 10.77.0.2 node2 ok, …". The
+/// ports are omitted, because either end may have opened the connection.
 std::string sockets(Node& node) {
   std::vector<std::string> found;
   std::istringstream lines(read(node, "o2net/sock_containers"));
-  std::string ends;
+  std::string endpoints;
   for (std::string line; std::getline(lines, line);) {
     char from[64] = "", to[64] = "", name[64] = "";
     int handshake = -1;
     if (std::sscanf(line.c_str(), " sock: %63[0-9.]:%*d -> %63[0-9.]:%*d", from, to) == 2)
-      ends = fmt::format("{} - {}", from, to);
+      endpoints = fmt::format("{} - {}", from, to);
     else if (std::sscanf(line.c_str(), " remote node: %63s", name) == 1)
-      ends += fmt::format(" {}", name);
+      endpoints += fmt::format(" {}", name);
     else if (std::sscanf(line.c_str(), " handshake ok: %d", &handshake) == 1)
-      found.push_back(ends + (handshake == 1 ? " ok" : " not agreed"));
+      found.push_back(endpoints + (handshake == 1 ? " ok" : " not agreed"));
   }
   std::sort(found.begin(), found.end());
   return fmt::format("{}", fmt::join(found, ", "));
 }
 
-/// The peers in o2net/stats, if each has sent and received messages; "bad: …" for any other line.
+/// Returns the peers in o2net/stats if each has sent and received messages. Otherwise returns "bad: " and the
+/// offending line.
 std::string peers_with_traffic(Node& node) {
   NodeSet peers;
   std::istringstream lines(read(node, "o2net/stats"));
@@ -60,7 +61,8 @@ std::string peers_with_traffic(Node& node) {
   return text_of(peers);
 }
 
-/// The lock owners in o2dlm/UUID/locking_state; "bad: …" for a lock without a name or owner.
+/// Returns the lock owners in o2dlm/UUID/locking_state, or "bad: " and the line of a lock without a name or
+/// an owner.
 std::string owners(Node& node, const std::string& domain) {
   NodeSet owners;
   std::istringstream lines(read(node, fmt::format("o2dlm/{}/locking_state", domain)));
@@ -88,7 +90,7 @@ void wait_text(Lab& lab, const std::string& what, const std::string& wanted,
       250ms, WaitHub::Ask::polled);
 }
 
-/// Checks all lists on `node` while `all` have the volume mounted.
+/// Checks the debugfs lists on `node` while the nodes in `all` have the volume mounted.
 void check_lists(Lab& lab, Node& node, const NodeSet& all) {
   const std::string uuid = lab.o2cb().uuid();
   NodeSet peers = all;
@@ -97,23 +99,25 @@ void check_lists(Lab& lab, Node& node, const NodeSet& all) {
   for (const int peer : peers)
     connections += fmt::format("{}{} - {} node{} ok", connections.empty() ? "" : ", ",
                                o2cb_script::address(node.number()), o2cb_script::address(peer), peer);
-  EXPECT_EQ(read(node, "o2hb/livenodes"), listed(all)) << node.name();
-  EXPECT_EQ(read(node, "o2hb/" + uuid + "/livenodes"), listed(all)) << node.name();
+  EXPECT_EQ(read(node, "o2hb/livenodes"), kernel_node_list(all)) << node.name();
+  EXPECT_EQ(read(node, "o2hb/" + uuid + "/livenodes"), kernel_node_list(all)) << node.name();
   EXPECT_EQ(read(node, "o2hb/" + uuid + "/pinned"), "1\n") << node.name();
-  EXPECT_EQ(read(node, "o2net/connected_nodes"), listed(peers)) << node.name();
+  EXPECT_EQ(read(node, "o2net/connected_nodes"), kernel_node_list(peers)) << node.name();
   wait_text(lab, node.name() + " to list its connections", connections, [&] { return sockets(node); });
   EXPECT_EQ(peers_with_traffic(node), text_of(peers)) << node.name();
   wait_text(lab, node.name() + " to have no message in flight", "",
             [&] { return read(node, "o2net/send_tracking"); });
 }
 
-/// Every node creates a file, to own locks, and then writes to all files, so that every node knows all locks.
+/// Makes every node create a file and then write to all files. Every node then owns some locks and knows all
+/// of them.
 void work_everywhere(Lab& lab) {
   for (Node* node : lab.survivors()) node->sh("echo made > /mnt/$(hostname) && sync /mnt/$(hostname)");
   for (Node* node : lab.survivors()) node->sh("for f in /mnt/node*; do echo used >> $f && sync $f; done");
 }
 
-/// Checks the lists with three nodes, and with two after node 3 has died; `declare_dead` makes that known.
+/// Checks the lists with three nodes, kills node 3, and checks them again. `declare_dead` returns once the
+/// survivors know that node 3 is dead.
 void check_lists_across_death(Lab& lab, const std::function<void()>& declare_dead) {
   const std::string uuid = lab.o2cb().uuid();
   work_everywhere(lab);
@@ -157,15 +161,15 @@ LAB_CASE(
   });
 }
 
-/// "1 0": whether the regions of volumes 0 and 1 are pinned.
+/// Returns whether the regions of volumes 0 and 1 are pinned, such as "1 0".
 std::string pins(Lab& lab, Node& node) {
   std::string out;
   for (const int volume : {0, 1}) out += read(node, fmt::format("o2hb/{}/pinned", lab.o2cb().uuid(volume)));
   return fmt::format("{} {}", out.at(0), out.at(2));
 }
 
-/// A mount pins the region of its own volume until umount.
-void mount_pins(Lab& lab) {
+/// Expects a mount to pin the heartbeat region of its own volume until the umount.
+void expect_mount_pins_region(Lab& lab) {
   Node& node = lab.node(1);
   const std::string dir = o2cb_script::cluster_dir(lab.topology()) + "/heartbeat/" + lab.o2cb().uuid(0);
   EXPECT_EQ(pins(lab, node), "0 0");
@@ -185,7 +189,7 @@ LAB_CASE(
     Debugfs, MountPinsItsRegionInDiskMode, OnStack("o2cb"), Nightly(), Nodes(2), Volumes(2),
     Until(Ready::heartbeat),
     Guards("with disk heartbeat, a mount pins the region of its own volume and no other, until umount")) {
-  mount_pins(lab);
+  expect_mount_pins_region(lab);
 }
 
 LAB_CASE(
@@ -193,14 +197,14 @@ LAB_CASE(
     UserMode(), Part("10"),
     Guards(
         "in user mode, a mount pins only the region of its own volume, and after umount the node's own link can be removed")) {
-  mount_pins(lab);
+  expect_mount_pins_region(lab);
   const std::string uuid = lab.o2cb().uuid(0);
   EXPECT_EQ(lab.region(lab.node(1), uuid).unlink(1), fmt::format("ok, {} 1 down", uuid));
   EXPECT_EQ(lab.region(lab.node(1), uuid).link(1), fmt::format("ok, {} 1 up", uuid));
 }
 
-/// "mkdir 2 500, ": process, node and message type of every entry in o2net/send_tracking.
-std::string tracked(Node& node) {
+/// Returns the process, node and message type of every entry in o2net/send_tracking, such as "mkdir 2 500, ".
+std::string tracked_messages(Node& node) {
   std::string out;
   std::istringstream lines(read(node, "o2net/send_tracking"));
   for (std::string line; std::getline(lines, line);) {
@@ -217,16 +221,16 @@ LAB_CASE(
     Guards(
         "o2net/send_tracking lists each unanswered message with its process and target node until the reply arrives")) {
   Node& node = lab.node(1);
-  node.sh("mkdir /mnt/first");  // so that node 1 has every old lock the next mkdir needs
+  node.sh("mkdir /mnt/first");  // Node 1 now holds all existing locks that the next mkdir needs.
   std::unique_ptr<RemoteProcess> maker;
   {
     const Undo cut = lab.cut({1}, {2});
-    // A new inode has new locks, and every member is asked for their master (DLM_MASTER_REQUEST_MSG).
+    // A new inode needs new locks, so node 1 sends a DLM_MASTER_REQUEST_MSG to every member.
     maker = node.start("exec mkdir /mnt/made-while-cut-off");
     lab.hub().wait(
         "mkdir to wait for node 2", Deadline::in(15s),
         [&] {
-          const std::string now = tracked(node);
+          const std::string now = tracked_messages(node);
           return Seen{now.find("mkdir 2 500, ") != std::string::npos, now};
         },
         250ms, WaitHub::Ask::polled);
@@ -238,20 +242,22 @@ LAB_CASE(
 
 LAB_CASE(Debugfs, ListsOfO2netAreReadInSilence, OnStack("o2cb"), Nightly(), Nodes(2), Part("00"),
          Guards("reading o2net's debugfs files triggers no kernel warning about a buggy .next function")) {
-  // Only for o2net: o2dlm's locking_state has the same flaw, with and without the series (lockres_seq_next).
-  const std::string complaints = "dmesg | grep -cE 'buggy .next function (sc|nst)_seq_next' || true";
+  // The case checks only o2net. The locking_state file of o2dlm has the same bug (lockres_seq_next), with and
+  // without the membership patch series.
+  const std::string count_warnings = "dmesg | grep -cE 'buggy .next function (sc|nst)_seq_next' || true";
   for (Node* node : lab.nodes()) {
-    const std::string before = node->sh(complaints);
+    const std::string before = node->sh(count_warnings);
     for (const char* file : {"sock_containers", "stats", "send_tracking"})
       read(*node, std::string("o2net/") + file);
-    EXPECT_EQ(node->sh(complaints), before) << node->name();
+    EXPECT_EQ(node->sh(count_warnings), before) << node->name();
   }
 }
 
 /// Readers stop when this file exists.
 constexpr const char* kStopReading = "/run/stop-reading";
 
-/// Reads all lists on a node in a loop, and prints the lines that fit no known format.
+/// A process that reads all debugfs lists on a node in a loop, and prints the lines that match no known
+/// format.
 class Reader {
  public:
   explicit Reader(Node& node) : node_(node) {
@@ -270,7 +276,7 @@ class Reader {
 
   bool read_enough() const { return process_->lines().size() >= 10; }
 
-  /// Stops the reader, and fails for each line that fits no format.
+  /// Stops the reader, and fails the case for each line that matches no known format.
   void stop() {
     node_.sh(fmt::format("touch {}", kStopReading));
     process_->wait(Deadline::in(30s));
@@ -315,7 +321,7 @@ LAB_CASE(
   const std::string directory = fmt::format("{}/o2dlm/{}", kDebugfs, lab.o2cb().uuid());
   const auto show_state = [&] { return node.run(fmt::format("cat {}/dlm_state", directory)).out; };
   lab.o2cb().mount(node);
-  // An open file keeps the domain in memory, but not its threads.
+  // An open debugfs file keeps the domain in memory after the domain's threads have exited.
   const auto holder = node.start(fmt::format(
       "exec bash -c 'exec < {}/locking_state && echo open && while [ ! -e {} ]; do sleep 0.1; done'",
       directory, kStopReading));

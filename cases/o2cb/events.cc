@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Membership events as kernel callbacks receive them, bound to one region or unbound.
+// Cases for the membership events that kernel callbacks receive. A callback is either bound to one heartbeat
+// region or unbound.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -13,13 +14,15 @@ namespace events_cases {
 
 constexpr const char* kUnbound = Probe::kUnbound;
 
-/// Checks that a call has succeeded; returns what the callbacks received before it returned.
-std::string told(Probe& probe, const std::string& result) {
+/// Expects `result` to be that of a successful call, and returns the events that the callbacks received
+/// during the call.
+std::string events_of_call(Probe& probe, const std::string& result) {
   EXPECT_EQ(result.substr(0, 2), "ok") << result;
   return probe.told();
 }
 
-/// "A:3 -:5": region and priority of the callbacks in the order of their calls.
+/// Returns the region and priority of each callback in the order in which they were called, such as "A:3
+/// -:5".
 std::string order_of(const std::vector<ProbeEvent>& events) {
   std::string out;
   for (const ProbeEvent& event : events)
@@ -27,24 +30,25 @@ std::string order_of(const std::vector<ProbeEvent>& events) {
   return out;
 }
 
-/// A command with its start and end, and the probe's events, all by the node's own clock (s since boot).
-struct Timed {
+/// The start and end time of a command, and the events of the probe. All times are on the node's own clock,
+/// in seconds since boot.
+struct TimedCall {
   double begun = 0, returned = 0;
   std::vector<ProbeEvent> events;
 };
-Timed timed(Node& node, const std::string& command) {
+TimedCall run_timed(Node& node, const std::string& command) {
   const std::string out = node.sh(
       fmt::format("set -e; read t0 rest < /proc/uptime; {}; read t1 rest < /proc/uptime; echo $t0 $t1\n"
                   "cat /sys/kernel/debug/o2probe/events",
                   command));
-  Timed result;
+  TimedCall result;
   std::istringstream(out) >> result.begun >> result.returned;
   result.events = parse_probe_events(out.substr(out.find('\n') + 1));
   return result;
 }
 
-/// All events that must be seen, from those of the bound callbacks: the first up and the last down of a node
-/// also raise a global event just before.
+/// Returns the complete expected event sequence, derived from the events of the bound callbacks. The first up
+/// event and the last down event of a node are each preceded by a global event.
 std::vector<std::string> with_global_events(const std::vector<ProbeEvent>& events) {
   std::map<int, int> regions;
   std::vector<std::string> out;
@@ -71,11 +75,12 @@ LAB_CASE(
   ASSERT_EQ(probe.add(kUnbound, 5), "ok");
   ASSERT_EQ(probe.add("A", 6), "ok");
   ASSERT_EQ(probe.add("B", 7), "ok");
-  EXPECT_EQ(told(probe, a.link(2)), "global 2 up, A 2 up");
-  EXPECT_EQ(told(probe, b.link(2)), "B 2 up");
-  EXPECT_EQ(told(probe, b.link(3)), "global 3 up, B 3 up");
-  EXPECT_EQ(told(probe, b.link(1)), "global 1 up, B 1 up") << "the local node is a member like any other";
-  EXPECT_EQ(told(probe, a.link(1)), "A 1 up");
+  EXPECT_EQ(events_of_call(probe, a.link(2)), "global 2 up, A 2 up");
+  EXPECT_EQ(events_of_call(probe, b.link(2)), "B 2 up");
+  EXPECT_EQ(events_of_call(probe, b.link(3)), "global 3 up, B 3 up");
+  EXPECT_EQ(events_of_call(probe, b.link(1)), "global 1 up, B 1 up")
+      << "the local node is a member like any other";
+  EXPECT_EQ(events_of_call(probe, a.link(1)), "A 1 up");
   lab.step("refused calls raise no event");
   EXPECT_EQ(a.link(2), "EEXIST");
   EXPECT_EQ(a.link(2, "again"), "EEXIST");
@@ -84,13 +89,13 @@ LAB_CASE(
   EXPECT_EQ(a.remove(), "ENOTEMPTY");
   EXPECT_EQ(probe.told(), "");
   lab.step("members leave");
-  EXPECT_EQ(told(probe, b.unlink(2)), "B 2 down");
-  EXPECT_EQ(told(probe, b.link(2)), "B 2 up");
-  EXPECT_EQ(told(probe, a.unlink(2)), "A 2 down");
-  EXPECT_EQ(told(probe, b.unlink(2)), "global 2 down, B 2 down");
-  EXPECT_EQ(told(probe, b.unlink(1)), "B 1 down");
-  EXPECT_EQ(told(probe, a.unlink(1)), "global 1 down, A 1 down");
-  EXPECT_EQ(told(probe, b.unlink(3)), "global 3 down, B 3 down");
+  EXPECT_EQ(events_of_call(probe, b.unlink(2)), "B 2 down");
+  EXPECT_EQ(events_of_call(probe, b.link(2)), "B 2 up");
+  EXPECT_EQ(events_of_call(probe, a.unlink(2)), "A 2 down");
+  EXPECT_EQ(events_of_call(probe, b.unlink(2)), "global 2 down, B 2 down");
+  EXPECT_EQ(events_of_call(probe, b.unlink(1)), "B 1 down");
+  EXPECT_EQ(events_of_call(probe, a.unlink(1)), "global 1 down, A 1 down");
+  EXPECT_EQ(events_of_call(probe, b.unlink(3)), "global 3 down, B 3 down");
   EXPECT_EQ(out_of_turn(probe.events()), "");
 }
 
@@ -107,11 +112,11 @@ LAB_CASE(Events, LnAndRmReturnAfterTheLastCallback, Nodes(1), Until(Ready::o2cb)
   probe.delay(kSleep);
   const std::string link = region.path("x");
   const std::string target = o2cb_script::cluster_dir(lab.topology()) + "/node/node2";
-  size_t heard = 0;
+  size_t event_count = 0;
   for (const std::string& command : {fmt::format("ln -s {} {}", target, link), "rm " + link}) {
-    const Timed call = timed(node, command);
-    ASSERT_EQ(call.events.size(), heard + 2) << command << ": " << text_of(call.events);
-    heard += 2;
+    const TimedCall call = run_timed(node, command);
+    ASSERT_EQ(call.events.size(), event_count + 2) << command << ": " << text_of(call.events);
+    event_count += 2;
     // /proc/uptime has a resolution of 10 ms.
     EXPECT_GE(call.returned - call.begun, to_seconds(2 * kSleep) - 0.01) << command;
     const double last = static_cast<double>(call.events.back().time_ns) * 1e-9;
@@ -166,11 +171,11 @@ LAB_CASE(
   probe.delay(2s);
   const auto ln = node.start(
       fmt::format("ln -s {}/node/node2 {}", o2cb_script::cluster_dir(lab.topology()), region.path("x")));
-  const auto heard = [&] { return probe.events().size(); };
+  const auto event_count = [&] { return probe.events().size(); };
   lab.hub().wait(
       "the first callback", Deadline::in(20s),
       [&] {
-        return Seen{heard() > 0, "no callback was called"};
+        return Seen{event_count() > 0, "no callback was called"};
       },
       100ms, WaitHub::Ask::polled);
   EXPECT_EQ(probe.add("A", 9), "ok");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Two volumes with different members: events per volume, and a connection that lasts until the last shared
-// one is left.
+// Cases with two volumes that have different members. Events must be raised per volume, and a connection must
+// last until the node leaves the last shared volume.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -10,24 +10,25 @@ namespace events_volumes_cases {
 
 constexpr const char* kUnbound = Probe::kUnbound;
 
-/// "1 2, 2 1": two regions use node 1, one uses node 2 (debugfs o2net/resources).
-std::string resources(Node& node) {
+/// Returns how many regions use each node, from o2net/resources in debugfs. "1 2, 2 1" means that two regions
+/// use node 1 and one region uses node 2.
+std::string region_counts(Node& node) {
   return node.sh("paste -s -d , /sys/kernel/debug/o2net/resources | sed 's/,/, /g' | tr -d '\\n'");
 }
 
-void wait_resources(Lab& lab, Node& node, const std::string& wanted) {
+void wait_region_counts(Lab& lab, Node& node, const std::string& wanted) {
   lab.hub().wait(
       node.name() + " to count the regions of each node as " + wanted,
       Deadline::in(lab.topology().dead_latest() + 10s),
       [&] {
-        const std::string now = resources(node);
+        const std::string now = region_counts(node);
         return Seen{now == wanted, now};
       },
       250ms, WaitHub::Ask::polled);
 }
 
-/// Waits for this number of callback calls; returns them.
-std::string wait_told(Lab& lab, Probe& probe, size_t calls) {
+/// Waits until the callbacks have been called `calls` times, and returns the events.
+std::string wait_callback_calls(Lab& lab, Probe& probe, size_t calls) {
   std::vector<ProbeEvent> all;
   lab.hub().wait(
       fmt::format("{} callback calls", calls), Deadline::in(lab.topology().dead_latest() + 20s),
@@ -39,12 +40,14 @@ std::string wait_told(Lab& lab, Probe& probe, size_t calls) {
   return text_of(all);
 }
 
-bool is_lost(const Event& event, int node) {
+bool is_connection_down(const Event& event, int node) {
   return event.node == node && event.is(event_type::kConnection) && event.fields.value("event", "") == "down";
 }
 
 size_t connections_lost(Lab& lab, int node, size_t since) {
-  return lab.events().since(since, [&](const Event& event) { return is_lost(event, node); }).size();
+  return lab.events()
+      .since(since, [&](const Event& event) { return is_connection_down(event, node); })
+      .size();
 }
 
 LAB_CASE(
@@ -70,16 +73,16 @@ LAB_CASE(
   ASSERT_EQ(probe.add(a, 6), "ok");
   ASSERT_EQ(probe.add(b, 7), "ok");
   lab.o2cb().stop_heartbeat(lab.node(2), 1);
-  EXPECT_EQ(wait_told(lab, probe, 1), b + " 2 down");
+  EXPECT_EQ(wait_callback_calls(lab, probe, 1), b + " 2 down");
   lab.o2cb().start_heartbeat(lab.node(2), 1);
-  EXPECT_EQ(wait_told(lab, probe, 1), b + " 2 up");
+  EXPECT_EQ(wait_callback_calls(lab, probe, 1), b + " 2 up");
   lab.step("kill node 2");
   lab.kill(lab.node(2));
-  const std::string last = wait_told(lab, probe, 3);
-  const auto dies = [](const std::string& first, const std::string& second) {
+  const std::string last = wait_callback_calls(lab, probe, 3);
+  const auto death_events = [](const std::string& first, const std::string& second) {
     return fmt::format("{} 2 down, global 2 down, {} 2 down", first, second);
   };
-  EXPECT_TRUE(last == dies(a, b) || last == dies(b, a)) << last;
+  EXPECT_TRUE(last == death_events(a, b) || last == death_events(b, a)) << last;
   lab.let_pass("time for unexpected events", Topology::heartbeat_period + 1s);
   EXPECT_EQ(probe.told(), "");
 }
@@ -91,28 +94,28 @@ LAB_CASE(
         "with disk heartbeat, o2net keeps a node connected until it leaves its last volume, and then closes the connection")) {
   Node& first = lab.node(1);
   const size_t before = lab.events().position();
-  ASSERT_EQ(resources(first), "1 2, 2 2");
+  ASSERT_EQ(region_counts(first), "1 2, 2 2");
   lab.o2cb().stop_heartbeat(lab.node(2), 1);
-  wait_resources(lab, first, "1 2, 2 1");
+  wait_region_counts(lab, first, "1 2, 2 1");
   lab.let_pass("time to lose a connection", lab.topology().idle_timeout + 1s);
   EXPECT_EQ(connections_lost(lab, 1, before), 0u);
   EXPECT_EQ(lab.o2cb().connected_nodes(first), NodeSet{2});
   lab.o2cb().start_heartbeat(lab.node(2), 1);
-  wait_resources(lab, first, "1 2, 2 2");
+  wait_region_counts(lab, first, "1 2, 2 2");
   lab.o2cb().stop_heartbeat(lab.node(2), 0);
-  wait_resources(lab, first, "1 2, 2 1");
+  wait_region_counts(lab, first, "1 2, 2 1");
   EXPECT_EQ(connections_lost(lab, 1, before), 0u);
   lab.step("node 2 leaves the last volume");
   lab.o2cb().stop_heartbeat(lab.node(2), 1);
-  wait_resources(lab, first, "1 2");
+  wait_region_counts(lab, first, "1 2");
   lab.o2cb().wait_connected(lab.nodes(), {}, Deadline::in(20s));
   lab.wait_event("node 1 to report the closed connection", before, 10s,
-                 [](const Event& event) { return is_lost(event, 1); });
+                 [](const Event& event) { return is_connection_down(event, 1); });
   EXPECT_EQ(connections_lost(lab, 1, before), 1u);
   lab.o2cb().stop_heartbeat(first, 0);
-  EXPECT_EQ(resources(first), "1 1");
+  EXPECT_EQ(region_counts(first), "1 1");
   lab.o2cb().stop_heartbeat(first, 1);
-  EXPECT_EQ(resources(first), "");
+  EXPECT_EQ(region_counts(first), "");
 }
 
 LAB_CASE(
@@ -139,17 +142,17 @@ LAB_CASE(
   const size_t before = lab.events().position();
   UserRegion a = lab.region(first, "A");
   UserRegion b = lab.region(first, "B");
-  EXPECT_EQ(resources(first), "1 2, 2 2");
+  EXPECT_EQ(region_counts(first), "1 2, 2 2");
   EXPECT_EQ(b.unlink(2), "ok, B 2 down");
   EXPECT_EQ(probe.told(), "B 2 down");
-  EXPECT_EQ(resources(first), "1 2, 2 1");
+  EXPECT_EQ(region_counts(first), "1 2, 2 1");
   lab.let_pass("time to lose a connection", lab.topology().idle_timeout + 1s);
   EXPECT_EQ(connections_lost(lab, 1, before), 0u);
   EXPECT_EQ(lab.o2cb().connected_nodes(first), NodeSet{2});
   EXPECT_EQ(a.unlink(2), "ok, A 2 down, global 2 down");
   EXPECT_EQ(lab.o2cb().connected_nodes(first), NodeSet{}) << "rm returned before the connection was closed";
   EXPECT_EQ(probe.told(), "global 2 down, A 2 down");
-  EXPECT_EQ(resources(first), "1 2");
+  EXPECT_EQ(region_counts(first), "1 2");
   EXPECT_EQ(other.told(), "") << "node 2 still links node 1";
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The host kills nodes: the others recover them, and no acknowledged write is lost.
+// Cases in which the host kills nodes. The other nodes must recover them, and no acknowledged write may be
+// lost.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -29,10 +30,10 @@ LAB_CASE(
   lab.check_appended(lab.node(2), *other);
 }
 
-/// Nodes 1 and 2 work on the volume; node 3 is held in the middle of its mount.
-class MountingThird {
+/// A scenario in which nodes 1 and 2 use the volume while node 3 is blocked in the middle of its mount.
+class ThirdNodeMounting {
  public:
-  explicit MountingThird(Lab& lab) : lab_(lab) {
+  explicit ThirdNodeMounting(Lab& lab) : lab_(lab) {
     for (const int node : {1, 2}) lab.stack().mount(lab.node(node));
     writer_ = lab.append(lab.node(2), "/mnt/log2");
     writer_->wait_for(5, 30s);
@@ -41,11 +42,11 @@ class MountingThird {
     wait_joined(lab, 1, 3, before, 60s);
     mount_->wait_held();
   }
-  /// Waits until the DLM domain is nodes 1 and 2 alone.
-  void wait_gone() {
+  /// Waits until the DLM domain consists of only nodes 1 and 2.
+  void wait_evicted() {
     lab_.stack().wait_members(lab_.nodes({1, 2}), {1, 2}, Deadline::in(recovery_latest(lab_) + 10s));
   }
-  void expect_work_goes_on() {
+  void expect_writer_continues() {
     writer_->wait_for(10, 30s);
     writer_->stop();
     lab_.check_appended(lab_.node(1), *writer_);
@@ -59,28 +60,28 @@ class MountingThird {
 
 LAB_CASE(Failover, CutOffDuringItsOwnMount, OnFileSystem("ocfs2"), Nightly(), Until(Ready::heartbeat),
          Guards("a node that is cut off from the others during its mount is fenced, and they keep working")) {
-  MountingThird third(lab);
+  ThirdNodeMounting third(lab);
   if (lab.has_o2cb()) {
-    Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
+    QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
     const Undo cut = lab.cut({3}, {1, 2});
-    row.judge();
+    quorum.verify();
   } else {
     auto fence = expect_end_of_cut_off(lab, lab.node(3));
     const Undo cut = lab.cut({3}, {1, 2});
     fence.wait();
   }
-  third.wait_gone();
-  third.expect_work_goes_on();
+  third.wait_evicted();
+  third.expect_writer_continues();
 }
 
 LAB_CASE(Failover, KilledDuringItsOwnMount, OnFileSystem("ocfs2"), Until(Ready::heartbeat),
          Guards("when a node dies during its mount, the others keep working on the volume")) {
-  MountingThird third(lab);
+  ThirdNodeMounting third(lab);
   lab.step("kill node 3 while it mounts");
   const TimePoint killed = lab.kill(lab.node(3));
-  third.wait_gone();
+  third.wait_evicted();
   lab.interval("kill to a domain without node3", Clock::now() - killed, within(recovery_latest(lab)));
-  third.expect_work_goes_on();
+  third.expect_writer_continues();
 }
 
 LAB_CASE(

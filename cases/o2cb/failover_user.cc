@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Failover in user mode: nodes join, die and leave as membership links are made and removed.
+// Failover cases in user mode, where nodes join, die and leave as userspace creates and removes membership
+// links.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,8 +9,9 @@
 namespace o2lab {
 namespace failover_user_cases {
 
-/// DLM and journal recovery after the link is removed: 1 to 3 s, more on a loaded host.
-constexpr Duration kRecovery = 30s;
+/// The timeout for DLM and journal recovery after a link is removed. Recovery takes 1 to 3 s, and longer on a
+/// loaded host.
+constexpr Duration kRecoveryTimeout = 30s;
 
 void wait_line(Lab& lab, int node, const std::string& what, size_t position, const std::string& text) {
   lab.wait_event(fmt::format("node {} to say {}", node, what), position, 10s, line_of(node, text));
@@ -31,10 +33,10 @@ LAB_CASE(
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2}));
   const TimePoint removed = Clock::now();
   remove_links_of(lab, 2);
-  wanted->wait_granted(kRecovery);
+  wanted->wait_granted(kRecoveryTimeout);
   lab.interval("link removed to the dead node's lock granted", wanted->granted_at() - removed,
-               within(kRecovery));
-  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(kRecovery));
+               within(kRecoveryTimeout));
+  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(kRecoveryTimeout));
   lab.check_appended(lab.node(1), *writer);
 }
 
@@ -50,9 +52,10 @@ LAB_CASE(
   const TimePoint killed = lab.kill(lab.node(3));
   const size_t before = lab.events().position();
   remove_links_of(lab, 3);
-  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(kRecoveryTimeout));
   survivor->wait_for(20, 60s);
-  lab.interval("longest stall of the writer on node1", survivor->longest_stall(killed), within(kRecovery));
+  lab.interval("longest stall of the writer on node1", survivor->longest_stall(killed),
+               within(kRecoveryTimeout));
   lab.check_appended(lab.node(1), *dying);
   lab.check_appended(lab.node(2), *dying);
   lab.wait_event("a survivor to replay the journal of node 3", before, 10s,
@@ -65,37 +68,39 @@ LAB_CASE(
   });
   lab.o2cb().start_heartbeat(lab.node(3));
   lab.o2cb().mount(lab.node(3));
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(kRecoveryTimeout));
   survivor->stop();
   lab.check_appended(lab.node(3), *survivor);
 }
 
-/// Takes new cluster locks as fast as possible, by creating files in a directory that all nodes read.
-std::unique_ptr<RemoteProcess> takes_new_locks(Node& node) {
+/// Starts a process that takes new cluster locks as fast as possible, by creating files in a directory that
+/// all nodes read.
+std::unique_ptr<RemoteProcess> start_lock_load(Node& node) {
   return node.start(fmt::format(
       "mkdir -p /mnt/new && i=0; while :; do i=$((i + 1)); : > /mnt/new/{0}-$i && ls /mnt/new > /dev/null; done",
       node.name()));
 }
 
-/// Node 3 dies under load; survivor `first` is told 10 s later, survivor `second` another `apart` later.
-void announce_death_apart(Lab& lab, int first, int second, Duration apart) {
+/// Kills node 3 under load. Its link is removed on survivor `first` after 10 s, and on survivor `second`
+/// after a further `delay`.
+void unlink_dead_node_staggered(Lab& lab, int first, int second, Duration delay) {
   const auto dying = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(second), "/mnt/log");
   dying->wait_for(30, 90s);
   survivor->wait_for(5, 60s);
   std::vector<std::unique_ptr<RemoteProcess>> busy;
-  for (Node* node : lab.nodes()) busy.push_back(takes_new_locks(*node));
+  for (Node* node : lab.nodes()) busy.push_back(start_lock_load(*node));
   lab.let_pass("all nodes take locks", 3s);
   lab.step("kill node 3");
   lab.kill(lab.node(3));
-  // New locks now wait for the dead node to answer who masters them.
+  // Every new lock now waits for the dead node to reply to a master request.
   lab.let_pass("new locks wait for the dead node", 10s);
   for (const int node : {first, second}) {
-    if (node == second) lab.let_pass("only one survivor knows of the death", apart);
+    if (node == second) lab.let_pass("only one survivor knows of the death", delay);
     EXPECT_EQ(lab.region(lab.node(node), lab.o2cb().uuid()).unlink(3),
               fmt::format("ok, {0} 3 down, global 3 down", lab.o2cb().uuid()));
   }
-  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes({1, 2}), {1, 2}, Deadline::in(kRecoveryTimeout));
   survivor->wait_for(20, 60s);
   busy.clear();
   survivor->stop();
@@ -109,21 +114,21 @@ LAB_CASE(
     FailoverUser, DeathIsHeardFirstByTheLowest, UserMode(), Part("10"), Nightly(),
     Guards(
         "recovery completes and no lock hangs when the lowest node learns of a death 3 s before the other survivor")) {
-  announce_death_apart(lab, 1, 2, 3s);
+  unlink_dead_node_staggered(lab, 1, 2, 3s);
 }
 
 LAB_CASE(
     FailoverUser, DeathIsHeardLastByTheLowest, UserMode(), Part("10"), Nightly(),
     Guards(
         "recovery completes and no lock hangs when the lowest node learns of a death 3 s after the other survivor")) {
-  announce_death_apart(lab, 2, 1, 3s);
+  unlink_dead_node_staggered(lab, 2, 1, 3s);
 }
 
 LAB_CASE(
     FailoverUser, TwoOfFiveAreRecoveredAsTheirLinksGo, Nodes(5), UserMode(), Part("10"), Nightly(),
     Guards(
         "in user mode, two of five nodes that die at once are recovered as their links are removed, without losing acknowledged writes")) {
-  two_of_five_die(lab, kRecovery, kRecovery, [&] {
+  two_of_five_die(lab, kRecoveryTimeout, kRecoveryTimeout, [&] {
     for (const int dead : {4, 5}) remove_links_of(lab, dead);
   });
 }
@@ -142,13 +147,13 @@ LAB_CASE(
   EXPECT_EQ(region.remove(), "ok");
   UserRegion other = lab.region(lab.node(1), uuid);
   EXPECT_EQ(other.unlink(2), fmt::format("ok, {0} 2 down, global 2 down", uuid));
-  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(kRecoveryTimeout));
   writer->wait_for(5, 60s);
   lab.step("node 2 rejoins");
   EXPECT_EQ(other.link(2), fmt::format("ok, {0} 2 up, global 2 up", uuid));
   lab.o2cb().start_heartbeat(lab.node(2));
   lab.o2cb().mount(lab.node(2));
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(kRecoveryTimeout));
   writer->stop();
   lab.check_appended(lab.node(2), *writer);
 }
@@ -161,7 +166,7 @@ LAB_CASE(
   Node& first = lab.node(1);
   UserRegion region = lab.region(first, uuid);
   first.sh("mkdir -p /mnt");
-  const auto refused = [&](const char* state) {
+  const auto expect_mount_refused = [&](const char* state) {
     const size_t before = lab.events().position();
     const TimePoint start = Clock::now();
     const std::string result = failed_mount(lab, first);
@@ -170,16 +175,16 @@ LAB_CASE(
     wait_line(lab, 1, "which region the mount needs", before, uuid);
     EXPECT_EQ(lab.o2cb().domain_nodes(first), NodeSet{}) << state;
   };
-  refused("no region");
+  expect_mount_refused("no region");
   ASSERT_EQ(region.make(), "ok");
-  refused("an empty region");
+  expect_mount_refused("an empty region");
   ASSERT_EQ(region.link(2), fmt::format("ok, {} 2 up, global 2 up", uuid));
-  refused("a region without the own node");
+  expect_mount_refused("a region without the own node");
   ASSERT_EQ(region.unlink(2), fmt::format("ok, {} 2 down, global 2 down", uuid));
   UserRegion elsewhere = lab.region(first, "ELSEWHERE");
   ASSERT_EQ(elsewhere.make(), "ok");
   ASSERT_EQ(elsewhere.link(1), "ok, ELSEWHERE 1 up, global 1 up");
-  refused("the own node in another region only");
+  expect_mount_refused("the own node in another region only");
   lab.step("link the own node, and mount");
   ASSERT_EQ(region.link(1), fmt::format("ok, {} 1 up", uuid));
   EXPECT_EQ(failed_mount(lab, first), "ok");
@@ -197,7 +202,7 @@ LAB_CASE(
   });
   lab.o2cb().mount(lab.node(1));
   lab.o2cb().mount(lab.node(2));
-  lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes(), {1, 2}, Deadline::in(kRecoveryTimeout));
 }
 
 LAB_CASE(
@@ -215,7 +220,7 @@ LAB_CASE(
   const size_t before = lab.events().position();
   const TimePoint start = Clock::now();
   EXPECT_EQ(failed_mount(lab, lab.node(2)), "ENOTCONN");
-  // o2cb_cluster_check() looks once a second, sixty times.
+  // o2cb_cluster_check() polls once per second, sixty times.
   lab.interval("mount to ENOTCONN", Clock::now() - start, between(58s, 80s));
   wait_line(lab, 2, "which node is not connected", before, "could not connect to nodes: 1");
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), NodeSet{1});
@@ -271,13 +276,13 @@ LAB_CASE(
   const std::string uuid = lab.o2cb().uuid();
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);
-  // A node that hears of its eviction fences itself.
+  // The network is cut first, because a node that learns of its eviction fences itself.
   const Undo cut = lab.cut({1}, {2});
   const size_t before = lab.events().position();
   EXPECT_EQ(lab.region(lab.node(1), uuid).unlink(2), fmt::format("ok, {0} 2 down, global 2 down", uuid));
-  lab.wait_event("node 1 to replay the journal of the living node 2", before, kRecovery,
+  lab.wait_event("node 1 to replay the journal of the living node 2", before, kRecoveryTimeout,
                  line_of(1, "Begin replay journal (node 2"));
-  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(kRecovery));
+  lab.o2cb().wait_domain(lab.nodes({1}), {1}, Deadline::in(kRecoveryTimeout));
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(2)), (NodeSet{1, 2})) << "node 2 must not notice";
   writer->wait_for(1, 30s);
   EXPECT_EQ(lab.survivors().size(), 2u);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Self-fencing: the right node, for the right reason, in time.
+// Self-fencing cases: the right node must fence itself, for the right reason and in time.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"

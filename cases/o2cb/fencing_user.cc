@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// User mode: a node that loses its own membership link while it has the volume mounted fences itself.
+// Cases in user mode in which a node loses its own membership link while it has the volume mounted, and must
+// fence itself.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -7,7 +8,8 @@
 namespace o2lab {
 namespace fencing_user_cases {
 
-/// Does not wait for rm to return, as the node fences itself during that call.
+/// Removes the node's own link and waits until the node is dead. The rm command never returns, because the
+/// node fences itself during the call.
 void remove_own_link(Lab& lab, int number) {
   UserRegion region = lab.region(lab.node(number), lab.o2cb().uuid());
   const auto rm = lab.node(number).start("o2work call rm " + region.path(fmt::format("node{}", number)));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Disk heartbeat: live nodes, detection of a death, and the region on disk.
+// Cases for disk heartbeat: the set of live nodes, the detection of a death, and the heartbeat region on
+// disk.
 #include <gtest/gtest.h>
 
 #include "disk_case.h"
@@ -13,7 +14,8 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb)
   const size_t before = lab.events().position();
   on_each(nodes, [&](Node& node) { lab.o2cb().start_heartbeat(node); });
   lab.o2cb().wait_live(nodes, numbers_of(nodes), Deadline::in(lab.topology().dead_latest() + 20s));
-  // Measured by kernel events from the first beat of the last node, without the time the tools take.
+  // The interval is measured with kernel events, from the first heartbeat of the last node. It therefore
+  // excludes the run time of the tools.
   TimePoint begun = TimePoint::min();
   for (const Node* node : nodes)
     begun = std::max(begun, lab.wait_event(node->name() + "'s first beat", before, 1s,
@@ -26,7 +28,8 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb)
   for (const Node* observer : nodes)
     for (const Node* node : nodes)
       seen = std::max(seen, lab.wait_node_event(observer->number(), node->number(), "up", before, 1s).at);
-  // A slot is live after live_threshold changes; the thread settles one beat before and one after that.
+  // A slot counts as live after live_threshold changes. The heartbeat thread needs one more period before
+  // these changes, and one after them.
   const Duration latest = (Topology::live_threshold + 2) * Topology::heartbeat_period + 3s;
   lab.interval("last node's first beat to all see all", seen - begun,
                between(Topology::heartbeat_period - 500ms, latest));
@@ -51,13 +54,13 @@ LAB_CASE(Heartbeat, KilledNodeIsDeclaredDownInTime, OnStack("o2cb"),
 LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
          Guards("the heartbeat region on disk lists exactly the nodes that have the volume mounted")) {
   const HeartbeatRegion region = lab.heartbeat_region();
-  const auto beating = [&] {
+  const auto heartbeating_nodes = [&] {
     NodeSet out;
     for (const HeartbeatBlock& block : lab.read_heartbeat(region))
       if (block.generation != 0) out.insert(block.slot);
     return out;
   };
-  EXPECT_EQ(beating(), (NodeSet{1, 2, 3}));
+  EXPECT_EQ(heartbeating_nodes(), (NodeSet{1, 2, 3}));
   const auto dead_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(lab.topology().dead_time()).count();
   for (const HeartbeatBlock& block : lab.read_heartbeat(region)) {
@@ -68,7 +71,7 @@ LAB_CASE(Heartbeat, RegionOnDiskNamesTheMountedNodes, OnStack("o2cb"),
   lab.step("unmount on node 2");
   lab.o2cb().umount(lab.node(2));
   lab.wait_until("the region to list nodes 1 3", 2 * Topology::heartbeat_period + 2s, [&] {
-    const NodeSet now = beating();
+    const NodeSet now = heartbeating_nodes();
     return Seen{now == NodeSet{1, 3}, text_of(now)};
   });
 }
@@ -78,7 +81,8 @@ LAB_CASE(
     Guards(
         "a node whose heartbeat writes hang for less than the write timeout neither fences itself nor is declared dead")) {
   const size_t before = lab.events().position();
-  // The timer runs from the last good write; a beat is left as margin.
+  // The write timeout counts from the last successful write, so the hang is shorter by about one heartbeat
+  // period.
   const Duration hang = lab.topology().write_timeout() - Topology::heartbeat_period + 500ms;
   for (int round = 1; round <= 3; ++round) {
     const TimePoint since = Clock::now();
@@ -87,7 +91,8 @@ LAB_CASE(
       lab.let_pass(fmt::format("hang {} of 3 on node 2", round), hang);
     }
     lab.wait_heartbeat_write(lab.node(2));
-    EXPECT_GE(longest_gap(lab, lab.node(2), since), hang) << "hang " << round << " delayed no heartbeat";
+    EXPECT_GE(longest_heartbeat_gap(lab, lab.node(2), since), hang)
+        << "hang " << round << " delayed no heartbeat";
   }
   lab.let_pass("time for a late down event", lab.topology().dead_latest());
   nobody_misses_anybody(lab, before);
@@ -102,7 +107,8 @@ LAB_CASE(
   lab.o2cb().configure_with_threshold(lab.node(3), lab.topology().dead_threshold + 2);
   lab.o2cb().format(lab.node(1));
   const size_t before = lab.events().position();
-  // Nodes connect to lower numbers and both sides compare, so either may log the refusal.
+  // The higher node number opens the connection, and both sides compare the settings. Either side may
+  // therefore log the refusal.
   on_each(lab.nodes(), [&](Node& node) { lab.o2cb().start_heartbeat(node); });
   lab.wait_event("a refusal that names the heartbeat timeout", before, 20s,
                  line_of(0, "uses a heartbeat timeout of"));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Global heartbeat: one set of regions for all volumes, independent of mounts (o2cb(7), "heartbeat_mode").
+// Cases for global heartbeat, where one set of regions serves all volumes and runs independently of mounts
+// (see "heartbeat_mode" in o2cb(7)).
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -10,7 +11,7 @@
 namespace o2lab {
 namespace heartbeat_global_cases {
 
-/// /etc/ocfs2/cluster.conf with the volumes 0 to `regions` - 1 as heartbeat regions.
+/// Returns the content of /etc/ocfs2/cluster.conf with the first `regions` volumes as heartbeat regions.
 std::string cluster_conf(Lab& lab, int regions) {
   const std::string& cluster = lab.topology().cluster;
   std::string text = fmt::format("cluster:\n\tname = {}\n\theartbeat_mode = global\n\tnode_count = {}\n",
@@ -24,8 +25,9 @@ std::string cluster_conf(Lab& lab, int regions) {
   return text;
 }
 
-/// Starts all regions of cluster.conf that do not run yet, one after the other; each takes dead_threshold + 1
-/// beats until it is steady (o2hb_region_dev_store(), fs/ocfs2/cluster/disk_heartbeat.c).
+/// Starts all regions of cluster.conf that are not running yet, one after the other. Each region needs
+/// dead_threshold + 1 heartbeats to become steady (o2hb_region_dev_store(),
+/// fs/ocfs2/cluster/disk_heartbeat.c).
 void start_regions(Lab& lab, int regions) {
   const std::string conf = shell_quoted(cluster_conf(lab, regions));
   on_each(lab.nodes(), [&](Node& node) {
@@ -60,7 +62,8 @@ void set_up(Lab& lab) {
   on_each(lab.nodes(), [&](Node& node) { node.sh("mount.ocfs2 /dev/shared0 /mnt", 120s); });
 }
 
-/// "1 1 1 -": whether the region of each volume is pinned; "-" if it does not exist.
+/// Returns whether the region of each volume is pinned, such as "1 1 1 -". A "-" stands for a region that
+/// does not exist.
 std::string pins(Lab& lab, Node& node) {
   std::string out;
   for (int volume = 0; volume < lab.spec().volumes; ++volume)
@@ -70,7 +73,7 @@ std::string pins(Lab& lab, Node& node) {
   return out.substr(0, out.size() - 1);
 }
 
-/// "0 1 2 |0 1 2 ||": numbers of the live, quorum and failed regions.
+/// Returns the numbers of the live, quorum and failed regions, such as "0 1 2 |0 1 2 ||".
 std::string region_lists(Node& node) {
   std::string out = node.sh("cd /sys/kernel/debug/o2hb && cat live_regions quorum_regions failed_regions");
   std::replace(out.begin(), out.end(), '\n', '|');
@@ -82,7 +85,8 @@ std::string region_number(Lab& lab, Node& node, int volume) {
   return out.substr(0, out.find('\n'));
 }
 
-/// A new region counts for quorum only after some beats (o2hb_set_quorum_device).
+/// Waits until region_lists() returns `wanted`. A new region counts for quorum only after several heartbeats
+/// (o2hb_set_quorum_device).
 void wait_lists(Lab& lab, Node& node, const std::string& wanted) {
   lab.hub().wait(
       fmt::format("{} to list regions {}", node.name(), wanted),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// /sys/fs/o2cb/heartbeat_mode selects disk heartbeat or membership by userspace; it cannot change while a
-// cluster exists.
+// Cases for /sys/fs/o2cb/heartbeat_mode, which selects disk heartbeat or membership managed by userspace. The
+// mode cannot change while a cluster exists.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -12,14 +12,14 @@ namespace heartbeat_mode_cases {
 constexpr const char* kMode = o2cb_script::kHeartbeatMode;
 constexpr const char* kClusters = "/sys/kernel/config/cluster";
 
-ConfigCalls with_modules(Lab& lab) {
+ConfigCalls load_modules(Lab& lab) {
   lab.node(1).sh("modprobe -a ocfs2_nodemanager ocfs2_stack_o2cb ocfs2");
   return lab.calls(lab.node(1));
 }
 
 LAB_CASE(HeartbeatMode, IsDiskUntilItIsSetAndReadsAsOneWord, Nodes(1), Until(Ready::booted), Part("10"),
          Guards("heartbeat_mode defaults to disk, and accepts disk and user with or without a newline")) {
-  ConfigCalls calls = with_modules(lab);
+  ConfigCalls calls = load_modules(lab);
   EXPECT_EQ(calls.read(kMode), "disk\n");
   for (const std::string path : {kMode, "/sys/o2cb/heartbeat_mode"}) {
     for (const std::string end : {"", "\n"}) {
@@ -36,7 +36,7 @@ LAB_CASE(
     HeartbeatMode, DiskIsThereWhateverElseIs, Nodes(1), Until(Ready::booted), Part("09"),
     Guards(
         "heartbeat_mode reads disk by default, rejects unknown words, and cannot be written while a cluster directory exists")) {
-  ConfigCalls calls = with_modules(lab);
+  ConfigCalls calls = load_modules(lab);
   const std::string cluster = std::string(kClusters) + "/lab";
   for (const std::string path : {kMode, "/sys/o2cb/heartbeat_mode"}) {
     EXPECT_EQ(calls.read(path), "disk\n");
@@ -54,7 +54,7 @@ LAB_CASE(
 
 LAB_CASE(HeartbeatMode, RefusesEveryOtherWord, Nodes(1), Until(Ready::booted), Part("10"),
          Guards("heartbeat_mode rejects anything but disk and user with EINVAL, and keeps its value")) {
-  ConfigCalls calls = with_modules(lab);
+  ConfigCalls calls = load_modules(lab);
   for (const std::string mode : {"user", "disk"}) {
     ASSERT_EQ(calls.write(kMode, mode), "ok");
     for (const std::string word :
@@ -71,7 +71,7 @@ LAB_CASE(HeartbeatMode, RefusesEveryOtherWord, Nodes(1), Until(Ready::booted), P
 
 LAB_CASE(HeartbeatMode, IsFixedWhileAClusterDirectoryExists, Nodes(1), Until(Ready::booted), Part("10"),
          Guards("writing heartbeat_mode fails with EBUSY while a cluster directory exists")) {
-  ConfigCalls calls = with_modules(lab);
+  ConfigCalls calls = load_modules(lab);
   const std::string cluster = std::string(kClusters) + "/lab";
   for (const std::string mode : {"disk", "user"}) {
     ASSERT_EQ(calls.write(kMode, mode), "ok");
@@ -91,7 +91,7 @@ LAB_CASE(
     HeartbeatMode, ClusterModeFileIsLocalInUserMode, Nodes(1), Until(Ready::booted), Part("10"),
     Guards(
         "in user mode, the cluster's heartbeat/mode reads local and rejects global, so that unmodified tools work")) {
-  ConfigCalls calls = with_modules(lab);
+  ConfigCalls calls = load_modules(lab);
   const std::string cluster = std::string(kClusters) + "/lab";
   const std::string file = cluster + "/heartbeat/mode";
   ASSERT_EQ(calls.mkdir(cluster), "ok");
@@ -115,7 +115,7 @@ LAB_CASE(
     HeartbeatMode, DecidesWhatARegionIs, Nodes(1), Until(Ready::booted), Part("10"),
     Guards(
         "a region has disk attributes and takes no links in disk mode, and has no attributes in user mode")) {
-  ConfigCalls calls = with_modules(lab);
+  ConfigCalls calls = load_modules(lab);
   const std::string cluster = std::string(kClusters) + "/lab";
   const std::string region = cluster + "/heartbeat/A";
   const std::string node = cluster + "/node/one";

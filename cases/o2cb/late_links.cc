@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// User mode: links that a cluster manager removes late, after a node is back or while another one mounts.
+// Cases in user mode in which the cluster manager removes a membership link late: after the node has
+// returned, or while another node mounts.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -7,23 +8,24 @@
 namespace o2lab {
 namespace late_links_cases {
 
-/// Node 3 dies, is recovered by node 1 and boots again, while node 2 keeps its old link.
-void come_back_behind_old_link(Lab& lab) {
-  UserRegion quick = lab.region(lab.node(1), lab.o2cb().uuid());
-  UserRegion slow = lab.region(lab.node(2), lab.o2cb().uuid());
+/// Kills and restarts node 3. Node 1 recovers node 3, but node 2 keeps its stale link. Node 3 must be unable
+/// to mount until node 2 has renewed the link.
+void restart_with_stale_link(Lab& lab) {
+  UserRegion on_node1 = lab.region(lab.node(1), lab.o2cb().uuid());
+  UserRegion on_node2 = lab.region(lab.node(2), lab.o2cb().uuid());
   lab.node(3).sh("echo kept > /mnt/file && sync");
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  ASSERT_EQ(quick.unlink(3).substr(0, 2), "ok");
+  ASSERT_EQ(on_node1.unlink(3).substr(0, 2), "ok");
   lab.restart(lab.node(3));
   wait_replayed(lab, 3, before, 120s);
-  ASSERT_EQ(quick.link(3).substr(0, 2), "ok");
+  ASSERT_EQ(on_node1.link(3).substr(0, 2), "ok");
   lab.o2cb().start_heartbeat(lab.node(3));
   ASSERT_NE(failed_mount(lab, lab.node(3)), "ok") << "node 3 has mounted through its old link on node 2";
   lab.wait_event("node 2 to say why", before, 60s, line_of(2, "has restarted since it was linked"));
   lab.step("node 2 renews the link");
-  ASSERT_EQ(slow.unlink(3).substr(0, 2), "ok");
-  ASSERT_EQ(slow.link(3).substr(0, 2), "ok");
+  ASSERT_EQ(on_node2.unlink(3).substr(0, 2), "ok");
+  ASSERT_EQ(on_node2.link(3).substr(0, 2), "ok");
   lab.o2cb().wait_connected(lab.nodes(), {1, 2, 3}, Deadline::in(60s));
   lab.o2cb().mount(lab.node(3));
   EXPECT_EQ(lab.node(3).sh("cat /mnt/file"), "kept\n");
@@ -31,7 +33,7 @@ void come_back_behind_old_link(Lab& lab) {
 
 LAB_CASE(LateLinks, MountedSurvivorRefusesARestartedNode, UserMode(), Part("10"), Nightly(),
          Guards("a node that has restarted cannot mount until a mounted survivor has renewed its link")) {
-  ASSERT_NO_FATAL_FAILURE(come_back_behind_old_link(lab));
+  ASSERT_NO_FATAL_FAILURE(restart_with_stale_link(lab));
   keep_working(lab);
 }
 
@@ -40,12 +42,13 @@ LAB_CASE(
     Guards(
         "a node that has restarted cannot mount until a survivor with nothing mounted has renewed its link")) {
   lab.o2cb().umount(lab.node(2));
-  ASSERT_NO_FATAL_FAILURE(come_back_behind_old_link(lab));
+  ASSERT_NO_FATAL_FAILURE(restart_with_stale_link(lab));
   lab.o2cb().mount(lab.node(2));
   keep_working(lab);
 }
 
-/// Node 1 removes its link to node 2, which has the volume mounted and writes.
+/// Removes the link to node 2 on node 1, while node 2 has the volume mounted and writes. Node 2 must fence
+/// itself.
 void evict_living_node(Lab& lab) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);

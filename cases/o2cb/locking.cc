@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Lock usage of the cluster stack, checked by lockdep (kernel flavour debug).
+// Cases in which lockdep checks the locking of the cluster stack. They need the debug kernel.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,8 +8,8 @@
 namespace o2lab {
 namespace locking_cases {
 
-// Without umount, as removing the region shows another lock cycle in the unpatched source (configfs folder
-// lock, o2nm subsystem mutex, o2net_wq_mutex, o2net workqueue), which is not tested here.
+// The next two cases skip the umount. On an unpatched kernel, removing the region triggers another lock cycle
+// (configfs directory lock, o2nm subsystem mutex, o2net_wq_mutex, o2net workqueue), which they do not test.
 
 LAB_CASE(
     Locking, QuorumLockIsSafeAgainstTheIdleTimer, OnStack("o2cb"), OnKernel("debug"), Part("00", "6.12"),
@@ -31,8 +31,9 @@ LAB_CASE(
     WithoutUmount(),
     Guards(
         "o2net_debug_lock is always taken with softirqs disabled, because a socket may be freed in softirq")) {
-  // /proc/lockdep prints a class's usage as hard-irq, hard-irq read, softirq, softirq read: '+' in the third
-  // place means it was taken with softirqs enabled (Documentation/locking/lockdep-design.rst).
+  // /proc/lockdep prints the usage of a class in four columns: hardirq, hardirq read, softirq and softirq
+  // read. A '+' in the third column means that the lock was taken with softirqs enabled
+  // (Documentation/locking/lockdep-design.rst).
   for (Node* node : lab.nodes()) {
     const std::string line = node->sh("grep -w o2net_debug_lock /proc/lockdep");
     EXPECT_NE(line.find(" +...: "), std::string::npos) << node->name() << ": " << line;
@@ -43,7 +44,7 @@ LAB_CASE(
     Locking, MmapMakesNoCycleOfLocks, OnStack("o2cb"), OnKernel("debug"), Part("00"),
     Guards(
         "the sockets of o2net have their own lock class, so that page faults on mapped files cause no lockdep report")) {
-  // Some operations map their file. Any lockdep report fails the case.
+  // Some operations of the workload use mmap. Any lockdep report fails the case.
   const auto history = lab.history({1, 2, 3}, HistoryPlan{});
   for (const int node : {1, 2, 3}) history->wait_for(node, 15, 120s);
   history->stop();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Membership with disk heartbeat: mounts join, umounts leave, and all nodes agree.
+// Cases for membership with disk heartbeat: a mount joins the cluster, an umount leaves it, and all nodes
+// agree on the members.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -22,7 +23,7 @@ LAB_CASE(
   lab.step("unmount on node 2");
   stack.umount(lab.node(2));
   stack.wait_members(lab.nodes({1, 3}), {1, 3}, deadline);
-  // Corosync keeps a node that has no volume mounted.
+  // With corosync, a node stays a cluster member even if it has no volume mounted.
   if (!lab.has_o2cb()) return;
   lab.o2cb().wait_live(lab.nodes({1, 3}), {1, 3}, deadline);
   lab.o2cb().wait_connected(lab.nodes({1, 3}), {1, 3}, deadline);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// User mode, one call at a time: links define the members, and every refused call returns its errno and
-// changes nothing.
+// Cases that test the configfs interface of user mode one call at a time. The links define the members. Every
+// refused call must return its errno and change nothing.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -72,7 +72,7 @@ LAB_CASE(MembershipUser, OnlyNodesCanBeLinked, Nodes(1), Until(Ready::o2cb), Use
   for (const std::string& target : {region.dir(), other.dir(), cluster, cluster + "/node",
                                     cluster + "/heartbeat", std::string("/sys/kernel/config/cluster")})
     EXPECT_EQ(region.link_path(target, "link"), "EINVAL") << target;
-  // configfs refuses these by itself (fs/configfs/symlink.c, get_target).
+  // configfs itself refuses these targets (get_target() in fs/configfs/symlink.c).
   EXPECT_EQ(region.link_path(cluster + "/node/nobody", "link"), "ENOENT");
   EXPECT_EQ(region.link_path(cluster + "/fence_method", "link"), "ENOTDIR");
   EXPECT_EQ(region.link_path("/sys/kernel/config", "link"), "ENOENT");
@@ -111,7 +111,8 @@ LAB_CASE(
     MembershipUser, ThereIsNoOtherClusterToLinkTo, Nodes(1), Until(Ready::o2cb), UserMode(), Part("10"),
     Guards(
         "the kernel refuses a second cluster directory, so nodes of another cluster cannot become members")) {
-  // The EPERM for such a link cannot be tested while the kernel allows only one cluster.
+  // A link to a node of another cluster must fail with EPERM, but that cannot be tested while the kernel
+  // allows only one cluster.
   ConfigCalls calls = lab.calls(lab.node(1));
   EXPECT_EQ(calls.mkdir("/sys/kernel/config/cluster/other"), "ENOSPC");
   EXPECT_EQ(calls.list("/sys/kernel/config/cluster"), lab.topology().cluster);

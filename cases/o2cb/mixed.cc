@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One cluster on several kernels, as during an upgrade: compatible nodes work together, others are refused
-// with a reason. Unpatched nodes map files on flavour lab only, as lockdep on debug reports what part 00 of
-// the series fixes.
+// Cases in which the nodes of one cluster run different kernels, as during an upgrade. Compatible nodes must
+// work together, and other nodes must be refused with a reason.
+// The cases with unpatched nodes and mmap do not use the debug kernel, because lockdep would report a bug
+// that part 00 of the membership patch series fixes.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -11,32 +12,34 @@
 namespace o2lab {
 namespace mixed_cases {
 
-/// The series adds this file.
+/// Returns whether the kernel of `node` has the membership patch series, which adds the heartbeat_mode file.
 bool has_series(Node& node) {
   return node.run(std::string("test -e ") + o2cb_script::kHeartbeatMode).ok();
 }
 
-void come_back(Lab& lab, Node& node) {
+void restart_and_mount_o2cb(Lab& lab, Node& node) {
   lab.restart(node);
   lab.o2cb().mount(node);
 }
 
-/// Kills `dead` while all three nodes work; `left` replay their journals and keep working.
-void kill_under_load(Lab& lab, const NodeSet& dead, const NodeSet& left) {
+/// Kills the nodes `dead` while all three nodes run a workload. The nodes `survivors` must replay the
+/// journals and keep working.
+void kill_under_load(Lab& lab, const NodeSet& dead, const NodeSet& survivors) {
   lab.step(fmt::format("kill nodes {} under load", text_of(dead)));
   HistoryPlan plan;
   plan.directory = fmt::format("/mnt/until-{}-died", *dead.begin());
-  // The unpatched source returns EINVAL to one of two processes that ask a dying master for the same lock.
-  for (Node* node : lab.nodes(left))
+  // An unpatched kernel returns EINVAL to one of two processes that request the same lock from a dying
+  // master.
+  for (Node* node : lab.nodes(survivors))
     if (!has_series(*node)) plan.threads = 1;
   const auto history = lab.history({1, 2, 3}, plan);
   for (const int node : {1, 2, 3}) history->wait_for(node, 20, 120s);
   const size_t before = lab.events().position();
   lab.kill(lab.nodes(dead));
-  for (const int node : left) history->wait_for(node, 30, recovery_latest(lab) + 90s);
+  for (const int node : survivors) history->wait_for(node, 30, recovery_latest(lab) + 90s);
   for (const int node : dead) wait_replayed(lab, node, before, 30s);
   history->stop();
-  lab.check_history(*history, lab.nodes(left));
+  lab.check_history(*history, lab.nodes(survivors));
 }
 
 LAB_CASE(
@@ -46,7 +49,7 @@ LAB_CASE(
         "nodes with and without the patch series share a volume and recover each other without losing an acknowledged write")) {
   for (Node* node : lab.nodes()) ASSERT_EQ(has_series(*node), node->number() != 2) << node->name();
   kill_under_load(lab, {1, 3}, {2});
-  on_each(lab.nodes({1, 3}), [&](Node& node) { come_back(lab, node); });
+  on_each(lab.nodes({1, 3}), [&](Node& node) { restart_and_mount_o2cb(lab, node); });
   lab.o2cb().wait_domain(lab.nodes(), {1, 2, 3}, Deadline::in(30s));
   kill_under_load(lab, {2}, {1, 3});
 }
@@ -109,7 +112,7 @@ LAB_CASE(
   EXPECT_EQ(lab.o2cb().live_nodes(old), NodeSet{1});
   writer->wait_for(10, 60s);
   writer->stop();
-  lab.step("back to disk mode");
+  lab.step("switch node 2 back to disk mode");
   upgraded.sh(o2cb_script::remove_region(user, lab.o2cb().uuid(), 2));
   upgraded.sh(o2cb_script::unconfigure(user));
   lab.o2cb().configure({&upgraded});
@@ -124,7 +127,8 @@ LAB_CASE(
         "a node with another o2net protocol version is refused by the handshake with a log message, and cannot mount")) {
   const size_t before = lab.events().position();
   on_each(lab.nodes(), [&](Node& node) { lab.o2cb().start_heartbeat(node); });
-  // Nodes connect to lower numbers and both sides compare, so either may log the refusal.
+  // The higher node number opens the connection, and both sides compare the versions. Either side may
+  // therefore log the refusal.
   lab.wait_event("a refusal that names the versions", before, 20s, [](const Event& event) {
     const std::string text = event.fields.value("text", "");
     return event.is(event_type::kConsoleLine) &&

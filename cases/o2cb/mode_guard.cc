@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One volume, one heartbeat mode: who is refused by whom, and how a volume changes its mode.
+// Cases that check that a volume is used in only one heartbeat mode at a time: which mounts are refused, and
+// how a volume changes its mode.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -9,18 +10,18 @@
 namespace o2lab {
 namespace mode_guard_cases {
 
-/// Configures `node` anew with nodes 1 to `known`. In user mode it links all of them.
-void set_mode(Lab& lab, Node& node, HeartbeatMode mode, int known) {
+/// Configures `node` again in `mode`, with nodes 1 to `node_count`. In user mode, all these nodes are linked.
+void set_mode(Lab& lab, Node& node, HeartbeatMode mode, int node_count) {
   Topology topology = lab.topology();
   topology.heartbeat_mode = mode;
   lab.o2cb().unconfigure({&node});
-  node.sh(o2cb_script::configure(topology, known, node.number()));
+  node.sh(o2cb_script::configure(topology, node_count, node.number()));
   if (mode == HeartbeatMode::user)
-    node.sh(o2cb_script::make_region(topology, lab.o2cb().uuid(), known, node.number()));
+    node.sh(o2cb_script::make_region(topology, lab.o2cb().uuid(), node_count, node.number()));
 }
 
 /// Mounts the volume; returns whether the node waited for crashed nodes of the other mode.
-bool mount_waits(Lab& lab, Node& node) {
+bool mount_and_report_wait(Lab& lab, Node& node) {
   const std::string count = "dmesg | grep -c 'to be sure that they are dead'";
   const std::string before = node.run(count).out;
   lab.o2cb().mount(node);
@@ -30,20 +31,20 @@ bool mount_waits(Lab& lab, Node& node) {
 LAB_CASE(
     ModeGuard, DiskModeIsRefused, Nodes(2), UserMode(), Part("10"),
     Guards(
-        "a node in disk mode can neither mount nor repair a volume that is mounted in user mode, is told why, and writes nothing")) {
-  Node& forgotten = lab.node(1);
+        "a node in disk mode can neither mount nor repair a volume that is mounted in user mode, logs the reason, and writes nothing")) {
+  Node& disk_mode_node = lab.node(1);
   const std::string reason = "in use by node 2 with heartbeat_mode user";
-  lab.o2cb().umount(forgotten);
+  lab.o2cb().umount(disk_mode_node);
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
-  const std::string written = sectors_written(forgotten);
-  // With node 2 in its configuration, and without.
-  for (const int known : {2, 1}) {
-    set_mode(lab, forgotten, HeartbeatMode::disk, known);
-    ASSERT_NO_FATAL_FAILURE(expect_refused(lab, forgotten, o2cb_script::mount(0), 1, reason));
+  const std::string written = sectors_written(disk_mode_node);
+  // Test with and without node 2 in the configuration of node 1.
+  for (const int node_count : {2, 1}) {
+    set_mode(lab, disk_mode_node, HeartbeatMode::disk, node_count);
+    ASSERT_NO_FATAL_FAILURE(expect_refused(lab, disk_mode_node, o2cb_script::mount(0), 1, reason));
   }
   for (const char* tool : {"fsck.ocfs2 -fy /dev/shared0", "tunefs.ocfs2 -N 6 /dev/shared0"})
-    expect_refused(lab, forgotten, tool, 1, reason);
-  EXPECT_EQ(sectors_written(forgotten), written);
+    expect_refused(lab, disk_mode_node, tool, 1, reason);
+  EXPECT_EQ(sectors_written(disk_mode_node), written);
   writer->wait_for(5, 60s);
   writer->stop();
   lab.check_appended(lab.node(2), *writer);
@@ -52,7 +53,7 @@ LAB_CASE(
 LAB_CASE(
     ModeGuard, UserModeIsRefused, Nodes(2), Until(Ready::o2cb), Part("10"), Nightly(),
     Guards(
-        "a node in user mode that links only itself cannot mount a volume that is mounted in disk mode, is told why, and writes nothing")) {
+        "a node in user mode that links only itself cannot mount a volume that is mounted in disk mode, logs the reason, and writes nothing")) {
   lab.o2cb().mount(lab.node(2));
   const std::string written = sectors_written(lab.node(1));
   set_mode(lab, lab.node(1), HeartbeatMode::user, 1);
@@ -64,7 +65,7 @@ LAB_CASE(
     ModeGuard, OneOfTwoModesThatStartTogetherIsRefused, Nodes(2), Until(Ready::o2cb), UserMode(), Part("10"),
     Nightly(),
     Guards(
-        "a node in disk mode is refused when a node in user mode, which it does not know, mounts between its first look at the volume and its first heartbeat")) {
+        "a node in disk mode is refused if an unknown node in user mode mounts between its first check of the volume and its first heartbeat")) {
   Node& late = lab.node(1);
   set_mode(lab, late, HeartbeatMode::disk, 1);
   ASSERT_NO_FATAL_FAILURE(link_only_itself(lab, lab.node(2)));
@@ -102,7 +103,8 @@ LAB_CASE(
         "in user mode, fsck.ocfs2 and tunefs.ocfs2 write nothing while a linked node has the volume mounted, in either mode, and work when none has")) {
   Node& node = lab.node(1);
   Node& other = lab.node(2);
-  // Without this reference tunefs.ocfs2 tries to remove the region at its end, and exits with 9.
+  // Without this reference on the region, tunefs.ocfs2 tries to remove the region when it finishes, and exits
+  // with status 9.
   node.sh("ocfs2_hb_ctl -S -d /dev/shared0 tunefs");
   const std::vector<std::string> tools{"tunefs.ocfs2 -N 6 /dev/shared0", "fsck.ocfs2 -fy /dev/shared0"};
   for (const std::string& tool : tools) node.sh(tool, 120s);
@@ -146,32 +148,32 @@ LAB_CASE(
 LAB_CASE(
     ModeGuard, VolumeChangesItsMode, Nodes(2), UserMode(), Part("10"), Nightly(),
     Guards(
-        "a volume changes between user and disk mode at once after an umount, and with one wait after all nodes have crashed")) {
+        "a volume changes between user and disk mode immediately after an umount, and after a single wait if all nodes have crashed")) {
   Node& first = lab.node(1);
   std::string log;
   for (const HeartbeatMode mode : {HeartbeatMode::disk, HeartbeatMode::user}) {
-    lab.step(fmt::format("to {} mode after a crash", name_of(mode)));
+    lab.step(fmt::format("switch to {} mode after a crash", name_of(mode)));
     first.sh("echo line >> /mnt/log && sync");
     log += "line\n";
     lab.kill(lab.survivors());
     lab.restart(first);
     set_mode(lab, first, mode, 1);
     if (mode == HeartbeatMode::disk) {
-      // They might only be frozen.
+      // The mount needs the take_over parameter, because the crashed nodes might only be frozen.
       ASSERT_NO_FATAL_FAILURE(
           expect_refused(lab, first, o2cb_script::mount(0), 1, "was not unmounted by nodes 1-2"));
       first.sh(
           fmt::format("echo {} > /sys/module/ocfs2_nodemanager/parameters/take_over", lab.o2cb().uuid()));
     }
-    EXPECT_TRUE(mount_waits(lab, first));
+    EXPECT_TRUE(mount_and_report_wait(lab, first));
     EXPECT_EQ(first.sh("cat /mnt/log"), log);
   }
-  // Node 2 never came back: its block must not make anybody wait again.
+  // Node 2 has never returned. Its stale heartbeat block must not make a mount wait again.
   for (const HeartbeatMode mode : {HeartbeatMode::disk, HeartbeatMode::user}) {
-    lab.step(fmt::format("to {} mode after an umount", name_of(mode)));
+    lab.step(fmt::format("switch to {} mode after an umount", name_of(mode)));
     lab.o2cb().umount(first);
     set_mode(lab, first, mode, 1);
-    EXPECT_FALSE(mount_waits(lab, first));
+    EXPECT_FALSE(mount_and_report_wait(lab, first));
     EXPECT_EQ(first.sh("cat /mnt/log"), log);
   }
 }
@@ -180,7 +182,7 @@ LAB_CASE(ModeGuard, HungDiskFencesNobody, Nodes(2), UserMode(), Part("10"), Nigh
          Guards("in user mode, a node that cannot write its heartbeat block is neither fenced nor evicted")) {
   {
     const Undo hung = lab.hang_disk(lab.node(2));
-    lab.let_pass("past every timeout of disk heartbeat", 2 * lab.topology().dead_latest());
+    lab.let_pass("wait past every timeout of disk heartbeat", 2 * lab.topology().dead_latest());
   }
   EXPECT_EQ(lab.o2cb().domain_nodes(lab.node(1)), (NodeSet{1, 2}));
   keep_working(lab);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// User mode with node numbers that are used twice, as when two clusters see one volume.
+// Cases in user mode in which two nodes have the same node number, as when two clusters can access one
+// volume.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -11,8 +12,8 @@ namespace mode_guard_cases {
 
 constexpr const char* kOwnNumberInUse = "in use by another node with this node's number 1";
 
-/// Makes `node` the only member of a cluster of its own, in which it has `number`. Unmount it before
-/// the case ends, as the audits expect each mounted node under its usual number.
+/// Makes `node` the only member of a separate cluster, with the node number `number`. The case must unmount
+/// the volume on `node` before it ends, because the audits expect each mounted node to have its usual number.
 void isolate_with_number(Lab& lab, Node& node, int number) {
   lab.o2cb().unconfigure({&node});
   node.sh(fmt::format("ip address add {}/32 dev lo", o2cb_script::address(number)));

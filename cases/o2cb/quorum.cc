@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Quorum decisions with disk heartbeat, row by row of the table of o2quo_make_decision()
-// (fs/ocfs2/cluster/quorum.c). Simple splits are in fencing.cc.
+// Cases for quorum decisions with disk heartbeat. They cover each outcome of o2quo_make_decision()
+// (fs/ocfs2/cluster/quorum.c). Simple network partitions are in fencing.cc.
 #include "caseapi/lab.h"
 #include "quorum_row.h"
 #include "stack/o2cb_script.h"
@@ -10,110 +10,113 @@ namespace quorum_cases {
 
 LAB_CASE(Quorum, EachOfThreeAloneFences, OnStack("o2cb"), Until(Ready::heartbeat),
          Guards("when three nodes all lose each other, none has a majority and all fence themselves")) {
-  Row row(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}});
+  QuorumExpectation quorum(lab, {{1, fences(1, 3)}, {2, fences(1, 3)}, {3, fences(1, 3)}});
   const Undo cut = lab.cut({1, 2, 3}, {1, 2, 3});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
     Quorum, LowestDoesNotSaveAMinorityOfFive, OnStack("o2cb"), Nodes(5), Until(Ready::heartbeat), Nightly(),
     Guards(
         "two of five nodes that are cut off fence themselves although they include the lowest node number")) {
-  Row row(lab, {{1, fences(2, 5)}, {2, fences(2, 5)}, {3, stays(3, 5)}, {4, stays(3, 5)}, {5, stays(3, 5)}});
+  QuorumExpectation quorum(
+      lab, {{1, fences(2, 5)}, {2, fences(2, 5)}, {3, stays(3, 5)}, {4, stays(3, 5)}, {5, stays(3, 5)}});
   const Undo cut = lab.cut({1, 2}, {3, 4, 5});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(Quorum, LowestDoesNotSaveOneOfFour, OnStack("o2cb"), Nodes(4), Until(Ready::heartbeat), Nightly(),
          Guards("the lowest of four nodes fences itself when it is cut off from the other three")) {
-  Row row(lab, {{1, fences(1, 4)}, {2, stays(3, 4)}, {3, stays(3, 4)}, {4, stays(3, 4)}});
+  QuorumExpectation quorum(lab, {{1, fences(1, 4)}, {2, stays(3, 4)}, {3, stays(3, 4)}, {4, stays(3, 4)}});
   const Undo cut = lab.cut({1}, {2, 3, 4});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
     Quorum, EachNodeOfAChainDecidesForItself, OnStack("o2cb"), Nightly(), Nodes(4), Until(Ready::heartbeat),
     Guards(
         "in the chain 3-1-2-4, only node 4 fences itself: it reaches half of the nodes, but not the lowest")) {
-  Row row(lab, {{1, stays(3, 4)},
-                {2, stays(3, 4)},
-                {3, stays_with_lowest(2, 4, 1)},
-                {4, fences_without_lowest(2, 4, 1)}});
+  QuorumExpectation quorum(lab, {{1, stays(3, 4)},
+                                 {2, stays(3, 4)},
+                                 {3, stays_with_lowest(2, 4, 1)},
+                                 {4, fences_without_lowest(2, 4, 1)}});
   const Undo first = lab.cut({4}, {1, 3});
   const Undo second = lab.cut({3}, {2});
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
     Quorum, LinkThatWorksOneWayIsLost, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "links that work in one direction only count as lost, so a node with two such links fences itself")) {
-  Row row(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}}, lab.topology().keepalive_delay);
-  const Undo deaf = lab.cut_one_way({2}, {3});
-  const Undo mute = lab.cut_one_way({3}, {1});
-  row.judge();
+  QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}},
+                           lab.topology().keepalive_delay);
+  const Undo inbound_cut = lab.cut_one_way({2}, {3});
+  const Undo outbound_cut = lab.cut_one_way({3}, {1});
+  quorum.verify();
 }
 
 LAB_CASE(
     Quorum, SilenceThatEndsInTimeIsForgotten, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
     Guards(
         "links that recover before the quorum deadline trigger no decision, and count as connected in the next one")) {
-  Row row(lab, {});
+  QuorumExpectation quorum(lab, {});
   {
     const Undo cut = lab.cut({3}, {1, 2});
-    for (const int other : {1, 2}) row.wait_idle(other, {3});
-    row.wait_idle(3, {1, 2});
+    for (const int other : {1, 2}) quorum.wait_idle(other, {3});
+    quorum.wait_idle(3, {1, 2});
   }
-  // TCP doubles its retransmission timeout, so the link stays silent for about as long again.
+  // TCP doubles its retransmission timeout after each loss. The link therefore stays silent after the repair
+  // for about as long as it was cut.
   const Duration latest = 2 * lab.topology().idle_timeout;
   if (has_tracepoints(lab)) {
     for (const auto& [observer, peer] : {std::pair(1, 3), std::pair(2, 3), std::pair(3, 1), std::pair(3, 2)})
-      lab.wait_event(fmt::format("node {} to hear node {} again", observer, peer), row.since(), latest,
+      lab.wait_event(fmt::format("node {} to hear node {} again", observer, peer), quorum.since(), latest,
                      [o = observer, p = peer](const Event& e) {
                        return e.node == o && e.is(event_type::kConnection) &&
                               e.fields.value("event", "") == "recovered" &&
                               e.fields.value("node", "") == std::to_string(p);
                      });
   } else {
-    lab.let_pass("time to hear each other again", latest);
+    lab.let_pass("time for the connections to recover", latest);
   }
-  row.expect_undecided();
-  Row next(lab, {{2, stays(2, 3)}, {3, stays(2, 3)}});
+  quorum.expect_undecided();
+  QuorumExpectation next(lab, {{2, stays(2, 3)}, {3, stays(2, 3)}});
   const Undo cut = lab.cut({2}, {3});
   // The window starts at the second cut, so a decision left over from the first would be too early.
-  next.judge();
+  next.verify();
 }
 
 LAB_CASE(Quorum, WhoLeavesDuringTheHoldDoesNotCount, OnStack("o2cb"), Nightly(), Until(Ready::heartbeat),
          Guards("a node that stops its heartbeat while a quorum decision is pending is not counted in it")) {
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
   const Undo cut = lab.cut({1}, {2, 3});
-  row.wait_idle(1, {2, 3});
-  row.wait_idle(2, {1});
+  quorum.wait_idle(1, {2, 3});
+  quorum.wait_idle(2, {1});
   lab.o2cb().stop_heartbeat(lab.node(3));
   lab.o2cb().wait_live(lab.nodes({1, 2}), {1, 2}, Deadline::in(8s));
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(Quorum, WhoDiesDuringTheHoldDoesNotCount, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
          Guards("a node that dies while a quorum decision is pending is not counted in it")) {
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
   const Undo cut = lab.cut({1}, {2, 3});
   lab.kill(lab.node(3));
-  row.judge();
+  quorum.verify();
 }
 
 LAB_CASE(
     Quorum, WhoIsGoneTakesItsHoldAlong, OnStack("o2cb"), Until(Ready::heartbeat), Nightly(),
     Guards(
         "no quorum decision is made when all lost nodes stop their heartbeat or die before the deadline")) {
-  Row row(lab, {});
+  QuorumExpectation quorum(lab, {});
   const Undo cut = lab.cut({1}, {2});
   lab.kill(lab.node(3));
-  row.wait_idle(1, {2, 3});
-  row.wait_idle(2, {1});
+  quorum.wait_idle(1, {2, 3});
+  quorum.wait_idle(2, {1});
   lab.o2cb().stop_heartbeat(lab.node(2));
-  row.judge();
+  quorum.verify();
   EXPECT_EQ(lab.o2cb().live_nodes(lab.node(1)), NodeSet{1});
 }
 
@@ -127,31 +130,32 @@ LAB_CASE(
     for (const char* seen_by : {"quorum_decision", "o2quo_decision"})  // console and trace
       lab.wait_event(fmt::format("node {} to decide", node), before, quorum_window(lab).within + 5s,
                      [&](const Event& event) { return event.node == node && event.kind == seen_by; });
-  // Before the silent link reports again, which would hide that nobody decides.
+  // Node 2 must die before the silent link is reported as idle again. That report would trigger a decision
+  // and hide a missing one.
   const Topology& topology = lab.topology();
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}},
-          between(topology.dead_earliest(), topology.dead_latest() + kHostSlack));
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}},
+                           between(topology.dead_earliest(), topology.dead_latest() + kHostSlack));
   lab.kill(lab.node(2));
-  row.judge(false);
+  quorum.verify(false);
 }
 
 LAB_CASE(
     Quorum, WhoComesDuringTheHoldMustConnectFirst, OnStack("o2cb"), Nightly(), Until(Ready::o2cb),
     Guards(
-        "a node that starts heartbeat during a pending quorum decision delays it on each node until they are connected")) {
+        "a node that starts its heartbeat during a pending quorum decision delays that decision on each node until the two are connected")) {
   lab.o2cb().start_heartbeat_everywhere(lab.nodes({1, 2}));
-  Row row(lab, {{2, stays(2, 3)}});
+  QuorumExpectation quorum(lab, {{2, stays(2, 3)}});
   const Undo cut = lab.cut({1}, {2});
   Undo newcomer = lab.cut({1}, {3});
   lab.o2cb().start_heartbeat(lab.node(3));
   lab.o2cb().wait_live(lab.nodes(), {1, 2, 3}, Deadline::in(10s));
-  row.wait_idle(1, {2});
-  row.wait_idle(2, {1});
-  row.judge();
+  quorum.wait_idle(1, {2});
+  quorum.wait_idle(2, {1});
+  quorum.verify();
   lab.step("node 3 connects to node 1, which can then decide");
-  Row next(lab, {{1, stays(2, 3)}}, within(lab.topology().idle_timeout + 4s + kHostSlack));
+  QuorumExpectation next(lab, {{1, stays(2, 3)}}, within(lab.topology().idle_timeout + 4s + kHostSlack));
   newcomer.now();
-  next.judge(false);
+  next.verify(false);
 }
 
 LAB_CASE(
@@ -166,40 +170,40 @@ LAB_CASE(
                   o2cb_script::cluster_dir(lab.topology()), o2cb_script::kPort, o2cb_script::address(2)));
   lab.o2cb().configure({&node});
   lab.o2cb().start_heartbeat_everywhere(lab.nodes());
-  Row row(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
+  QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}});
   const Undo cut = lab.cut({1}, {2});
-  row.judge();
+  quorum.verify();
 }
 
 /// Resets the connection between the two nodes and waits until `second` has noticed.
-void reset_connection(Lab& lab, const Row& row, int first, int second) {
+void reset_connection(Lab& lab, const QuorumExpectation& quorum, int first, int second) {
   const Undo reset = lab.reset_connections(first, second);
-  lab.wait_event(fmt::format("node {} to lose the connection", second), row.since(), 5s,
+  lab.wait_event(fmt::format("node {} to lose the connection", second), quorum.since(), 5s,
                  line_of(second, "No longer connected to"));
 }
 
-LAB_CASE(Quorum, ConnectionMadeAgainInTimeCounts, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
-         Nightly(),
-         Guards("a reset connection that is remade before the quorum deadline triggers no decision")) {
-  Row row(lab, {});
-  reset_connection(lab, row, 1, 2);
-  row.judge();
+LAB_CASE(
+    Quorum, ConnectionMadeAgainInTimeCounts, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat), Nightly(),
+    Guards("a reset connection that is re-established before the quorum deadline triggers no decision")) {
+  QuorumExpectation quorum(lab, {});
+  reset_connection(lab, quorum, 1, 2);
+  quorum.verify();
   lab.o2cb().wait_connected(lab.nodes(), {1, 2}, Deadline::in(5s));
 }
 
 LAB_CASE(
     Quorum, ResetConnectionIsLostAtOnce, OnStack("o2cb"), Nodes(2), Until(Ready::heartbeat),
     Guards(
-        "a connection that is reset and cannot be remade counts as lost at once, without waiting for the idle timeout")) {
+        "a connection that is reset and cannot be re-established counts as lost at once, without waiting for the idle timeout")) {
   const Topology& topology = lab.topology();
-  Row row(
+  QuorumExpectation quorum(
       lab, {{1, stays_with_lowest(1, 2, 1)}, {2, fences_without_lowest(1, 2, 1)}},
       between(topology.still_up_delay() - 500ms, topology.keepalive_delay + topology.still_up_delay() +
                                                      timer_slack(topology.still_up_delay()) + kHostSlack));
-  const Undo mute = lab.cut_one_way({2}, {1});
-  reset_connection(lab, row, 1, 2);
+  const Undo outbound_cut = lab.cut_one_way({2}, {1});
+  reset_connection(lab, quorum, 1, 2);
   const Undo cut = lab.cut({1}, {2});
-  row.judge();
+  quorum.verify();
 }
 
 }  // namespace quorum_cases

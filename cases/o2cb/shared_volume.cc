@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What holds for the whole volume while several nodes use it: quotas, its size, the numbers of its nodes.
+// Cases for properties of the whole volume while several nodes use it: quotas, online resize, and unique node
+// numbers.
 #include <gtest/gtest.h>
 
 #include "same_data.h"
@@ -8,7 +9,7 @@
 namespace o2lab {
 namespace shared_volume_cases {
 
-/// Writes as user 1001, whose quota counts. Returns what dd says.
+/// Writes a file as user 1001, who has a quota. Returns the error output of dd.
 std::string write_as_user(Node& node, const std::string& file, int kib) {
   return node
       .run(fmt::format(
@@ -21,7 +22,7 @@ LAB_CASE(
     SharedVolume, QuotasCountForAllNodes, Nodes(2), Until(Ready::heartbeat),
     FormattedBy("--fs-features=usrquota,grpquota"),
     Guards(
-        "nodes agree on how much space a user has on all of them, and no node lets the user exceed the limit")) {
+        "all nodes agree on the total space that a user occupies, and no node lets the user exceed the limit")) {
   for (Node* node : lab.nodes()) {
     node->sh(o2cb_script::mount(0) + " -o usrquota,grpquota", 120s);
     node->sh("quotaon /mnt");
@@ -29,7 +30,7 @@ LAB_CASE(
   lab.node(1).sh("mkdir /mnt/users && chmod 777 /mnt/users && setquota -u 1001 0 4096 0 0 /mnt");
   const auto wait_for_usage = [&](int kib) {
     for (Node* node : lab.nodes())
-      // Every node tells the others by the quota file, each ten seconds.
+      // Each node publishes its usage through the global quota file every ten seconds.
       lab.wait_until(fmt::format("{} to count {} KiB for the user", node->name(), kib), 60s, [&] {
         const std::string seen = node->sh("repquota -nu /mnt | awk '$1 == \"#1001\" { print $3 }'");
         return Seen{seen == fmt::format("{}\n", kib), seen};
@@ -52,7 +53,7 @@ LAB_CASE(
         "a volume that is grown online has its new space on all nodes, and loses nothing that they write meanwhile")) {
   mount_used_disk(lab, {.mount_options = "localalloc=4"});
   const auto writers = write_on_each(lab, 5);
-  // Reaches into the last group, which is the one that grows.
+  // The allocation reaches into the last cluster group, which the resize extends.
   lab.node(2).sh("fallocate -l 100M /mnt/before");
   lab.node(1).sh(fmt::format("tunefs.ocfs2 -S {}", o2cb_script::device(0)), 120s);
   for (Node* node : lab.nodes()) {
@@ -68,9 +69,11 @@ LAB_CASE(
   }
 }
 
-LAB_CASE(SharedVolume, SecondServerWithOneNumberIsRefused, OnStack("o2cb"), Nodes(2), Until(Ready::o2cb),
-         OnTopology("kernel-defaults"),
-         Guards("a copy of a server, with its node number, cannot mount the volume that the server has")) {
+LAB_CASE(
+    SharedVolume, SecondServerWithOneNumberIsRefused, OnStack("o2cb"), Nodes(2), Until(Ready::o2cb),
+    OnTopology("kernel-defaults"),
+    Guards(
+        "a clone of a server, with the same node number, cannot mount a volume that the original has mounted")) {
   Node& server = lab.node(1);
   Node& copy = lab.node(2);
   lab.o2cb().start_heartbeat_everywhere({&server});
@@ -79,9 +82,10 @@ LAB_CASE(SharedVolume, SecondServerWithOneNumberIsRefused, OnStack("o2cb"), Node
   lab.o2cb().unconfigure({&copy});
   copy.sh(fmt::format("ip address add {}/32 dev lo", o2cb_script::address(1)));
   copy.sh(o2cb_script::configure(lab.topology(), 2, 1));
-  // Of two that beat at the same moment, one always reads what it has written itself.
+  // Offset the two heartbeats. If both nodes wrote at the same moment, one of them would always read back its
+  // own block and miss the conflict.
   lab.wait_heartbeat_write(server);
-  lab.let_pass("a quarter of a beat", 500ms);
+  lab.let_pass("wait a quarter of a heartbeat period", 500ms);
   const size_t before = lab.events().position();
   if (copy.run(o2cb_script::mount(0), 120s).ok()) lab.fail_by_data("two servers have mounted as node 1");
   lab.wait_event("the copy to say why", before, 10s, line_of(2, "Heartbeat generation mismatch"));

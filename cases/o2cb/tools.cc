@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Debian's unmodified ocfs2-tools, with disk heartbeat and in user mode.
+// Cases that run Debian's unmodified ocfs2-tools, with disk heartbeat and in user mode.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -34,7 +34,8 @@ void set_up(Lab& lab, HeartbeatMode mode) {
   lab.node(1).sh(o2cb_script::mkfs(lab.topology(), 0), 90s);
 }
 
-/// mounted.ocfs2 -f must name the mounting nodes, and o2hbmonitor, a daemon, must keep running.
+/// Expects mounted.ocfs2 to list the volume and the nodes that have it mounted, and the daemon o2hbmonitor to
+/// keep running.
 void check_tools(Lab& lab, const std::string& uuid) {
   const std::string found = lab.node(1).sh("mounted.ocfs2 -d");
   EXPECT_NE(found.find("o2cb"), std::string::npos) << found;

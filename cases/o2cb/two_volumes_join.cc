@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A node joins one of two volumes while the other volume keeps it live and connected.
+// Cases in which a node joins one of two volumes while the other volume keeps the node live and connected.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -21,7 +21,7 @@ LAB_CASE(
   {
     const Undo hung = lab.hang_disk(member);
     mounting = lab.o2cb().begin_mount(joining);
-    // A region is steady after four beats; write timeout negotiation begins after 30 s.
+    // A region is steady after four heartbeats. The negotiation of the write timeout begins only after 30 s.
     lab.let_pass("time in which node 2 could mount without node 1", 10 * Topology::heartbeat_period);
     EXPECT_TRUE(mounting->running()) << "node 2 mounted without asking node 1";
   }
@@ -43,7 +43,7 @@ LAB_CASE(
   const std::string uuid = lab.o2cb().uuid();
   const Undo slow = lab.degrade({2}, {1}, late);
   const auto mounting = lab.o2cb().begin_mount(lab.node(2));
-  // In one command, as the next message of node 2 is already on its way.
+  // One command polls and removes the link, because the next message of node 2 is already in flight.
   member.sh(
       fmt::format(
           "until grep -q 'Joining Node: 2$' /sys/kernel/debug/o2dlm/{}/dlm_state; do sleep 0.05; done; rm {}",

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Tests of the audits themselves: planted faults that they must report, and intact volumes that they must
-// accept.
+// Tests of the audits themselves. The audits must report injected faults and accept intact volumes.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -57,7 +56,7 @@ LAB_CASE(Audit, VolumeWithUsedQuotasIsInOrder, Nodes(2), Until(Ready::heartbeat)
          FormattedBy("-b 4096 -C 4096 --fs-features=usrquota,grpquota"),
          Guards("the audit accepts intact quota files although fsck.ocfs2 complains about their size")) {
   for (Node* node : lab.nodes()) node->sh(o2cb_script::mount(0) + " -o usrquota,grpquota", 120s);
-  // One node at a time: a new owner needs the cluster lock on the quota files.
+  // The nodes run one at a time, because a new file owner needs the cluster lock on the quota files.
   for (Node* node : lab.nodes())
     node->sh(
         fmt::format(
@@ -86,7 +85,7 @@ LAB_CASE(Audit, DamagedVolumeIsNamed, OnFileSystem("ocfs2"), Nodes(2),
   lab.node(1).sh("touch /mnt/file");
   const std::string inode = lab.node(1).sh("stat -c %i /mnt/file");
   on_each(lab.nodes(), [&](Node& node) { lab.stack().umount(node); });
-  // i_links_count of its ocfs2_dinode (fs/ocfs2/ocfs2_fs.h).
+  // Overwrite i_links_count in the file's ocfs2_dinode (fs/ocfs2/ocfs2_fs.h).
   lab.node(1).sh(
       fmt::format("printf '\\5' | dd of={} bs=1 seek=$(({} * 4096 + 42)) conv=notrunc,fsync status=none",
                   o2cb_script::device(0), std::stoull(inode)));
@@ -96,7 +95,7 @@ LAB_CASE(Audit, WarningOnASilencedConsoleIsNamed, OnStack("o2cb"), Nodes(2), Nig
          Guards("a WARN fails the case even if a suite or script has turned the console off")) {
   lab.expect_audit("no_hidden_kernel_report",
                    "node2 is tainted (W) by a report that its console did not show");
-  const Probe heard = lab.probe(lab.node(1)), silent = lab.probe(lab.node(2));
+  const Probe with_console = lab.probe(lab.node(1)), without_console = lab.probe(lab.node(2));
   lab.node(2).sh("echo 1 >/proc/sys/kernel/printk");
   lab.expect_report(ReportKind::warning, "o2probe_warn");
   for (Node* node : lab.nodes()) node->sh("echo warn >/sys/kernel/debug/o2probe/fault");

@@ -7,42 +7,44 @@
 namespace o2lab {
 namespace checkpoint_cases {
 
-/// The latest ready line on the console of `node`.
+/// Returns the most recent "o2lab: ready" line on the console of `node`.
 std::string ready_line(Lab& lab, const Node& node) {
-  const std::vector<Event> said = lab.events().since(0, [&](const Event& event) {
+  const std::vector<Event> lines = lab.events().since(0, [&](const Event& event) {
     return event.node == node.number() && event.is(event_type::kConsoleLine) &&
            event.fields.value("text", "").find("o2lab: ready node=") != std::string::npos;
   });
-  return said.empty() ? "" : said.back().fields.value("text", "");
+  return lines.empty() ? "" : lines.back().fields.value("text", "");
 }
 
 LAB_CASE(Checkpoint, NodesHaveTheTimeOfTheRun, OnStack("o2cb"),
          Guards("nodes resumed from a checkpoint have the current wall clock time")) {
   for (Node* node : lab.nodes()) {
     const int64_t before = wall_offset_ns() + to_ns(Clock::now());
-    const std::string told = node->sh("date +%s%N");
+    const std::string guest_time = node->sh("date +%s%N");
     const int64_t after = wall_offset_ns() + to_ns(Clock::now());
-    // A busy host sets the clock of the guest late, and the guest keeps that offset.
+    // On a busy host the guest's clock is set with a delay, and the guest keeps that offset.
     constexpr int64_t kSlack = 2'000'000'000;
-    EXPECT_GE(std::stoll(told), before - kSlack) << node->name();
-    EXPECT_LE(std::stoll(told), after + kSlack) << node->name();
+    EXPECT_GE(std::stoll(guest_time), before - kSlack) << node->name();
+    EXPECT_LE(std::stoll(guest_time), after + kSlack) << node->name();
   }
 }
 
 LAB_CASE(Checkpoint, NobodyNoticesThatTimeStoodStill, OnStack("o2cb"),
          Guards("nodes resumed from a checkpoint keep their connections, heartbeat state and DLM domain")) {
-  // Longer than every heartbeat and connection timeout, so that any loss is reported by then.
+  // This wait is longer than every heartbeat and connection timeout, so any loss is reported before it ends.
   lab.let_pass("time to notice a lost connection or heartbeat",
                lab.topology().idle_timeout + 2 * Topology::heartbeat_period);
-  // Look from the resume on, as a node lost then may be back when the body begins. Freshly booted nodes still
-  // connect until then. Events marked restored are older than the checkpoint.
-  const std::vector<Event> begun = lab.events().since(0, [](const Event& event) {
+  // Check the events since the resume, because a node that was lost at the resume may be back when the case
+  // body begins. Freshly booted nodes are still connecting until the body begins, so for them the check
+  // starts there. Events that are marked "restored" are older than the checkpoint.
+  const std::vector<Event> markers = lab.events().since(0, [](const Event& event) {
     return (event.source == event_source::kCase &&
             (event.is(event_type::kCaseStarted) || event.is(event_type::kCaseBody))) ||
            event.is(event_type::kCheckpointRestored);
   });
-  const bool restored = begun.size() >= 3 && begun[begun.size() - 2].is(event_type::kCheckpointRestored);
-  const Event& from = restored ? begun[begun.size() - 3] : begun.back();
+  const bool restored =
+      markers.size() >= 3 && markers[markers.size() - 2].is(event_type::kCheckpointRestored);
+  const Event& from = restored ? markers[markers.size() - 3] : markers.back();
   const std::vector<Event> changes = lab.events().since(0, [&](const Event& event) {
     const std::string what = event.fields.value("event", "");
     return event.at >= from.at && event.source == event_source::kTrace && what != "up" &&

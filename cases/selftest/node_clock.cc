@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Wrong time on one node: its wall clock, the rate of its clocks, or too little CPU time.
+// Cases in which time is wrong on one node: its wall clock jumps, its clocks drift, or it gets too little CPU
+// time.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -7,7 +8,8 @@
 namespace o2lab {
 namespace node_clock_cases {
 
-/// The heartbeat sequence number is the wall clock of the writer.
+/// Returns the wall clock time of `node` at its last heartbeat. The kernel uses that time as the heartbeat
+/// sequence number.
 int64_t clock_in_heartbeat(Lab& lab, int node) {
   for (const HeartbeatBlock& block : lab.read_heartbeat(lab.heartbeat_region()))
     if (block.slot == node) return static_cast<int64_t>(block.sequence);
@@ -17,7 +19,7 @@ int64_t clock_in_heartbeat(Lab& lab, int node) {
 void expect_step_in_heartbeat(Lab& lab, std::chrono::seconds by) {
   lab.wait_heartbeat_write(lab.node(3));
   lab.wait_heartbeat_write(lab.node(3));
-  // Both were written within seconds, so the rest of the difference is the step.
+  // Both heartbeat blocks were written within seconds of each other, so a large difference is the clock step.
   const int64_t ahead = clock_in_heartbeat(lab, 3) - clock_in_heartbeat(lab, 1);
   EXPECT_LT(std::abs(ahead - by.count()), 1800) << "the heartbeat does not show the step: " << ahead << " s";
 }
@@ -59,17 +61,17 @@ LAB_CASE(
   expect_clock_step_harmless(lab, -1h);
 }
 
-/// Rate of the clock of node 3 relative to that of the host.
+/// Returns the rate of the clock of node 3 relative to the clock of the host.
 double clock_rate(Lab& lab) {
-  const auto ask = [&] {
+  const auto read_clocks = [&] {
     long long ns = 0;
     const TimePoint before = Clock::now();
     EXPECT_EQ(std::sscanf(lab.node(3).sh("o2work now").c_str(), "now %lld", &ns), 1);
     return std::pair{before + (Clock::now() - before) / 2, from_ns(ns)};
   };
-  const auto [host_begin, guest_begin] = ask();
+  const auto [host_begin, guest_begin] = read_clocks();
   lab.let_pass("measure the clock rate of node 3", 20s);
-  const auto [host_end, guest_end] = ask();
+  const auto [host_end, guest_end] = read_clocks();
   return to_seconds(guest_end - guest_begin) / to_seconds(host_end - host_begin);
 }
 
@@ -78,8 +80,8 @@ void expect_drift_harmless(Lab& lab, int percent) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const size_t before = lab.events().position();
   const Undo drift = lab.drift_clock(lab.node(3), percent);
-  const double off = clock_rate(lab) - 1;
-  EXPECT_GT(off * percent, 0.03 * std::abs(percent)) << "the clock did not drift";
+  const double rate_error = clock_rate(lab) - 1;
+  EXPECT_GT(rate_error * percent, 0.03 * std::abs(percent)) << "the clock did not drift";
   lab.let_pass("time for a down event or a quorum decision", time_for_any_decision(lab));
   writer->wait_for(10, 60s);
   nobody_misses_anybody(lab, before);

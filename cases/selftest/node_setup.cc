@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A node provides what udev and the services of a Debian server provide (images/README.md).
+// Cases that check that a node has the devices and directories that udev and the services of a Debian server
+// would provide (images/README.md).
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Kernel reports fail a case, so the lab must recognise them in every kernel version. These cases trigger
-// each kind; runner/testdata/console/cut.sh makes golden logs of them.
+// A kernel report fails a case, so the lab must recognise the reports of every kernel version. These cases
+// trigger each kind of report. runner/testdata/console/cut.sh turns their console output into test data.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,12 +8,12 @@
 namespace o2lab {
 namespace report_cases {
 
-bool has(Node& node, const std::string& option) {
+bool has_config(Node& node, const std::string& option) {
   return read_file(node.kernel().dir / "config").find("\nCONFIG_" + option + "=y\n") != std::string::npos;
 }
 
-/// Waits until the lab has seen this report of node 1; any other report fails the case.
-void see(Lab& lab, size_t position, ReportKind kind, const std::string& title) {
+/// Waits until the lab has detected the given kernel report. Any other report fails the case.
+void wait_report(Lab& lab, size_t position, ReportKind kind, const std::string& title) {
   lab.wait_event(fmt::format("a {} report \"{}\"", name_of(kind), title), position, 120s,
                  [&](const Event& event) {
                    return event.is(event_source::kConsole, name_of(kind)) &&
@@ -21,8 +21,8 @@ void see(Lab& lab, size_t position, ReportKind kind, const std::string& title) {
                  });
 }
 
-/// Triggers a kernel fault on node 1, by its name in kernel-config/probe/fault.c. The shell is not waited
-/// for, as it may never return.
+/// Triggers a kernel fault on node 1. `fault` is a name from kernel-config/probe/fault.c. The function does
+/// not wait for the shell, which may never return.
 std::unique_ptr<RemoteProcess> trigger_fault(Lab& lab, const std::string& fault) {
   return lab.node(1).start("echo " + fault + " > /sys/kernel/debug/o2probe/fault");
 }
@@ -32,7 +32,7 @@ void expect_fault_seen(Lab& lab, const std::string& fault, ReportKind kind, cons
   lab.expect_report(kind, title);
   const size_t before = lab.events().position();
   const auto shell = trigger_fault(lab, fault);
-  see(lab, before, kind, title);
+  wait_report(lab, before, kind, title);
 }
 
 LAB_CASE(
@@ -42,37 +42,40 @@ LAB_CASE(
   Node& node = lab.node(1);
   const Probe probe = lab.probe(node);
   node.sh("echo 0 > /proc/sys/kernel/panic_on_oops");
-  const auto seen = [&](const std::string& fault, ReportKind kind, const std::string& what) {
+  const auto expect_detected = [&](const std::string& fault, ReportKind kind, const std::string& what) {
     expect_fault_seen(lab, fault, kind, what);
   };
-  seen("warn_on", ReportKind::warning, "WARNING in o2probe_warn_on");
-  seen("warn", ReportKind::warning, "WARNING in o2probe_warn");
-  seen("refcount", ReportKind::warning, "refcount_t: addition on 0; use-after-free in o2probe_refcount");
-  if (has(node, "DEBUG_LIST")) {
-    const ReportKind kind = has(node, "BUG_ON_DATA_CORRUPTION") ? ReportKind::bug : ReportKind::warning;
-    seen("list_add", kind, "list_add corruption in o2probe_list_add");
-    seen("list_del", kind, "list_del corruption in o2probe_list_del");
+  expect_detected("warn_on", ReportKind::warning, "WARNING in o2probe_warn_on");
+  expect_detected("warn", ReportKind::warning, "WARNING in o2probe_warn");
+  expect_detected("refcount", ReportKind::warning,
+                  "refcount_t: addition on 0; use-after-free in o2probe_refcount");
+  if (has_config(node, "DEBUG_LIST")) {
+    const ReportKind kind =
+        has_config(node, "BUG_ON_DATA_CORRUPTION") ? ReportKind::bug : ReportKind::warning;
+    expect_detected("list_add", kind, "list_add corruption in o2probe_list_add");
+    expect_detected("list_del", kind, "list_del corruption in o2probe_list_del");
   }
-  seen("bug", ReportKind::bug, "kernel BUG in o2probe_bug");
-  seen("null", ReportKind::oops, "NULL pointer dereference in o2probe_null");
-  seen("page", ReportKind::oops, "page fault in o2probe_page");
-  seen("poison", ReportKind::oops, "general protection fault in o2probe_poison");
-  if (has(node, "UBSAN_SHIFT")) seen("shift", ReportKind::ubsan, "UBSAN: shift-out-of-bounds in ");
-  if (has(node, "PREEMPT_COUNT"))
-    seen("atomic", ReportKind::atomic_sleep, "scheduling while atomic in o2probe_atomic");
-  if (has(node, "DEBUG_ATOMIC_SLEEP"))
-    seen("might_sleep", ReportKind::atomic_sleep,
-         "sleeping function called from invalid context in o2probe_might_sleep");
-  if (has(node, "KASAN") || has(node, "KFENCE")) {
+  expect_detected("bug", ReportKind::bug, "kernel BUG in o2probe_bug");
+  expect_detected("null", ReportKind::oops, "NULL pointer dereference in o2probe_null");
+  expect_detected("page", ReportKind::oops, "page fault in o2probe_page");
+  expect_detected("poison", ReportKind::oops, "general protection fault in o2probe_poison");
+  if (has_config(node, "UBSAN_SHIFT"))
+    expect_detected("shift", ReportKind::ubsan, "UBSAN: shift-out-of-bounds in ");
+  if (has_config(node, "PREEMPT_COUNT"))
+    expect_detected("atomic", ReportKind::atomic_sleep, "scheduling while atomic in o2probe_atomic");
+  if (has_config(node, "DEBUG_ATOMIC_SLEEP"))
+    expect_detected("might_sleep", ReportKind::atomic_sleep,
+                    "sleeping function called from invalid context in o2probe_might_sleep");
+  if (has_config(node, "KASAN") || has_config(node, "KFENCE")) {
     node.sh("! cd /sys/module/kfence/parameters || echo 100 > sample_interval");
-    seen("use_after_free", ReportKind::kasan, "use-after-free read in o2probe_use_after_free");
+    expect_detected("use_after_free", ReportKind::kasan, "use-after-free read in o2probe_use_after_free");
   }
 }
 
 LAB_CASE(Reports, TasksThatHang, Nightly(), Nodes(1), Until(Ready::booted), WithoutUmount(),
          Guards("the lab detects hung tasks, whatever they wait for")) {
   const Probe probe = lab.probe(lab.node(1));
-  // Longer than other tasks wait on a busy host.
+  // The hung task timeout of 10 s is longer than other tasks wait on a busy host.
   lab.node(1).sh("cd /proc/sys/kernel && echo -1 > hung_task_warnings && echo 10 > hung_task_timeout_secs");
   expect_fault_seen(lab, "hang", ReportKind::hung_task, "hung task: o2probe in o2probe_hang");
   expect_fault_seen(lab, "hang_io", ReportKind::hung_task, "hung task: o2probe in o2probe_hang_io");
@@ -88,7 +91,7 @@ LAB_CASE(Reports, CpuThatIsKept, Nightly(), Nodes(1), Until(Ready::booted), With
   const size_t before = lab.events().position();
   lab.expect_report(ReportKind::rcu_stall, "rcu stall in o2probe_spin");
   expect_fault_seen(lab, "spin", ReportKind::soft_lockup, "soft lockup in o2probe_spin");
-  see(lab, before, ReportKind::rcu_stall, "rcu stall in o2probe_spin");
+  wait_report(lab, before, ReportKind::rcu_stall, "rcu stall in o2probe_spin");
 }
 
 LAB_CASE(Reports, StackThatOverflows, Nightly(), Nodes(1), Until(Ready::booted), WithoutUmount(),
@@ -100,7 +103,8 @@ LAB_CASE(Reports, StackThatOverflows, Nightly(), Nodes(1), Until(Ready::booted),
   death.wait();
 }
 
-/// Lockdep disables itself after its first report.
+/// Triggers one lockdep report. Each report needs a case of its own, because lockdep disables itself after
+/// the first.
 void expect_lockdep_report(Lab& lab, const std::string& fault, const std::string& title) {
   const Probe probe = lab.probe(lab.node(1));
   expect_fault_seen(lab, fault, ReportKind::lockdep, title);

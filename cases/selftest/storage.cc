@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The shared disk itself: every node reads what any node has written.
+// Tests of the shared disk itself: every node must read what any node has written.
 #include <gtest/gtest.h>
 
 #include "caseapi/lab.h"
@@ -8,10 +8,10 @@
 namespace o2lab {
 namespace storage_cases {
 
-void write_side_by_side(Lab& lab, int rounds) {
-  const auto command = [&](const Node& node, const char* more) {
+void write_adjacent_sectors(Lab& lab, int rounds) {
+  const auto command = [&](const Node& node, const char* extra_options) {
     return fmt::format("o2work sectors {} --first 2048 --index {} --stride {} --count 64 --rounds {} {}",
-                       o2cb_script::device(0), node.number() - 1, lab.spec().nodes, rounds, more);
+                       o2cb_script::device(0), node.number() - 1, lab.spec().nodes, rounds, extra_options);
   };
   lab.step("all nodes write at once");
   on_each(lab.nodes(), [&](Node& node) { node.sh(command(node, ""), 30s + rounds * 5s); });
@@ -23,13 +23,13 @@ LAB_CASE(
     Storage, AdjacentSectorsOfAllNodesAreAllKept, Until(Ready::booted),
     Guards(
         "concurrent 512-byte writes of several nodes to adjacent sectors are all kept, as disk heartbeat requires")) {
-  write_side_by_side(lab, 40);
+  write_adjacent_sectors(lab, 40);
 }
 
 LAB_CASE(
     Storage, AdjacentSectorsOfFiveNodesForLong, Nodes(5), Until(Ready::booted), Nightly(),
     Guards("concurrent 512-byte writes of five nodes to adjacent sectors are all kept over a long run")) {
-  write_side_by_side(lab, 150);
+  write_adjacent_sectors(lab, 150);
 }
 
 LAB_CASE(
@@ -40,8 +40,10 @@ LAB_CASE(
     EXPECT_EQ(node->sh("readlink /dev/shared0 /dev/shared1"), "sda\nsdb\n") << node->name();
 }
 
-LAB_CASE(Storage, PathWithAStaleCacheMissesWritesOfOthers, Nodes(2), Until(Ready::booted), Nightly(),
-         Guards("the fault disk-stale makes a node read what a block held before another node wrote it")) {
+LAB_CASE(
+    Storage, PathWithAStaleCacheMissesWritesOfOthers, Nodes(2), Until(Ready::booted), Nightly(),
+    Guards(
+        "the fault disk-stale makes a node read the old content of a block that another node has overwritten")) {
   const auto write = [&](const char* text) {
     lab.node(1).sh(fmt::format("echo {} | dd of={} bs=512 seek=2048 conv=sync oflag=direct", text,
                                o2cb_script::device(0)));

@@ -6,8 +6,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, CancelAfterJoin, Nightly(), ReproOnly(), Volumes(2), Until(Ready::heartbeat), UserMode(),
-         Guards("a member that has let a node in gets no cancel when another member refuses that node")) {
+LAB_CASE(
+    Bug, CancelAfterJoin, Nightly(), ReproOnly(), Volumes(2), Until(Ready::heartbeat), UserMode(),
+    Guards(
+        "a member that has already admitted a joining node receives no cancel message when another member refuses that node")) {
   for (Node* member : lab.nodes({1, 2})) lab.o2cb().mount(*member);
   const size_t before = lab.events().position();
   const auto mounting = lab.o2cb().begin_mount(lab.node(3));

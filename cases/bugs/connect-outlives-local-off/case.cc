@@ -7,24 +7,25 @@
 namespace o2lab {
 namespace {
 
-/// Timeout of a connection attempt; slow-connect.patch uses up five seconds of it.
-constexpr Duration kIdle = 10s;
+/// The timeout of a connection attempt. The delay in slow-connect.patch uses five seconds of it.
+constexpr Duration kIdleTimeout = 10s;
 
 LAB_CASE(
     Bug, ConnectOutlivesLocalOff, Nightly(), Nodes(2), Until(Ready::o2cb),
     Guards(
         "a node whose local flag is cleared and set again during a connection attempt starts a new attempt and connects")) {
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
-  for (Node* node : lab.nodes()) node->sh(fmt::format("echo {} > {}/idle_timeout_ms", kIdle / 1ms, cluster));
+  for (Node* node : lab.nodes())
+    node->sh(fmt::format("echo {} > {}/idle_timeout_ms", kIdleTimeout / 1ms, cluster));
   lab.o2cb().start_heartbeat(lab.node(2));
-  // Keeps the attempt from completing, so that only its timers are left.
+  // The cut prevents the connection attempt from completing, so that only its timers remain.
   Undo cut = lab.cut({1}, {2});
   const auto starting = lab.node(1).start(fmt::format("ocfs2_hb_ctl -S -d {} svc", o2cb_script::device(0)));
   lab.wait_until("node 2 to see node 1 and begin to connect", 60s, [&] {
     const NodeSet live = lab.o2cb().live_nodes(lab.node(2));
     return Seen{live.count(1) != 0, "it sees " + text_of(live)};
   });
-  // In one command, as a heartbeat thread ends when it finds the flag cleared.
+  // One command clears and sets the flag, because a heartbeat thread exits when it finds the flag cleared.
   lab.node(2).sh(fmt::format("echo 0 > {0} && echo 1 > {0}", cluster + "/node/node2/local"), 60s);
   lab.let_pass("time for the timers of the old attempt", 2 * lab.topology().reconnect_delay);
   cut.now();

@@ -8,8 +8,9 @@ LAB_CASE(
     Bug, ConversionsWithoutAMaster, OnStack("dlm"), OnFileSystem("gfs2"), WithoutUmount(), Nightly(),
     Guards(
         "a file can be written after two nodes have begun direct reads of it while its lock's master was dead")) {
-  lab.node(3).sh("head -c 64k /dev/zero >/mnt/file && sync");  // the first to ask masters the lock
-  // A buffered read takes the lock as PR, a direct one converts it to CW.
+  // The first node that requests a lock becomes its master.
+  lab.node(3).sh("head -c 64k /dev/zero >/mnt/file && sync");
+  // A buffered read takes the lock in mode PR, and a direct read converts it to mode CW.
   std::vector<std::unique_ptr<RemoteProcess>> readers;
   for (Node* node : lab.nodes({1, 2})) {
     const RemoteProcess& reader = *readers.emplace_back(node->start(

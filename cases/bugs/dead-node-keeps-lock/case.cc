@@ -6,8 +6,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, DeadNodeKeepsLock, Nightly(), ReproOnly(), UserMode(),
-         Guards("the lock of a node that dies after it has sent it to the recovery master is freed")) {
+LAB_CASE(
+    Bug, DeadNodeKeepsLock, Nightly(), ReproOnly(), UserMode(),
+    Guards(
+        "the lock of a node is freed if the node dies after it has sent the lock's state to the recovery master")) {
   const auto master =
       lab.node(3).start("exec 9>/mnt/lock; flock 9; flock -u 9; touch /run/master; sleep infinity");
   lab.wait_until("node 3 to master the lock", 30s, [&] {
@@ -17,7 +19,7 @@ LAB_CASE(Bug, DeadNodeKeepsLock, Nightly(), ReproOnly(), UserMode(),
   held->wait_granted(30s);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  // Only node 1 is told, so that it is the recovery master.
+  // Only node 1 removes the link, so that node 1 becomes the recovery master.
   lab.region(lab.node(1), lab.o2cb().uuid()).unlink(3);
   lab.wait_event("the lock of node 2 to reach node 1", before, 30s, line_of(1, "The worker is late"));
   lab.kill(lab.node(2));

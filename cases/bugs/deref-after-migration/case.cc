@@ -10,7 +10,8 @@ LAB_CASE(
     Bug, DerefAfterMigration, Nightly(), Nodes(3),
     Guards(
         "two nodes can unmount at once even if one drops a lock resource that the other has just migrated")) {
-  // The first node to ask masters the lock; the others keep a reference for a while after unlocking.
+  // The first node that requests the lock becomes its master. The other nodes keep a reference for a while
+  // after unlocking.
   for (Node* node : lab.nodes()) node->sh("flock /mnt/lock true");
   const auto second = lab.node(2).start("umount -i /mnt");
   lab.wait_until("node 1 to see that node 2 is leaving", 30s, [&] {

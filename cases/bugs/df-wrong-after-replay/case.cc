@@ -6,7 +6,7 @@ namespace {
 
 LAB_CASE(Bug, DfWrongAfterReplay, OnStack("dlm"), OnFileSystem("gfs2"), Nightly(),
          Guards("df counts the files that both survivors create after the replay of a journal")) {
-  // The periodic sync of the sums would come between the steps.
+  // Postpone the periodic sync of the statfs counters, which would otherwise run between the steps.
   on_each(lab.nodes(), [](Node& node) {
     node.sh("cd /sys/fs/gfs2/*/ && echo 3600 >tune/statfs_quantum && echo 1 >statfs_sync");
   });

@@ -6,7 +6,7 @@ namespace {
 
 LAB_CASE(
     Bug, DlmWarnsAtRejoin, OnStack("dlm"), Nightly(),
-    Guards("a node can leave a lockspace and join it again while dlm_controld stands still on another")) {
+    Guards("a node can leave a lockspace and join it again while dlm_controld is stopped on another node")) {
   const size_t before = lab.events().position();
   lab.signal(lab.node(3), "dlm_controld", "STOP");
   lab.stack().umount(lab.node(2));
@@ -15,7 +15,7 @@ LAB_CASE(
   lab.signal(lab.node(3), "dlm_controld", "CONT");
   mount->wait(Deadline::in(60s)).check();
   keep_working(lab);
-  // The WARNING before it depends on which message comes first.
+  // Check for this message, because the WARNING that can precede it depends on the order of the DLM messages.
   const auto stuck = lab.events().since(before, line_of(0, "because shutdown stuck"));
   EXPECT_TRUE(stuck.empty()) << "node " << stuck.front().node << ": "
                              << stuck.front().fields.value("text", "");

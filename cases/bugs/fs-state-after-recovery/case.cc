@@ -12,13 +12,14 @@ LAB_CASE(Bug, FsStateAfterRecovery, Nightly(), Nodes(1), kPoisonFreedMemory,
          Guards("reading fs_state in debugfs during an umount does not access freed memory")) {
   Node& node = lab.node(1);
   const std::string file = "/sys/kernel/debug/ocfs2/" + lab.o2cb().uuid() + "/fs_state";
-  // Nothing is written before, as the umount would then wait for the journal first.
+  // The case writes nothing before the umount, because the umount would then block on the journal first.
   node.sh("grep -q Recovery " + file);
   std::unique_ptr<RemoteProcess> leaving;
   {
     const Undo hung = lab.fault_disk(node, disk_hang().writes().but_heartbeat());
     leaving = node.start("umount -i /mnt");
-    // Between ocfs2_recovery_exit() and the removal of the debugfs files in ocfs2_dismount_volume().
+    // These functions run between ocfs2_recovery_exit() and the removal of the debugfs files in
+    // ocfs2_dismount_volume().
     lab.wait_until("the umount to release its slot", 60s, [&] {
       const std::string stack = node.run("cat /proc/$(pidof umount)/stack").out;
       return Seen{stack.find("ocfs2_put_slot") != std::string::npos ||

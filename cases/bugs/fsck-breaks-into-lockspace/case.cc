@@ -4,8 +4,10 @@
 namespace o2lab {
 namespace {
 
-LAB_CASE(Bug, FsckBreaksIntoLockspace, OnStack("dlm"), OnFileSystem("ocfs2"), Nightly(),
-         Guards("fsck.ocfs2 refuses a volume that other nodes have mounted, and says so")) {
+LAB_CASE(
+    Bug, FsckBreaksIntoLockspace, OnStack("dlm"), OnFileSystem("ocfs2"), Nightly(),
+    Guards(
+        "fsck.ocfs2 refuses a volume that other nodes have mounted, and does not report an internal error")) {
   lab.stack().umount(lab.node(3));
   const CommandResult fsck = lab.node(3).run("fsck.ocfs2 -fy /dev/shared0 2>&1", 120s);
   keep_working(lab, lab.nodes({1, 2}));

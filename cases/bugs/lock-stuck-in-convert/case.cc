@@ -8,7 +8,8 @@ namespace {
 
 LAB_CASE(Bug, LockStuckInConvert, Nightly(), Nodes(3),
          Guards("a lock conversion that is pending when its master dies is granted by the new master")) {
-  // Node 1 asks first, so it masters the lock; node 3 holds it, so that the convert of node 2 is queued.
+  // Node 1 requests the lock first and becomes its master. Node 3 then holds the lock, so that the conversion
+  // of node 2 is queued.
   auto first = lab.lock(lab.node(1), "/mnt/lock");
   first->wait_granted(60s);
   auto held = lab.lock(lab.node(3), "/mnt/lock");
@@ -16,7 +17,8 @@ LAB_CASE(Bug, LockStuckInConvert, Nightly(), Nodes(3),
   held->wait_granted(60s);
   const auto wanted = lab.lock(lab.node(2), "/mnt/lock");
   lab.wait_until("node 1 to queue the convert of node 2", 60s, [&] {
-    // LOCK: version, queue (1: converting), type, type wanted, node (fs/ocfs2/dlm/dlmdebug.c, dump_lock)
+    // The fields of a LOCK line are version, queue (1 is converting), mode, requested mode and node
+    // (dump_lock() in fs/ocfs2/dlm/dlmdebug.c).
     const std::string queued =
         lab.node(1).sh("grep -A 12 '^NAME:F' /sys/kernel/debug/o2dlm/" + lab.o2cb().uuid() +
                        "/locking_state | grep -c '^LOCK:[0-9]*,1,[0-9-]*,[0-9-]*,2,' || true");

@@ -8,7 +8,7 @@ namespace {
 
 LAB_CASE(Bug, NameLostAfterReadError, Nightly(), Nodes(2),
          Guards("a file whose lookup failed because of read errors is found again once reads succeed")) {
-  // More than thirty seconds on a debug kernel.
+  // Creating the files takes more than thirty seconds on a debug kernel.
   lab.node(1).sh("mkdir /mnt/dir && cd /mnt/dir && touch $(seq 1 300) && echo content > name && sync", 180s);
   {
     const Undo failing = lab.fault_disk(lab.node(2), disk_eio().reads().but_heartbeat());

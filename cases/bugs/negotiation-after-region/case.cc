@@ -17,7 +17,8 @@ LAB_CASE(
     lab.wait_event("node 1 to receive a negotiation message", before, 2 * lab.topology().write_timeout(),
                    line_of(1, "receive negotiate timeout message from node 2"));
   }
-  // The other region keeps node 2 live here, as its down event would wait for the handler.
+  // The second region keeps node 2 live on node 1. A down event for node 2 would wait for the handler and
+  // hide the race.
   lab.o2cb().stop_heartbeat(lab.node(1), 0);
   // With slow-handler.patch the handler runs for another fifteen seconds.
   lab.let_pass("time for the handler to end", 16s);

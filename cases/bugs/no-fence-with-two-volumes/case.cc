@@ -9,10 +9,10 @@
 namespace o2lab {
 namespace {
 
-/// How long a mount waits for connections to all nodes that heartbeat (o2cb_cluster_check(),
-/// fs/ocfs2/stack_o2cb.c), and for its heartbeat before and after.
-constexpr Duration kMountFails = 60s;
-constexpr Duration kHeartbeatOfMount = 20s;
+/// How long a mount waits for connections to all heartbeating nodes (o2cb_cluster_check(),
+/// fs/ocfs2/stack_o2cb.c), and how long it takes to start or stop its heartbeat.
+constexpr Duration kMountConnectTimeout = 60s;
+constexpr Duration kHeartbeatStartOrStop = 20s;
 
 LAB_CASE(
     Bug, NoFenceWithTwoVolumes, Nightly(), Volumes(2), Until(Ready::o2cb),
@@ -26,10 +26,11 @@ LAB_CASE(
   const auto removing = lab.node(1).start("while touch /mnt/orphan && rm /mnt/orphan; do :; done");
   lab.let_pass("time for node 2 to scan for orphans", 5s);
   lab.step("cut all links, and mount the other volume on node 2");
-  const Duration held =
-      std::max(lab.topology().quorum_decision_latest(), kMountFails + 2 * kHeartbeatOfMount);
-  auto fence = lab.expect_fence(lab.node(2), Cause::quorum,
-                                between(lab.topology().quorum_decision_earliest(), held + kHostSlack));
+  const Duration max_decision_delay =
+      std::max(lab.topology().quorum_decision_latest(), kMountConnectTimeout + 2 * kHeartbeatStartOrStop);
+  auto fence =
+      lab.expect_fence(lab.node(2), Cause::quorum,
+                       between(lab.topology().quorum_decision_earliest(), max_decision_delay + kHostSlack));
   const Undo cut = lab.cut({1, 2, 3}, {1, 2, 3});
   const std::string second = o2cb_script::mount_point(1);
   const auto mounting = lab.o2cb().begin_mount(lab.node(2), 1);

@@ -15,12 +15,12 @@ LAB_CASE(
   // A completed connection would cancel the pending attempt.
   Undo cut = lab.cut({1}, {2});
   const std::string local = o2cb_script::cluster_dir(lab.topology()) + "/node/node1/local";
-  // In one command, as a heartbeat thread ends when it finds the flag cleared.
-  const auto turning = lab.node(1).start(fmt::format("echo 0 > {0} && echo 1 > {0}", local));
+  // One command clears and sets the flag, because a heartbeat thread exits when it finds the flag cleared.
+  const auto toggling = lab.node(1).start(fmt::format("echo 0 > {0} && echo 1 > {0}", local));
   // With slow-stop.patch node 1 takes fifteen seconds to stop listening.
   lab.o2cb().start_heartbeat(lab.node(2));
   lab.o2cb().wait_live(lab.nodes(), {1, 2}, Deadline::in(30s));
-  turning->wait(Deadline::in(60s)).check();
+  toggling->wait(Deadline::in(60s)).check();
   const size_t listening = lab.events().position();
   lab.wait_event("node 1 to give up an attempt and retry", listening, lab.topology().idle_timeout + 20s,
                  line_of(1, "No connection established with node 2"));

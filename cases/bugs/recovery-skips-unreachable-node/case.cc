@@ -20,8 +20,8 @@ LAB_CASE(
     Bug, RecoverySkipsUnreachableNode, Nightly(), ReproOnly(), OnStack("o2cb"),
     Guards(
         "a node keeps its locks if its connection to the recovery master is reset, and the recovery finishes after the reconnect")) {
-  // An open file that was locked once keeps an NL lock, so node 3 stays the master and node 1 needs no
-  // lookup.
+  // An open file that was locked once keeps an NL lock. Node 3 therefore stays the master, and node 1 does
+  // not need to look the master up.
   const auto master = keep_null_lock(lab, lab.node(3), "sleep infinity");
   const auto contender = keep_null_lock(
       lab, lab.node(1), "until test -e /run/go; do sleep 0.1; done; flock -n 9 && echo granted || echo busy");

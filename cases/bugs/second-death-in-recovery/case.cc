@@ -18,9 +18,9 @@ LAB_CASE(
   lab.wait_until("a recovery master to wait for node 3", lab.topology().dead_latest() + 60s, [&] {
     Seen seen{false, ""};
     for (Node* node : lab.nodes({1, 2})) {
-      const std::string asked = node->run(fmt::format("grep '3 - REQUESTED' {}", state)).out;
-      seen.done = seen.done || !asked.empty();
-      seen.last += node->name() + ": " + asked;
+      const std::string requested = node->run(fmt::format("grep '3 - REQUESTED' {}", state)).out;
+      seen.done = seen.done || !requested.empty();
+      seen.last += node->name() + ": " + requested;
     }
     return seen;
   });

@@ -7,9 +7,10 @@ namespace {
 LAB_CASE(
     Bug, StaleSizeAfterDeath, OnStack("dlm"), OnFileSystem("ocfs2"), Nightly(),
     Guards(
-        "after the death of a lock's master, no survivor takes the size of a file from an old value block")) {
-  // Node 3 masters the lock. Node 1 has it for writing, and goes down to reading for node 2, with a value
-  // block, and then to nothing, for which the value block is not asked for.
+        "after the death of a lock's master, no survivor takes the size of a file from a stale lock value block")) {
+  // Node 3 is the master of the lock. Node 1 takes the lock for writing. It downconverts to read mode for
+  // node 2, which passes a lock value block. It then downconverts to NL for node 3, which does not request
+  // the value block.
   lab.node(3).sh("head -c 8192 /dev/zero >/mnt/file");
   lab.node(1).sh("truncate -s 16384 /mnt/file");
   lab.node(2).sh("stat /mnt/file");

@@ -9,7 +9,8 @@ namespace {
 
 LAB_CASE(
     Bug, TimerOfRemovedNode, Nightly(), ReproOnly(), Nodes(2), Until(Ready::o2cb),
-    Guards("no timer of o2net is left when a node is removed while it comes up, and o2net is then stopped")) {
+    Guards(
+        "no o2net timer stays armed when a node is removed during its up event and o2net is then stopped")) {
   const std::string cluster = o2cb_script::cluster_dir(lab.topology());
   Node& node = lab.node(1);
   lab.o2cb().start_heartbeat(lab.node(2));

@@ -9,7 +9,7 @@ namespace {
 LAB_CASE(Bug, UmountWaitsForDeadTarget, Nightly(), Nodes(2),
          Guards("an umount completes even if the node to which it migrates its lock resources dies")) {
   lab.node(1).sh("mkdir /mnt/d && cd /mnt/d && touch $(seq 1 50) && sync");
-  lab.node(2).sh("ls -l /mnt/d");  // gives node 2 references, so that it can take over
+  lab.node(2).sh("ls -l /mnt/d");  // Node 2 now has references to the locks, so it can become their master.
   const std::string mles = "/sys/kernel/debug/o2dlm/" + lab.o2cb().uuid() + "/mle_state";
   const auto leaving = lab.node(1).start("umount -i /mnt");
   lab.wait_until("node 1 to migrate a lock resource", 60s, [&] {
