@@ -20,5 +20,5 @@ handovers=$(node2 'uniq /run/times | wc -l')
 
 echo "256 writes, $handovers times seen by node2, $((after - before)) commits"
 ((handovers >= 10))
-# Closing the file commits once, and so may the timer for its mtime.
+# Closing the file causes one commit, and the timer that journals its mtime can cause another.
 ((after - before <= 3))

@@ -14,7 +14,7 @@ run() { # NAME PROGRAM ARGUMENT…
   fi
 }
 
-# The lab mounts dlmfs only on the stack o2cb.
+# The lab mounts dlmfs only with the cluster stack o2cb, so mount it here if it is missing.
 for host in $O2LAB_HOSTS; do
   ssh "$host" 'grep -q " /dlm " /proc/mounts || { modprobe ocfs2_dlmfs && mkdir -p /dlm && mount -t ocfs2_dlmfs none /dlm; }'
 done

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a file keeps all its attributes when they outgrow their block
+# Guards: a file keeps all its extended attributes when they no longer fit into one block
 # Nodes: 1
-# user.a20 changes its size after each that is added, so that it does so last before the block is full. The first few are in the inode.
+# The first few attributes are stored in the inode, so user.a20 is in the attribute block. It is resized after each new attribute,
+# so that its resize is the last change before the block is full.
 node1 'cd /mnt; touch file
   for i in $(seq 60); do
     setfattr -n user.a$i -v $(printf %060d 0) file

@@ -4,7 +4,7 @@
 # Nodes: 2
 # start NODE NAME COMMAND: runs COMMAND in the background. /run/NAME.pid has its process ID, and /run/NAME.done appears on success.
 start() { "$1" "($3 & echo \$! >/run/$2.pid; wait \$! && touch /run/$2.done) >/dev/null 2>&1 </dev/null &"; }
-# Succeeds if that command is done, or sleeps in a kernel function that matches $3.
+# Succeeds if the command named $2 on node $1 has finished, or sleeps in a kernel function that matches $3.
 done_or_in() { "$1" "test -e /run/$2.done || grep -q '$3' /proc/\$(cat /run/$2.pid)/stack"; }
 
 # A loop device with direct I/O writes its file asynchronously. A write into a hole needs the inode lock to complete.

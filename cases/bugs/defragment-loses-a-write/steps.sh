@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: defragmenting a file waits for its asynchronous direct writes, but not for its direct reads
 # Nodes: 1
-# Only an extent that is shorter than its file is moved.
+# The defragmenter moves an extent only if the extent is shorter than its file.
 node1 'xfs_io -fd -c "truncate 1m" -c "pwrite -q -S 0x61 -b 64k 0 64k" /mnt/f; touch -d @0 /mnt/f'
 place() { node1 'xfs_io -c fiemap /mnt/f'; }
 before=$(place)
 
-# A loop device with direct I/O writes its file asynchronously. The write sets the mtime under i_rwsem, and holds that until it is submitted.
+# A loop device with direct I/O writes its file asynchronously. The write sets the mtime under i_rwsem, and holds i_rwsem until
+# the I/O is submitted.
 loop=$(node1 'modprobe loop; losetup --direct-io=on --find --show /mnt/f')
 expect 1 node1 "losetup -nO DIO $loop"
 node1 sync

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: the space of a file that one node deletes while another has it open is freed when that one closes it
+# Guards: if one node deletes a file that another node has open, the space is freed when the file is closed
 # Nodes: 2
 node1 'echo text >/mnt/file; sync'
 node1 'exec 3</mnt/file; touch /run/open; until [ -e /run/close ]; do sleep 0.1; done' &

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Guards: direct reads return the data of a file while it is being defragmented
 # Nodes: 1
-# Only an extent that is shorter than its file is moved.
+# The defragmenter moves an extent only if the extent is shorter than its file.
 node1 'xfs_io -fd -c "pwrite -q -S 0x61 -b 256k 0 256k" -c "truncate 4m" /mnt/f; sync'
 before=$(node1 'xfs_io -c fiemap /mnt/f')
 node1 'defragfs.ocfs2 /mnt/f'

@@ -31,7 +31,7 @@ remount
 expect "$time" mtime node1 new
 expect "$time" mtime node1 snapshot
 
-# A rename journals the ctime alone.
+# A rename journals only the ctime.
 overwrite_and_keep_open node1 unnamed
 node1 'mv /mnt/unnamed /mnt/renamed'
 expect "$time" mtime node2 renamed
@@ -44,7 +44,7 @@ expect "$time" mtime node1 mastered
 node1 "losetup -d $loop"
 node2 'mount -t ocfs2 /dev/shared0 /mnt'
 
-# A time that is set after the write wins.
+# An mtime that is set explicitly after the write takes precedence.
 overwrite_and_keep_open node1 touched
 node2 'touch -d @1000000000 /mnt/touched'
 node1 "losetup -d $loop"

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: with coherency=buffered, two nodes that write different blocks of one new page directly keep each other's data
+# Guards: with coherency=buffered, direct writes of two nodes to different blocks of one new page do not overwrite each other
 # Nodes: 2
 # Format: -b 1024 -C 4096
 nodes 'umount /mnt; mount -o coherency=buffered /dev/shared0 /mnt'
 node1 'truncate -s 1m /mnt/f'
 nodes 'xfs_io -d -c "pread -q 0 4k" /mnt/f; stat /mnt/f'
 
-# Both hold their locks shared. Over a slow link both ask for the inode lock before either gets it.
+# Both nodes hold their locks in shared mode. The slow link makes both request the inode lock before either gets it.
 fault delay node1 node2 --by 500ms
 nodes 'n=$(hostname | tr -dc 0-9); xfs_io -d -c "pwrite -q -S 0x6$n $((2 * n - 2))k 1k" /mnt/f 2>/run/said || true'
 heal

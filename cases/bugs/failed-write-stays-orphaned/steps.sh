@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a direct write that fails for want of space gives back what it has got
+# Guards: a direct write that fails with ENOSPC frees the space that it has allocated
 # Nodes: 1
-node1 'dd if=/dev/zero of=/mnt/d bs=1M count=1 conv=fsync' # a file in its inode would be written through the page cache
+node1 'dd if=/dev/zero of=/mnt/d bs=1M count=1 conv=fsync' # a file with inline data would be written through the page cache
 node1 'xfs_io -f -c "falloc 0 8m" /mnt/spare
   for size in 64m 8m 1m 64k 4k; do while xfs_io -f -c "falloc 0 $size" /mnt/fill$((n += 1)); do :; done; done 2>/dev/null
   rm /mnt/spare; sync'

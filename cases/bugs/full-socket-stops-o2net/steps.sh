@@ -4,7 +4,7 @@
 # Nodes: 2
 # Mode: user
 # Ready: o2cb
-# With a small socket few processes fill it, and with a late keepalive they have the time.
+# A small send buffer lets a few processes fill the socket, and a long keepalive delay gives them the time to do so.
 nodes 'set -e; echo 4096 4096 4096 >/proc/sys/net/ipv4/tcp_wmem; cd /sys/kernel/config/cluster/lab
   echo 0 >node/$(hostname)/local; echo 1 >node/$(hostname)/local
   echo 30000 >idle_timeout_ms; echo 15000 >keepalive_delay_ms
@@ -13,7 +13,7 @@ nodes 'set -e; echo 4096 4096 4096 >/proc/sys/net/ipv4/tcp_wmem; cd /sys/kernel/
 nodes 'mount /dev/shared0 /mnt'
 node1 'cd /mnt && touch $(seq 60)'
 fault kill node2
-# Each new lock asks node 2 whether it is the master.
+# Each new lock sends a master request to node 2.
 node1 'cd /mnt; for i in $(seq 60); do flock 9 9<$i & done; wait' &
 wait_until 60 node1 'test $(grep -c "node: *2$" /sys/kernel/debug/o2net/send_tracking) -ge 60'
 wait_until 60 node1 'dmesg | grep "has been idle"'

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a heartbeat that several processes start at the same moment is started by one of them
+# Guards: when several processes start the heartbeat of a region at the same moment, only one heartbeat thread is created
 # Nodes: 1
 # Ready: heartbeat
 node1 'set -e; region=$(echo /sys/kernel/config/cluster/*/heartbeat/*/)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a direct write into a hole is there whole
+# Guards: all data of a direct write into a hole can be read back
 # Nodes: 2
 # Format: -b 1024 -C 65536
 node1 'truncate -s 1M /mnt/f && dd if=/dev/urandom of=/run/p bs=4k count=1 2>/dev/null'

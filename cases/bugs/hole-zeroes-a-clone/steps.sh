@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a hole that goes beyond the end of a file leaves its clone as it is
+# Guards: punching a hole that extends past EOF does not change a clone of the file
 # Nodes: 1
 # Format: -b 4096 -C 4096
 node1 'cd /mnt; xfs_io -f -c "pwrite -q -S 0x61 0 10k" -c fsync f; cp --reflink=always f g; xfs_io -c "fpunch 0 101k" f'

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a listing by small buffers names every file that was there all the time, whatever another node removes
+# Guards: reading a directory with a small buffer lists every file that exists throughout, even if another node removes other files
 # Nodes: 2
 node1 'mkdir /mnt/dir; touch $(seq -f /mnt/dir/file%g 100 200); sync'
 node1 'until [ -e /run/go ]; do sleep 0.1; done | o2work names /mnt/dir --bytes 300 --pause >/run/names' &

@@ -8,7 +8,8 @@ expect 'Invalid argument' node1 'xfs_io -d -c "pwrite -q -b 100 1 100" /mnt/f 2>
 # The first reflink of a volume allocates metadata, and would wait for the slow disk.
 node1 'touch -d @0 /mnt/f /mnt/x; o2work call reflink /mnt/x /mnt/y'
 
-# A loop device with direct I/O writes its file asynchronously. The write sets the mtime under i_rwsem, and holds that until it is submitted.
+# A loop device with direct I/O writes its file asynchronously. The write sets the mtime under i_rwsem, and holds i_rwsem until
+# the I/O is submitted.
 loop=$(node1 'modprobe loop; losetup --direct-io=on --find --show /mnt/f')
 expect 1 node1 "losetup -nO DIO $loop"
 node1 sync

@@ -4,7 +4,7 @@
 # Nodes: 2
 # Mode: user
 # Ready: o2cb
-# With a small socket few processes fill it, and with a late keepalive the reply is the first to wait.
+# A small send buffer lets a few processes fill the socket. A long keepalive delay makes the reply block before a keepalive does.
 nodes 'set -e; echo 4096 4096 4096 >/proc/sys/net/ipv4/tcp_wmem; cd /sys/kernel/config/cluster/lab
   echo 0 >node/$(hostname)/local; echo 1 >node/$(hostname)/local
   echo 120000 >idle_timeout_ms; echo 60000 >keepalive_delay_ms
@@ -15,7 +15,7 @@ node2 'touch /mnt/last'
 node1 'cd /mnt && touch $(seq 60)'
 node2 'cat /mnt/last'
 fault cut node1 node2 --one-way
-# Each new lock asks the other node whether it is the master.
+# Each new lock sends a master request to the other node.
 node1 'cd /mnt; for i in $(seq 60); do flock 9 9<$i & done; wait' &
 wait_until 60 node1 'test $(grep -c "node: *2$" /sys/kernel/debug/o2net/send_tracking) -ge 60'
 node2 'flock 9 9</mnt/last >/dev/null 2>&1 </dev/null &'

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: umount ends when the slot map cannot be read, and the next mount recovers the slot
+# Guards: umount completes when the slot map cannot be read, and the next mount recovers the slot
 # Nodes: 2
 node1 'umount /mnt'
 fault disk-fail node2 --data

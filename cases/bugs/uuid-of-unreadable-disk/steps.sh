@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: mounted.ocfs2 lists an unreadable disk without the UUID of another one
+# Guards: mounted.ocfs2 does not list an unreadable disk with the UUID of another disk
 # Nodes: 2
 # Volumes: 2
 # Ready: o2cb
-for volume in 0 1; do # the one that is listed second shows it
+for volume in 0 1; do # only the disk that is listed second reproduces the bug
   fault disk-fail node2 --reads --volume "$volume"
   node2 'echo 3 >/proc/sys/vm/drop_caches'
   listed=$(node2 mounted.ocfs2 -d)

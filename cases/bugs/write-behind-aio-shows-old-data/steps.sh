@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: a write behind the end leaves zeros before it while an asynchronous direct write into the same new cluster is on its way
+# Guards: a write past EOF leaves zeros before it while an asynchronous direct write into the same new cluster is in flight
 # Nodes: 1
 # Format: -b 4096 -C 65536
 node1 'xfs_io -fd -c "pwrite -q -S 0x6f -b 1m 0 64m" /mnt/old; rm /mnt/old; umount /mnt; mount /dev/shared0 /mnt'
