@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The nbdkit filter of the disk paths: a module that nbdkit loads, beside the program that starts nbdkit.
-# Included before the sanitizers are switched on: nbdkit itself has none.
+# The nbdkit filter for the disk paths. nbdkit loads the module from the directory of the o2lab program.
+# This file is included before the sanitizers are enabled, because nbdkit is built without them.
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
@@ -8,7 +8,8 @@ pkg_check_modules(NBDKIT REQUIRED IMPORTED_TARGET nbdkit)
 
 add_library(o2lab_filter MODULE filter.cc control.cc gate.cc request_log.cc ../src/disk/disk_rule.cc ../src/disk/disk_rules.cc ../src/disk/write_cache.cc
                                 ../src/base/clock.cc ../src/base/lab_clock.cc ../src/base/error.cc ../src/base/fd.cc)
-# It loads only into the nbdkit of its headers. Updated headers may be older than the objects, and NBDKIT_VERSION is cached.
+# A filter loads only into the nbdkit version that it was compiled for, so a new version must force a rebuild. Timestamps do not
+# work, because updated headers may be older than the objects. NBDKIT_VERSION does not work, because it is cached.
 execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --modversion nbdkit OUTPUT_VARIABLE version OUTPUT_STRIP_TRAILING_WHITESPACE)
 target_compile_definitions(o2lab_filter PRIVATE O2LAB_FOR_NBDKIT=${version})
 target_include_directories(o2lab_filter PRIVATE . ../src)

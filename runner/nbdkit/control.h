@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The server for the filter's control socket, through which the runner sets and clears disk faults.
 #pragma once
 
 #include <functional>
@@ -10,13 +11,13 @@
 
 namespace o2lab {
 
-/// The control socket: a line in, a line out, from any number of clients, one command at a time.
+/// Serves any number of clients, one command at a time. Each command and each reply is one line.
 class Control {
  public:
-  using Answer = std::function<std::string(const std::string&)>;
+  using Handler = std::function<std::string(const std::string&)>;
 
-  /// Throws infra when the socket cannot be made.
-  Control(const std::string& socket, Answer answer);
+  /// Throws an infra error if the socket cannot be created.
+  Control(const std::string& socket, Handler handler);
   ~Control();
   Control(const Control&) = delete;
   Control& operator=(const Control&) = delete;
@@ -24,14 +25,15 @@ class Control {
  private:
   struct Client {
     UniqueFd fd;
-    std::string torn;
+    std::string partial_line;
   };
   void serve() noexcept;
-  void turn();
-  /// False: it has gone.
-  bool hear(Client& client);
+  void poll_once();
+  /// Reads from a client and replies to its complete commands. Returns false if the client must be
+  /// disconnected.
+  bool serve_client(Client& client);
 
-  Answer answer_;
+  Handler handler_;
   UniqueFd listener_;
   std::vector<Client> clients_;
   StopFd stop_;

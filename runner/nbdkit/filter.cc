@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// An nbdkit filter (nbdkit-filter(3)): one node's way to a shared disk, with faults that come and go while it
-// is in use, and a record of every request.
+// An nbdkit filter (nbdkit-filter(3)) for one node's path to a shared disk. It injects faults that can be set
+// and cleared while the disk is in use, and it logs every request.
 //
-//   o2lab-log=FILE         requests, appended to; format in src/disk/disk_log.h; may be left out
-//   o2lab-cache=DISK       the file behind it, whose write cache (src/disk/write_cache.h) is to know of them
-//   o2lab-clock=FILE       the clock of the lab (src/base/lab_clock.h); without it that of the host
-//   o2lab-control=SOCKET   commands, a line each, answered by a line once they hold:
-//     set NUMBER RULE      a rule as src/disk/disk_rule.h spells it
-//     clear NUMBER|all     what it held goes on
-//     state                ok held=N most=N rules=N
+//   o2lab-log=FILE         optional: append all requests to FILE, in the format of src/disk/disk_log.h
+//   o2lab-cache=DISK       optional: record writes and flushes in DISK's write cache (src/disk/write_cache.h)
+//   o2lab-clock=FILE       optional: use the lab clock (src/base/lab_clock.h) instead of the host's clock
+//   o2lab-control=SOCKET   accept one command per line, and reply with one line once it is in effect:
+//     set NUMBER RULE      add a rule, in the syntax of src/disk/disk_rule.h
+//     clear NUMBER|all     remove rules and release the requests that they hold
+//     state                reply "ok held=N most=N rules=N"; see Gate::Load
 //
-// A request that a rule holds keeps a thread of nbdkit's (--threads, a connection): there must be more of
-// them than the client has requests under way (QEMU 7.2: 16, MAX_NBD_REQUESTS in block/nbd.c). Flushes are
-// never held.
+// Each held request occupies one of nbdkit's threads. So --threads, which counts per connection, must exceed
+// the number of requests that the client can have in flight (QEMU 7.2: 16, MAX_NBD_REQUESTS in block/nbd.c).
+// Flushes are never held.
 #include <nbdkit-filter.h>
 
 #include <algorithm>
@@ -29,6 +29,7 @@
 
 #include "base/error.h"
 #include "base/lab_clock.h"
+#include "base/strings.h"
 #include "control.h"
 #include "disk/write_cache.h"
 #include "gate.h"
@@ -46,18 +47,18 @@ std::optional<Gate> gate;
 std::optional<Control> control;
 std::atomic<uint64_t> connections;
 
-/// The action `stale`: a read cache in the path that does not notice what other nodes write. Each rule has
-/// its own, empty at first.
+/// Implements the action `stale`: a read cache in the path that does not see the writes of other nodes. Each
+/// rule has its own cache, which starts empty.
 class StaleCaches {
  public:
-  /// Replaces the sectors that the cache has, and keeps the others.
+  /// Replaces the sectors in `bytes` that are cached with their cached content, and caches the other sectors.
   void read(int rule, uint64_t offset, std::span<std::byte> bytes) {
     const std::lock_guard lock(mutex_);
     Cache& cache = caches_[rule];
     for (uint64_t at = (kSector - offset % kSector) % kSector; at + kSector <= bytes.size(); at += kSector) {
       if (const auto known = cache.find(offset + at); known != cache.end())
         std::ranges::copy(known->second, &bytes[at]);
-      else if (cache.size() < kMostSectors)
+      else if (cache.size() < kMaxSectors)
         std::copy_n(&bytes[at], kSector, cache[offset + at].begin());
     }
   }
@@ -67,7 +68,7 @@ class StaleCaches {
     Cache& cache = caches_[rule];
     cache.erase(cache.lower_bound(offset - offset % kSector), cache.lower_bound(offset + length));
     for (uint64_t at = (kSector - offset % kSector) % kSector;
-         at + kSector <= content.size() && cache.size() < kMostSectors; at += kSector)
+         at + kSector <= content.size() && cache.size() < kMaxSectors; at += kSector)
       std::copy_n(&content[at], kSector, cache[offset + at].begin());
   }
   void forget(std::optional<int> rule) {
@@ -77,7 +78,7 @@ class StaleCaches {
 
  private:
   static constexpr uint64_t kSector = 512;
-  static constexpr size_t kMostSectors = (128 << 20) / kSector;      ///< a full cache takes no more
+  static constexpr size_t kMaxSectors = (128 << 20) / kSector;       ///< a full cache accepts no new sectors
   using Cache = std::map<uint64_t, std::array<std::byte, kSector>>;  ///< by offset
   std::mutex mutex_;
   std::map<int, Cache> caches_;
@@ -93,7 +94,7 @@ struct Connection {
   std::atomic<uint64_t> requests = 0;
 };
 
-/// What nbdkit is to hear when something of ours throws.
+/// Runs `work` and converts an exception to an nbdkit error. Returns 0 or -1, as nbdkit's callbacks do.
 template <class Work>
 int guarded(const Work& work) noexcept {
   try {
@@ -105,39 +106,38 @@ int guarded(const Work& work) noexcept {
   }
 }
 
-std::string set_rule(const std::string& rest) {
+std::string set_rule(const std::string& arguments) {
   int number = 0;
-  const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
+  const auto [end, error] = std::from_chars(arguments.data(), arguments.data() + arguments.size(), number);
   if (error != std::errc()) return "error: set NUMBER RULE";
-  const DiskRule rule = parse_disk_rule(std::string_view(end, rest.data() + rest.size()));
+  const DiskRule rule = parse_disk_rule(std::string_view(end, arguments.data() + arguments.size()));
   gate->set(number, rule);
   note(fmt::format("rule {} {}", number, text_of(rule)));
   return "ok";
 }
 
-std::string clear_rule(const std::string& rest) {
-  // Written down first: what the rule held ends after it.
-  note("rule-over " + rest);
-  if (rest == "all") {
+std::string clear_rule(const std::string& arguments) {
+  // Log first, so that the completions of the released requests follow this line in the log.
+  note("rule-over " + arguments);
+  if (arguments == "all") {
     gate->clear_all();
     stale_caches.forget({});
     return "ok";
   }
-  int number = 0;
-  const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
-  if (error != std::errc() || end != rest.data() + rest.size()) return "error: clear NUMBER|all";
-  const bool was_there = gate->clear(number);
-  stale_caches.forget(number);
-  return was_there ? "ok" : "error: no such rule";
+  const std::optional<int> number = parse_number<int>(arguments);
+  if (!number) return "error: clear NUMBER|all";
+  const bool existed = gate->clear(*number);
+  stale_caches.forget(*number);
+  return existed ? "ok" : "error: no such rule";
 }
 
-std::string answer(const std::string& command) noexcept {
+std::string handle_command(const std::string& command) noexcept {
   try {
     if (command.starts_with("set ")) return set_rule(command.substr(4));
     if (command.starts_with("clear ")) return clear_rule(command.substr(6));
     if (command == "state") {
       const Gate::Load load = gate->load();
-      return fmt::format("ok held={} most={} rules={}", load.held, load.most, load.rules);
+      return fmt::format("ok held={} most={} rules={}", load.held, load.max_held, load.rules);
     }
     return "error: set NUMBER RULE, clear NUMBER|all or state";
   } catch (const std::exception& error) {
@@ -161,7 +161,7 @@ int on_config(nbdkit_next_config* next, nbdkit_backend* data, const char* key, c
 
 int on_config_complete(nbdkit_next_config_complete* next, nbdkit_backend* data) {
   if (control_socket.empty()) {
-    nbdkit_error("o2lab: o2lab-control=SOCKET is needed");
+    nbdkit_error("o2lab: o2lab-control=SOCKET is required");
     return -1;
   }
   return next(data);
@@ -175,12 +175,12 @@ int on_get_ready(int) {
   });
 }
 
-// The NBD socket is listened on by now (nbdkit server/main.c, start_serving): whoever gets an answer from the
-// control socket can connect.
+// nbdkit already listens on the NBD socket here (server/main.c, start_serving). So a reply on the control
+// socket proves that QEMU can connect.
 int on_after_fork(nbdkit_backend*) {
   return guarded([] {
     note("ready");
-    control.emplace(control_socket, answer);
+    control.emplace(control_socket, handle_command);
   });
 }
 
@@ -199,42 +199,42 @@ void on_close(void* handle) {
   const std::unique_ptr<Connection> connection(static_cast<Connection*>(handle));
 }
 
-struct Asked {
+struct NbdRequest {
   const char* kind;
   bool write;
   uint64_t offset;
   uint64_t length;
   uint32_t flags;
   std::span<const std::byte> content;
-  std::span<std::byte> answer = {};  ///< of a read
+  std::span<std::byte> read_buffer = {};  ///< the buffer of a read
 };
 
-/// Writes the request down, holds it as the rules say, and lets it go by `call`.
+/// Logs the request, applies the rules, and passes the request to the next layer through `call`.
 template <class Call>
-int pass_on(void* handle, const Asked& asked, int* err, const Call& call) noexcept {
+int handle_request(void* handle, const NbdRequest& request, int* err, const Call& call) noexcept {
   try {
     auto& connection = *static_cast<Connection*>(handle);
     const uint64_t id = ++connection.requests;
     if (request_log)
-      request_log->asked(connection.number, id, asked.kind, asked.offset, asked.length,
-                         (asked.flags & NBDKIT_FLAG_FUA) != 0, asked.content);
+      request_log->log_request(connection.number, id, request.kind, request.offset, request.length,
+                               (request.flags & NBDKIT_FLAG_FUA) != 0, request.content);
     int result = -1;
     *err = EIO;
-    const Gate::Pass pass = gate->enter(asked.write, asked.offset, asked.length);
+    const Gate::Pass pass = gate->enter(request.write, request.offset, request.length);
     if (pass) {
       std::optional<WriteCache::Write> write;
-      if (asked.write && write_cache)
-        write.emplace(*write_cache, asked.offset, asked.length, (asked.flags & NBDKIT_FLAG_FUA) != 0);
+      if (request.write && write_cache)
+        write.emplace(*write_cache, request.offset, request.length, (request.flags & NBDKIT_FLAG_FUA) != 0);
       result = call();
       if (const auto rule = pass.changed_by(DiskRule::Action::stale); rule && result == 0) {
-        if (asked.write)
-          stale_caches.written(*rule, asked.offset, asked.length, asked.content);
+        if (request.write)
+          stale_caches.written(*rule, request.offset, request.length, request.content);
         else
-          stale_caches.read(*rule, asked.offset, asked.answer);
+          stale_caches.read(*rule, request.offset, request.read_buffer);
       }
     }
-    // Before the pass ends: once a rule holds, so does the record.
-    if (request_log) request_log->ended(connection.number, id, result == 0 ? 0 : *err);
+    // Log the completion while `pass` exists. The log is then complete when Gate::set() returns.
+    if (request_log) request_log->log_completion(connection.number, id, result == 0 ? 0 : *err);
     return result;
   } catch (const std::exception& error) {
     nbdkit_error("o2lab: %s", error.what());
@@ -245,43 +245,46 @@ int pass_on(void* handle, const Asked& asked, int* err, const Call& call) noexce
 
 int on_pread(nbdkit_next* next, void* handle, void* buffer, uint32_t count, uint64_t offset, uint32_t flags,
              int* err) {
-  return pass_on(handle, {"read", false, offset, count, flags, {}, {static_cast<std::byte*>(buffer), count}},
-                 err, [&] { return next->pread(next, buffer, count, offset, flags, err); });
+  return handle_request(handle,
+                        {"read", false, offset, count, flags, {}, {static_cast<std::byte*>(buffer), count}},
+                        err, [&] { return next->pread(next, buffer, count, offset, flags, err); });
 }
 
 int on_pwrite(nbdkit_next* next, void* handle, const void* buffer, uint32_t count, uint64_t offset,
               uint32_t flags, int* err) {
-  return pass_on(handle,
-                 {"write", true, offset, count, flags, {static_cast<const std::byte*>(buffer), count}}, err,
-                 [&] { return next->pwrite(next, buffer, count, offset, flags, err); });
+  return handle_request(handle,
+                        {"write", true, offset, count, flags, {static_cast<const std::byte*>(buffer), count}},
+                        err, [&] { return next->pwrite(next, buffer, count, offset, flags, err); });
 }
 
 int on_trim(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, uint32_t flags, int* err) {
-  return pass_on(handle, {"trim", true, offset, count, flags, {}}, err,
-                 [&] { return next->trim(next, count, offset, flags, err); });
+  return handle_request(handle, {"trim", true, offset, count, flags, {}}, err,
+                        [&] { return next->trim(next, count, offset, flags, err); });
 }
 
 int on_zero(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, uint32_t flags, int* err) {
-  return pass_on(handle, {"zero", true, offset, count, flags, {}}, err,
-                 [&] { return next->zero(next, count, offset, flags, err); });
+  return handle_request(handle, {"zero", true, offset, count, flags, {}}, err,
+                        [&] { return next->zero(next, count, offset, flags, err); });
 }
 
 int on_cache(nbdkit_next* next, void* handle, uint32_t count, uint64_t offset, uint32_t flags, int* err) {
-  return pass_on(handle, {"cache", false, offset, count, flags, {}}, err,
-                 [&] { return next->cache(next, count, offset, flags, err); });
+  return handle_request(handle, {"cache", false, offset, count, flags, {}}, err,
+                        [&] { return next->cache(next, count, offset, flags, err); });
 }
 
 int on_flush(nbdkit_next* next, void* handle, uint32_t flags, int* err) noexcept {
   auto& connection = *static_cast<Connection*>(handle);
   const uint64_t id = ++connection.requests;
   const uint64_t covered = write_cache ? write_cache->written() : 0;
-  if (request_log) guarded([&] { request_log->asked(connection.number, id, "flush", 0, 0, false, {}); });
+  if (request_log)
+    guarded([&] { request_log->log_request(connection.number, id, "flush", 0, 0, false, {}); });
   int result = next->flush(next, flags, err);
   if (result == 0 && write_cache && guarded([&] { write_cache->flushed(covered); }) != 0) {
     result = -1;
     *err = EIO;
   }
-  if (request_log) guarded([&] { request_log->ended(connection.number, id, result == 0 ? 0 : *err); });
+  if (request_log)
+    guarded([&] { request_log->log_completion(connection.number, id, result == 0 ? 0 : *err); });
   return result;
 }
 
@@ -290,7 +293,10 @@ nbdkit_filter make_filter() {
   out.name = "o2lab";
   out.longname = "o2lab disk path";
   out.config_help =
-      "o2lab-log=<FILE>        Every request, if given.\no2lab-cache=<DISK>      Its write cache, if given.\no2lab-clock=<FILE>      The clock of the lab, if given.\no2lab-control=<SOCKET>  Faults.";
+      R"(o2lab-log=<FILE>        Append every request to FILE.
+o2lab-cache=<DISK>      Simulate a write cache for the image DISK.
+o2lab-clock=<FILE>      Use the lab clock in FILE.
+o2lab-control=<SOCKET>  Accept fault commands on SOCKET (required).)";
   out.config = on_config;
   out.config_complete = on_config_complete;
   out.get_ready = on_get_ready;

@@ -8,44 +8,44 @@
 namespace o2lab {
 
 Gate::Pass Gate::enter(bool write, uint64_t offset, uint64_t length) {
-  using What = DiskRules::Answer::What;
+  using Kind = DiskRules::Decision::Kind;
   DiskRules::Request request{write, offset, length, {}};
   std::unique_lock lock(mutex_);
   for (;;) {
-    const DiskRules::Answer answer = rules_.ask(request, Clock::now());
-    if (answer.what == What::fail) return {};
-    if (answer.what == What::go) return {this, under_way_.insert(under_way_.end(), std::move(request))};
-    load_.most = std::max(load_.most, ++load_.held);
-    const uint64_t round = round_;
-    if (answer.what == What::hang)
+    const DiskRules::Decision decision = rules_.evaluate(request, Clock::now());
+    if (decision.kind == Kind::fail) return {};
+    if (decision.kind == Kind::go) return {this, in_flight_.insert(in_flight_.end(), std::move(request))};
+    load_.max_held = std::max(load_.max_held, ++load_.held);
+    const uint64_t generation = generation_;
+    if (decision.kind == Kind::hang)
       changed_.wait(lock);
     else
-      wait_until(changed_, lock, answer.until);
+      wait_until(changed_, lock, decision.until);
     --load_.held;
-    if (round != round_ && asleep_ > 0 && --asleep_ == 0) left_.notify_all();
+    if (generation != generation_ && asleep_ > 0 && --asleep_ == 0) progress_.notify_all();
   }
 }
 
 void Gate::wake(std::unique_lock<std::mutex>& lock) {
-  ++round_;
+  ++generation_;
   asleep_ = load_.held;
   changed_.notify_all();
-  left_.wait(lock, [&] { return asleep_ == 0; });
+  progress_.wait(lock, [&] { return asleep_ == 0; });
 }
 
 void Gate::leave(std::list<DiskRules::Request>::iterator request) {
   const std::lock_guard lock(mutex_);
-  under_way_.erase(request);
-  left_.notify_all();
+  in_flight_.erase(request);
+  progress_.notify_all();
 }
 
 void Gate::set(int number, const DiskRule& rule) {
   std::unique_lock lock(mutex_);
   rules_.set(number, rule);
-  load_.most = load_.held;
+  load_.max_held = load_.held;
   changed_.notify_all();
-  left_.wait(lock, [&] {
-    return std::none_of(under_way_.begin(), under_way_.end(), [&](const DiskRules::Request& request) {
+  progress_.wait(lock, [&] {
+    return std::none_of(in_flight_.begin(), in_flight_.end(), [&](const DiskRules::Request& request) {
       return rule.is_for(request.write, request.offset, request.length);
     });
   });
@@ -53,9 +53,9 @@ void Gate::set(int number, const DiskRule& rule) {
 
 bool Gate::clear(int number) {
   std::unique_lock lock(mutex_);
-  const bool was_there = rules_.clear(number);
+  const bool existed = rules_.clear(number);
   wake(lock);
-  return was_there;
+  return existed;
 }
 
 void Gate::clear_all() {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Blocks, fails or admits the requests of a disk path according to its rules.
 #pragma once
 
 #include <condition_variable>
@@ -10,45 +11,46 @@
 
 namespace o2lab {
 
-/// Holds the threads of nbdkit's requests as the rules say. All methods from any thread.
+/// Blocks nbdkit's request threads for as long as the rules require. Thread-safe.
 class Gate {
  public:
   class Pass;
 
-  /// Returns when the request may go to the file, which it does while the pass lives, or is to fail.
+  /// Blocks until the request may proceed or must fail. An admitted request counts as in flight while the
+  /// returned Pass exists.
   Pass enter(bool write, uint64_t offset, uint64_t length);
 
-  /// Returns when the rule holds: no request that it is for is on its way to the file any more.
+  /// Adds a rule, and waits until no matching request is in flight any more.
   void set(int number, const DiskRule& rule);
   bool clear(int number);
   void clear_all();
 
   struct Load {
-    size_t held = 0;  ///< requests that wait here now
-    size_t most = 0;  ///< that waited here at the same time since the last set()
+    size_t held = 0;      ///< number of requests that are blocked now
+    size_t max_held = 0;  ///< maximum of `held` since the last set()
     size_t rules = 0;
   };
   Load load();
 
  private:
   void leave(std::list<DiskRules::Request>::iterator request);
-  /// Returns when each request that waits here has been asked about under the rules as they are now: rules
-  /// that come next are for others.
+  /// Wakes all blocked requests, and waits until each has been evaluated against the current rules. A rule
+  /// that is set afterwards then cannot catch a request that was just released.
   void wake(std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;
-  std::condition_variable changed_;  ///< rules changed
-  std::condition_variable left_;     ///< a request is in the file, or all have looked at the rules again
+  std::condition_variable changed_;   ///< notified when the rules change
+  std::condition_variable progress_;  ///< notified when a request completes, or when wake() is done
   DiskRules rules_;
-  std::list<DiskRules::Request> under_way_;
+  std::list<DiskRules::Request> in_flight_;
   Load load_;
-  uint64_t round_ = 0;  ///< of wake()
-  size_t asleep_ = 0;   ///< requests that it has not woken yet
+  uint64_t generation_ = 0;  ///< number of calls to wake()
+  size_t asleep_ = 0;        ///< blocked requests that have not reacted to the last wake() yet
 };
 
 class Gate::Pass {
  public:
-  Pass() = default;  ///< the request is to fail
+  Pass() = default;  ///< an empty pass: the request must fail
   Pass(Gate* gate, std::list<DiskRules::Request>::iterator request) : gate_(gate), request_(request) {}
   Pass(const Pass&) = delete;
   Pass& operator=(const Pass&) = delete;
@@ -56,7 +58,7 @@ class Gate::Pass {
     if (gate_ != nullptr) gate_->leave(request_);
   }
   explicit operator bool() const { return gate_ != nullptr; }
-  /// The number of the rule with this action that is to change the request, if there is one.
+  /// Returns the number of the rule with this action that applies to the request, if there is one.
   std::optional<int> changed_by(DiskRule::Action action) const {
     const auto found = request_->changes.find(action);
     return found == request_->changes.end() ? std::nullopt : std::optional(found->second);

@@ -14,7 +14,8 @@ namespace o2lab {
 
 namespace {
 
-/// Hex, without the zero bytes at the end: a heartbeat block is 28 bytes in 512.
+/// Encodes bytes as hex without the trailing zeros, which saves space: a heartbeat uses 28 of its block's 512
+/// bytes.
 std::string hex_of(std::span<const std::byte> bytes) {
   while (!bytes.empty() && bytes.back() == std::byte{0}) bytes = bytes.first(bytes.size() - 1);
   constexpr std::string_view kDigits = "0123456789abcdef";
@@ -36,34 +37,35 @@ RequestLog::RequestLog(const std::string& file, Limits limits) : limits_(limits)
   written_ = static_cast<uint64_t>(status.st_size);
 }
 
-void RequestLog::line(std::string_view text) {
+void RequestLog::write_line(std::string_view text) {
   const std::lock_guard lock(mutex_);
   if (full_) return;
   std::string out = fmt::format("{} {}\n", to_ns(Clock::now()), text);
   full_ = written_ + out.size() > limits_.bytes;
   if (full_) out = fmt::format("{} full\n", to_ns(Clock::now()));
-  // The disk was full for a while: whoever reads must hear that lines are missing.
+  // The previous write failed, probably on a full disk. A "full" line informs the reader that lines are
+  // missing.
   if (lost_) out = fmt::format("\n{} full\n{}", to_ns(Clock::now()), out);
   const ssize_t n = ::write(fd_.get(), out.data(), out.size());
   if (n > 0) written_ += static_cast<uint64_t>(n);
   lost_ = n != static_cast<ssize_t>(out.size());
 }
 
-void RequestLog::asked(uint64_t connection, uint64_t id, std::string_view kind, uint64_t offset,
-                       uint64_t length, bool fua, std::span<const std::byte> content) {
+void RequestLog::log_request(uint64_t connection, uint64_t id, std::string_view kind, uint64_t offset,
+                             uint64_t length, bool fua, std::span<const std::byte> content) {
   std::string text = fmt::format("{}.{} {} {} {}{}", connection, id, kind, offset, length, fua ? " fua" : "");
   if (!content.empty() && content.size() <= limits_.content) text += " data=" + hex_of(content);
-  line(text);
+  write_line(text);
 }
 
-void RequestLog::ended(uint64_t connection, uint64_t id, int error) {
-  if (error == 0) return line(fmt::format("{}.{} done", connection, id));
+void RequestLog::log_completion(uint64_t connection, uint64_t id, int error) {
+  if (error == 0) return write_line(fmt::format("{}.{} done", connection, id));
   const char* name = ::strerrorname_np(error);
-  line(fmt::format("{}.{} failed {}", connection, id, name == nullptr ? "unknown" : name));
+  write_line(fmt::format("{}.{} failed {}", connection, id, name == nullptr ? "unknown" : name));
 }
 
 void RequestLog::note(std::string_view text) {
-  line(text);
+  write_line(text);
 }
 
 }  // namespace o2lab

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Library that makes QEMU use the lab clock. It is preloaded from the folder of the program.
-# Included before the sanitizers are switched on: QEMU itself has none.
+# The library that makes QEMU use the lab clock. QEMU preloads it from the directory of the o2lab program.
+# This file is included before the sanitizers are enabled, because QEMU is built without them.
 add_library(o2lab_qemu_clock MODULE qemu_clock.c guest_tsc.c)
 target_include_directories(o2lab_qemu_clock PRIVATE . ../src)
 target_link_libraries(o2lab_qemu_clock PRIVATE ${CMAKE_DL_LIBS})

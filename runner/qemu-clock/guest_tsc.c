@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// QEMU gives a translated guest the host's time stamp counter, which it reads by the instruction itself in
-// three functions (cpu_get_host_ticks() in include/qemu/timer.h, used by cpu-timers.c). Linux could make that
-// instruction fail (PR_SET_TSC, prctl(2)), but not every virtual machine heeds it. So it is replaced here, in
-// the memory of this process, by a jump to a piece of code that asks the clock of the lab.
+// QEMU gives a TCG guest the host's time stamp counter (TSC). It reads the counter with an inlined rdtsc
+// instruction in three functions (cpu_get_host_ticks() in include/qemu/timer.h, used by cpu-timers.c), so
+// there is no symbol to interpose. Linux can make rdtsc trap (PR_SET_TSC, prctl(2)), but that does not work
+// in every virtual machine. This file therefore patches the code in memory: each rdtsc becomes a jump to a
+// trampoline that reads the lab clock.
 #define _GNU_SOURCE
 #include "guest_tsc.h"
 
@@ -15,23 +16,24 @@
 
 #define MILLION 1000000
 #define PAGE 4096UL
-/// Longer than any of the functions.
-#define REACH 512
+/// Bytes to search from the start of a function; more than the size of any of the three.
+#define SEARCH_BYTES 512
 
-/// rdtsc; shl $32, %rdx; mov %eax, %eax; or …: the last byte says where the result goes, rax or rdx.
-static const unsigned char reads_tsc[] = {0x0f, 0x31, 0x48, 0xc1, 0xe2, 0x20, 0x89, 0xc0, 0x48, 0x09};
-#define READS_SIZE (sizeof reads_tsc + 1)
+/// The code to replace: rdtsc; shl $32, %rdx; mov %eax, %eax; or. One more byte follows, which selects rax or
+/// rdx as the destination of the `or`. read_lab_tsc() returns the value in both.
+static const unsigned char rdtsc_code[] = {0x0f, 0x31, 0x48, 0xc1, 0xe2, 0x20, 0x89, 0xc0, 0x48, 0x09};
+#define RDTSC_CODE_SIZE (sizeof rdtsc_code + 1)
 
-/// Leaves the 128 bytes below the stack pointer alone, which the function may be using, and all registers but
-/// rax and rdx. The two zeros are filled in: the address of read_lab(), and the way back.
-static const unsigned char asks_clock[] = {
+/// The trampoline skips the 128-byte red zone below the stack pointer, and preserves all registers except rax
+/// and rdx. patch_tsc_read() fills in the two zero operands: the address of read_lab_tsc() and the jump back.
+static const unsigned char trampoline_code[] = {
     0x48, 0x8d, 0x64, 0x24, 0x80,                 // lea -128(%rsp), %rsp
     0x48, 0xb8, 0,    0,    0,    0, 0, 0, 0, 0,  // movabs $0, %rax
     0xff, 0xd0,                                   // call *%rax
     0x48, 0x8d, 0xa4, 0x24, 0x80, 0, 0, 0,        // lea 128(%rsp), %rsp
     0xe9, 0,    0,    0,    0,                    // jmp 0
 };
-#define CALLED_AT 7
+#define CALL_TARGET_OFFSET 7
 
 static int64_t tsc_khz;
 static int64_t (*tsc_now)(void);
@@ -41,11 +43,11 @@ __attribute__((used)) static uint64_t lab_ticks(void) {
   return (uint64_t)(now / MILLION * tsc_khz + now % MILLION * tsc_khz / MILLION);
 }
 
-void read_lab(void);
+void read_lab_tsc(void);
 __asm__(
     ".text\n"
-    ".local read_lab\n"
-    "read_lab:\n"
+    ".local read_lab_tsc\n"
+    "read_lab_tsc:\n"
     "  push %rbp\n  mov %rsp, %rbp\n"
     "  push %rcx\n  push %rsi\n  push %rdi\n  push %r8\n  push %r9\n  push %r10\n  push %r11\n  push %rbx\n"
     "  mov %rsp, %rbx\n  and $-16, %rsp\n"
@@ -56,7 +58,7 @@ __asm__(
     "  ret\n");
 
 /// Maps a page within reach of a relative jump (2 GiB) from `code`.
-static unsigned char* page_near(uintptr_t code) {
+static unsigned char* map_page_near(uintptr_t code) {
   for (uintptr_t at = (code & ~(PAGE - 1)) - 16 * PAGE; code - at < 1UL << 30; at -= 16 * PAGE) {
     void* page = mmap((void*)at, PAGE, PROT_READ | PROT_WRITE,
                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED_NOREPLACE, -1, 0);
@@ -72,16 +74,16 @@ static void put_jump(unsigned char* at, const unsigned char* to) {
 }
 
 /// Replaces the first TSC read in `function` by a jump to `detour`. Returns 0 on success.
-static int replace(unsigned char* function, unsigned char* detour) {
-  for (unsigned char* at = function; at < function + REACH; ++at) {
-    if (memcmp(at, reads_tsc, sizeof reads_tsc) != 0) continue;
+static int patch_tsc_read(unsigned char* function, unsigned char* detour) {
+  for (unsigned char* at = function; at < function + SEARCH_BYTES; ++at) {
+    if (memcmp(at, rdtsc_code, sizeof rdtsc_code) != 0) continue;
     const uintptr_t first = (uintptr_t)at & ~(PAGE - 1);
-    const size_t size = (uintptr_t)at + READS_SIZE - first;
+    const size_t size = (uintptr_t)at + RDTSC_CODE_SIZE - first;
     if (mprotect((void*)first, size, PROT_READ | PROT_WRITE | PROT_EXEC) != 0) return -1;
-    void (*const reader)(void) = read_lab;
-    memcpy(detour, asks_clock, sizeof asks_clock);
-    memcpy(detour + CALLED_AT, &reader, sizeof reader);
-    put_jump(detour + sizeof asks_clock - 5, at + READS_SIZE);
+    void (*const reader)(void) = read_lab_tsc;
+    memcpy(detour, trampoline_code, sizeof trampoline_code);
+    memcpy(detour + CALL_TARGET_OFFSET, &reader, sizeof reader);
+    put_jump(detour + sizeof trampoline_code - 5, at + RDTSC_CODE_SIZE);
     put_jump(at, detour);
     return mprotect((void*)first, size, PROT_READ | PROT_EXEC);
   }
@@ -96,16 +98,17 @@ const char* replace_guest_tsc(int64_t khz, int64_t (*now_ns)(void)) {
   for (size_t i = 0; i < 3; ++i) {
     unsigned char* function = dlsym(RTLD_DEFAULT, functions[i]);
     if (function == NULL) return "this QEMU does not export the functions that read the time stamp counter";
-    if (detours == NULL) detours = page_near((uintptr_t)function);
-    if (detours == NULL || replace(function, detours + i * 64) != 0)
-      return "this QEMU reads the time stamp counter in a way that is not known here";
+    if (detours == NULL) detours = map_page_near((uintptr_t)function);
+    if (detours == NULL || patch_tsc_read(function, detours + i * 64) != 0)
+      return "this QEMU reads the time stamp counter with an instruction sequence that o2lab does not recognize";
   }
-  return mprotect(detours, PAGE, PROT_READ | PROT_EXEC) == 0 ? NULL : "its memory cannot be made executable";
+  return mprotect(detours, PAGE, PROT_READ | PROT_EXEC) == 0 ? NULL
+                                                             : "cannot make the trampoline page executable";
 }
 #else
 const char* replace_guest_tsc(int64_t khz, int64_t (*now_ns)(void)) {
   (void)khz;
   (void)now_ns;
-  return "only x86-64 is known here";
+  return "only x86-64 hosts are supported";
 }
 #endif

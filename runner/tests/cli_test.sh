@@ -158,7 +158,7 @@ refused 'bisect: nothing to resume' 2 'wants the directory of a bisection' bisec
 refused 'bisect --step: bad usage is no verdict for git' 202 '--frobnicate' bisect --step --frobnicate
 refused 'bisect --step: neither is an unknown case' 200 'name one case in full' bisect --step Nope
 refused 'bisect --step: nor a failure that nobody has described' 200 'by --verdict or --console how the failure shows' bisect --step "$any"
-refused 'bisect: a pattern that is none' 2 'no regular expression' bisect --verdict '(' "$any"
+refused 'bisect: a pattern that is none' 2 'not a valid regular expression' bisect --verdict '(' "$any"
 refused "morning: an unknown run" 2 "nope: neither a run directory nor the id of a stored run" morning --night nope
 mkdir "$tmp/part"
 echo "{}" | tee "$tmp/part/results.json" >"$tmp/part/merged.json"
@@ -204,7 +204,7 @@ refused 'gtest flag without its value' 2 '--gtest_filter: needs a value' run --g
 
 refused 'repro: no such bundle' 2 'none\.tar\.zst: no such bundle' repro "$tmp/none.tar.zst"
 echo 'no archive' >"$tmp/text.tar.zst"
-refused 'repro: not an archive' 2 'text\.tar\.zst: not a whole' repro "$tmp/text.tar.zst"
+refused 'repro: not an archive' 2 'text\.tar\.zst: not a complete' repro "$tmp/text.tar.zst"
 tar -cPf "$tmp/evil.tar.zst" --transform 's,^.*,../../evil,' "$tmp/text.tar.zst"
 refused 'repro: an archive that leads outside' 2 'refused: \.\./\.\./evil: its name leads outside' repro "$tmp/evil.tar.zst"
 mkdir "$tmp/linked" && ln -s /etc/passwd "$tmp/linked/link"

@@ -10,17 +10,17 @@
 namespace o2lab {
 namespace abort_test {
 
-void say(const char* text) {
+void print_line(const char* text) {
   [[maybe_unused]] const ssize_t n = ::write(STDERR_FILENO, text, std::strlen(text));
 }
 
 void on_abort(int) {
   const testing::TestInfo* test = testing::UnitTest::GetInstance()->current_test_info();
-  say("\nSIGABRT in test ");
-  say(test != nullptr ? test->test_suite_name() : "(none)");
-  say(".");
-  say(test != nullptr ? test->name() : "");
-  say("\n");
+  print_line("\nSIGABRT in test ");
+  print_line(test != nullptr ? test->test_suite_name() : "(none)");
+  print_line(".");
+  print_line(test != nullptr ? test->name() : "");
+  print_line("\n");
   // SA_RESETHAND restored the default action, so this aborts the process.
   ::raise(SIGABRT);
 }

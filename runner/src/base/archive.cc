@@ -116,15 +116,15 @@ Digest TarWriter::add_file(const std::string& name, const fs::path& from, unsign
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0 || !S_ISREG(info.st_mode))
     fail(ErrorKind::infra, "read {}: not a regular file", from.native());
-  uint64_t left = static_cast<uint64_t>(info.st_size);
-  header(name, left, mode);
+  uint64_t remaining = static_cast<uint64_t>(info.st_size);
+  header(name, remaining, mode);
   Digester sum;
   std::vector<char> block(kBlock);
-  while (left > 0) {
-    const size_t n = std::min<uint64_t>(read_or_zeros(fd, block), left);
+  while (remaining > 0) {
+    const size_t n = std::min<uint64_t>(read_or_zeros(fd, block), remaining);
     data(block.data(), n);
     sum.add(block.data(), n);
-    left -= n;
+    remaining -= n;
   }
   return sum.end();
 }

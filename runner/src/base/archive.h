@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Writes and extracts the .tar.zst archives that bundles use, and computes file checksums.
 #pragma once
 
 #include <cstdint>
@@ -18,13 +19,13 @@ struct Digest {
   bool operator==(const Digest&) const = default;
 };
 
-/// Both throw infra naming the file when it cannot be read.
+/// Both functions throw an infra error that names the file if it cannot be read.
 UniqueFd open_to_read(const fs::path& file);
 Digest digest_of(const fs::path& file);
 
-/// Writes a .tar.zst archive with all entries below one top folder, for its owner only. Without close() the
-/// archive is incomplete. Throws infra naming the archive when it cannot be written (disk full included), or
-/// the input file when that cannot be read.
+/// Writes a .tar.zst archive with mode 0600, with all entries below one top directory. The archive is
+/// incomplete until close(). Throws an infra error that names the archive if a write fails (disk full
+/// included), or that names the input file if it cannot be read.
 class TarWriter {
  public:
   TarWriter(const fs::path& file, std::string top);
@@ -32,9 +33,9 @@ class TarWriter {
   TarWriter(const TarWriter&) = delete;
   TarWriter& operator=(const TarWriter&) = delete;
 
-  /// Adds `from` as the regular file `name` below the top folder, with permissions `mode`. The size is taken
-  /// at the start: if the file shrinks or a read fails, the rest is filled with zeros. Nothing is added when
-  /// `from` cannot be opened.
+  /// Adds `from` as the regular file `name` below the top directory, with permissions `mode`. The size is
+  /// taken at the start: if the file shrinks or a read fails, the rest is filled with zeros. Nothing is added
+  /// when `from` cannot be opened.
   Digest add_file(const std::string& name, const fs::path& from, unsigned mode = 0644);
   Digest add_text(const std::string& name, std::string_view text, unsigned mode = 0644);
   void close();
@@ -59,9 +60,9 @@ struct ExtractLimits {
 };
 
 /// Extracts a tar archive, with any compression that libarchive supports, below `into`, and returns the one
-/// top folder that holds all entries. Accepts regular files and folders only. Throws input, naming the
+/// top directory that holds all entries. Accepts regular files and directories only. Throws input, naming the
 /// archive and the entry, for a path that leads outside, a link, a device, a duplicate file, an entry outside
-/// the top folder or more data than `limits` allows, and for a file that is truncated or not an archive;
+/// the top directory or more data than `limits` allows, and for a file that is truncated or not an archive;
 /// infra when the output cannot be written.
 fs::path extract_tar(const fs::path& file, const fs::path& into, const ExtractLimits& limits = {});
 

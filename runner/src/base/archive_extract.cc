@@ -28,31 +28,32 @@ class Extraction {
     ::archive* a = reader_.get();
     archive_read_support_filter_all(a);
     archive_read_support_format_tar(a);
-    if (archive_read_open_filename(a, file_.c_str(), 1 << 16) != ARCHIVE_OK) torn();
+    if (archive_read_open_filename(a, file_.c_str(), 1 << 16) != ARCHIVE_OK) fail_damaged();
     archive_entry* entry = nullptr;
     for (;;) {
       const int got = archive_read_next_header(a, &entry);
       if (got == ARCHIVE_EOF) break;
-      if (got != ARCHIVE_OK) torn();
+      if (got != ARCHIVE_OK) fail_damaged();
       if (++entries_ > limits_.entries) refuse("", "more than {} entries", limits_.entries);
-      take(entry);
+      extract_entry(entry);
     }
-    if (top_.empty()) fail(ErrorKind::input, "{}: an archive with nothing in it", file_.native());
+    if (top_.empty()) fail(ErrorKind::input, "{}: the archive is empty", file_.native());
     return into_ / top_;
   }
 
  private:
-  [[noreturn]] void torn() {
-    const char* why = archive_error_string(reader_.get());
-    fail(ErrorKind::input, "{}: not a whole .tar.zst: {}", file_.native(), why == nullptr ? "torn" : why);
+  [[noreturn]] void fail_damaged() {
+    const char* reason = archive_error_string(reader_.get());
+    fail(ErrorKind::input, "{}: not a complete .tar.zst archive: {}", file_.native(),
+         reason == nullptr ? "truncated" : reason);
   }
   template <class... Args>
-  [[noreturn]] void refuse(const std::string& entry, fmt::format_string<Args...> why, Args&&... args) {
+  [[noreturn]] void refuse(const std::string& entry, fmt::format_string<Args...> reason, Args&&... args) {
     fail(ErrorKind::input, "{}: refused{}{}: {}", file_.native(), entry.empty() ? "" : ": ", entry,
-         fmt::format(why, std::forward<Args>(args)...));
+         fmt::format(reason, std::forward<Args>(args)...));
   }
 
-  void take(archive_entry* entry) {
+  void extract_entry(archive_entry* entry) {
     const char* given = archive_entry_pathname(entry);
     const std::string name = given == nullptr ? "" : given;
     const fs::path path = check_name(name);
@@ -72,12 +73,12 @@ class Extraction {
 
   fs::path check_name(const std::string& name) {
     fs::path path = name;
-    if (name.empty() || path.is_absolute()) refuse(name, "its name leads outside");
+    if (name.empty() || path.is_absolute()) refuse(name, "the path leads outside the archive's directory");
     for (const fs::path& part : path)
-      if (part == ".." || part == ".") refuse(name, "its name leads outside");
+      if (part == ".." || part == ".") refuse(name, "the path leads outside the archive's directory");
     const std::string top = path.begin()->native();
     if (top_.empty()) top_ = top;
-    if (top != top_) refuse(name, "not in {}, as what came before", top_);
+    if (top != top_) refuse(name, "not in the top directory {} of the earlier entries", top_);
     return path;
   }
 
@@ -90,7 +91,7 @@ class Extraction {
   void write(const fs::path& to, const std::string& name, mode_t mode) {
     // O_EXCL and O_NOFOLLOW: an entry must not write to anything that an earlier entry created.
     const UniqueFd fd(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode));
-    if (!fd && errno == EEXIST) refuse(name, "it comes twice");
+    if (!fd && errno == EEXIST) refuse(name, "duplicate entry");
     if (!fd) fail_errno(fmt::format("create {}", to.native()));
     const void* block = nullptr;
     size_t size = 0;
@@ -98,7 +99,7 @@ class Extraction {
     for (;;) {
       const int got = archive_read_data_block(reader_.get(), &block, &size, &offset);
       if (got == ARCHIVE_EOF) break;
-      if (got != ARCHIVE_OK) torn();
+      if (got != ARCHIVE_OK) fail_damaged();
       // Holes of sparse files count too: the apparent size of the extracted files is limited as well.
       if (static_cast<uint64_t>(offset) > limits_.bytes || (bytes_ += size) > limits_.bytes)
         refuse(name, "more than {} MiB", limits_.bytes >> 20);

@@ -40,13 +40,13 @@ class Archive : public testing::Test {
     return out;
   }
 
-  void refused(const fs::path& archive, const char* why, const ExtractLimits& limits = {}) const {
+  void refused(const fs::path& archive, const char* reason, const ExtractLimits& limits = {}) const {
     try {
       extract_tar(archive, file("into"), limits);
       FAIL() << "extracted";
     } catch (const Error& error) {
       EXPECT_EQ(error.kind(), ErrorKind::input) << error.what();
-      EXPECT_THAT(error.what(), HasSubstr(why));
+      EXPECT_THAT(error.what(), HasSubstr(reason));
       EXPECT_THAT(error.what(), HasSubstr(archive.filename().native()));
     }
   }
@@ -54,7 +54,7 @@ class Archive : public testing::Test {
   const TemporaryDir dir_{testing::TempDir()};
 };
 
-TEST_F(Archive, WhatIsWrittenIsExtractedWithItsModeAndSum) {
+TEST_F(Archive, RoundTripKeepsContentModeAndChecksum) {
   write_file(file("a"), std::string(200000, 'x') + "end");
   Digest of_a;
   Digest of_b;
@@ -76,7 +76,7 @@ TEST_F(Archive, WhatIsWrittenIsExtractedWithItsModeAndSum) {
   EXPECT_EQ(fs::status(top / "b").permissions() & fs::perms::owner_exec, fs::perms::none);
 }
 
-TEST_F(Archive, AFileThatIsNotThereLeavesTheArchiveWhole) {
+TEST_F(Archive, MissingInputFileLeavesTheArchiveValid) {
   TarWriter tar(file("out.tar.zst"), "top");
   EXPECT_THROW(tar.add_file("a", file("none")), Error);
   tar.add_text("b", "b");
@@ -86,7 +86,7 @@ TEST_F(Archive, AFileThatIsNotThereLeavesTheArchiveWhole) {
   EXPECT_TRUE(fs::exists(top / "b"));
 }
 
-TEST_F(Archive, AFullDiskIsSaid) {
+TEST_F(Archive, FullDiskIsReported) {
   if (!fs::exists("/dev/full")) GTEST_SKIP() << "no /dev/full";
   try {
     TarWriter tar("/dev/full", "top");
@@ -99,7 +99,7 @@ TEST_F(Archive, AFullDiskIsSaid) {
   }
 }
 
-TEST_F(Archive, NoPathLeadsOutside) {
+TEST_F(Archive, RejectsPathsOutsideTheTarget) {
   refused(hostile("top/../../evil"), "leads outside");
   refused(hostile("../evil"), "leads outside");
   refused(hostile("/tmp/o2lab-evil"), "leads outside");
@@ -108,7 +108,7 @@ TEST_F(Archive, NoPathLeadsOutside) {
   EXPECT_FALSE(fs::exists(file("evil")));
 }
 
-TEST_F(Archive, NoLinkAndNoDevice) {
+TEST_F(Archive, RejectsLinksAndDevices) {
   refused(hostile("top/link",
                   [](archive_entry* entry) {
                     archive_entry_set_filetype(entry, AE_IFLNK);
@@ -130,7 +130,7 @@ TEST_F(Archive, NoLinkAndNoDevice) {
           "neither a file nor a folder");
 }
 
-TEST_F(Archive, SizesAndNumbersAreBounded) {
+TEST_F(Archive, EnforcesSizeAndEntryLimits) {
   TarWriter tar(file("out.tar.zst"), "top");
   for (int i = 0; i < 10; ++i) tar.add_text(fmt::format("f{}", i), std::string(100000, 'x'));
   tar.close();
@@ -139,9 +139,9 @@ TEST_F(Archive, SizesAndNumbersAreBounded) {
   refused(file("out.tar.zst"), "more than 0 MiB", {500000, 100});
 }
 
-TEST_F(Archive, WhatIsTornOrNoArchiveIsRefused) {
+TEST_F(Archive, RejectsTruncatedOrInvalidArchives) {
   write_file(file("text.tar.zst"), "this is no archive at all, is it\n");
-  refused(file("text.tar.zst"), "not a whole");
+  refused(file("text.tar.zst"), "not a complete");
   write_file(file("empty.tar.zst"), "");
   refused(file("empty.tar.zst"), "empty.tar.zst");
   {
@@ -153,17 +153,17 @@ TEST_F(Archive, WhatIsTornOrNoArchiveIsRefused) {
     tar.close();
   }
   fs::resize_file(file("torn.tar.zst"), fs::file_size(file("torn.tar.zst")) / 2);
-  refused(file("torn.tar.zst"), "not a whole");
+  refused(file("torn.tar.zst"), "not a complete");
 }
 
-TEST_F(Archive, NothingIsWrittenTwiceAndAllLiesInOneFolder) {
+TEST_F(Archive, RejectsDuplicateEntriesAndASecondTopDirectory) {
   {
     TarWriter tar(file("twice.tar.zst"), "top");
     tar.add_text("a", "1");
     tar.add_text("a", "2");
     tar.close();
   }
-  refused(file("twice.tar.zst"), "comes twice");
+  refused(file("twice.tar.zst"), "duplicate entry");
 }
 
 }  // namespace archive_test

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Registers a time that the runner waits for as a deadline of the lab clock.
 #pragma once
 
 #include "base/clock.h"
 
 namespace o2lab {
 
-/// Keeps an "auto" clock (base/lab_clock.h) from rushing past `at` while the object exists: whoever waits for
-/// that time sees it as exactly as in real time.
-class AwaitedTime {
+/// Keeps an "auto" clock (base/lab_clock.h) from fast-forwarding past `at` while the object exists. A thread
+/// that waits for `at` then wakes as punctually as in real time.
+class ClockDeadline {
  public:
-  explicit AwaitedTime(TimePoint at);
-  ~AwaitedTime();
-  AwaitedTime(const AwaitedTime&) = delete;
-  AwaitedTime& operator=(const AwaitedTime&) = delete;
+  explicit ClockDeadline(TimePoint at);
+  ~ClockDeadline();
+  ClockDeadline(const ClockDeadline&) = delete;
+  ClockDeadline& operator=(const ClockDeadline&) = delete;
 
  private:
   TimePoint at_;

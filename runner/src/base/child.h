@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs a function in a forked child process.
 #pragma once
 
 #include <sys/types.h>

@@ -10,7 +10,7 @@
 namespace o2lab {
 
 int64_t wall_offset_ns() {
-  // Taken from the host's clocks: the lab's clocks start at the host's values and keep the same offset.
+  // The offset is taken from the host's clocks. The lab's wall and monotonic clocks have the same offset.
   static const int64_t offset = [] {
     const auto wall = std::chrono::system_clock::now().time_since_epoch();
     return std::chrono::duration_cast<std::chrono::nanoseconds>(wall - HostClock::now().time_since_epoch())

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Time types for all of o2lab: the lab clock (Clock), the host's clock (HostClock) and deadlines.
 #pragma once
 
 #include <chrono>
@@ -14,11 +15,11 @@ using namespace std::chrono_literals;
 /// clock.
 using HostClock = std::chrono::steady_clock;
 
-/// The clock of a run, used for everything in a lab. It equals the host's CLOCK_MONOTONIC unless a LabClock
-/// makes it run faster (base/lab_clock.h).
+/// The lab clock, on which every time in a run is measured. It equals the host's CLOCK_MONOTONIC unless a
+/// LabClock changes its speed (base/lab_clock.h).
 ///
-/// The standard library's timed waits assume that every clock runs at the host's speed. They do not compile
-/// with this one because it has no is_steady: use base/timed_wait.h.
+/// The standard library's timed waits assume that every clock runs at the host's speed. Clock has no
+/// is_steady member so that those waits do not compile with it. Use base/timed_wait.h instead.
 struct Clock {
   using duration = Duration;
   using rep = duration::rep;
@@ -43,29 +44,30 @@ inline double to_seconds(Duration d) {
 /// the same way.
 int64_t wall_offset_ns();
 
-/// Formats a time of the run clock as UTC: "2026-11-22T15:50:03.123456Z".
+/// Formats a lab time as UTC: "2026-11-22T15:50:03.123456Z".
 std::string wall_time(TimePoint t);
 
 /// Formats a duration for display: "1.25 s", "340 ms", "12 us".
 std::string human(Duration d);
 
-/// Host time to sleep before checking again whether `left` of the run clock has passed: never longer than
-/// that takes at the current speed, and shorter when the clock may speed up in the meantime.
+/// Returns the host time to sleep before checking again whether `left` of lab time has passed. The result is
+/// never longer than that takes at the current speed, and is shorter if the clock may speed up meanwhile.
 Duration host_nap(Duration left);
+//ALIAS inline Duration host_nap(Duration d) { return host_sleep_time(d); }  ///< name in earlier releases
 
-/// The time on the run clock at which a wait gives up.
+/// The lab time at which a wait times out.
 class Deadline {
  public:
   static Deadline in(Duration d) { return Deadline(Clock::now() + d); }
   static Deadline at(TimePoint t) { return Deadline(t); }
-  /// For work done by the host: allows `d` of host time, however fast the run clock runs.
+  /// For work done by the host: allows at least `d` of host time, however fast the lab clock runs.
   static Deadline of_host(Duration d);
   bool is_of_host() const { return of_host_; }
   TimePoint when() const { return when_; }
   bool passed() const { return Clock::now() >= when_; }
   /// Time left, never negative.
   Duration left() const;
-  /// For poll(2): milliseconds to wait before looking again, at most `cap`; 0 once it has passed.
+  /// Returns a timeout for poll(2) in milliseconds, at most `cap`. Returns 0 once the deadline has passed.
   int poll_ms(int cap = 1000) const;
 
  private:

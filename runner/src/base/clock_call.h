@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Wakes QEMU main loops that would oversleep after a change of the lab clock (base/clock_page.h). Each main
+// loop polls a named pipe, CLOCK_FILE.NODE_NUMBER, together with its own file descriptors.
 #pragma once
-
-// Wakes main loops of QEMU that sleep too long after the clock of the lab has changed. Each has a named pipe
-// beside the clock file, which it polls together with its own files.
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,32 +10,34 @@
 
 #include "base/clock_page.h"
 
-/// The pipes that this process has opened so far; 0: not yet. Those of a pipe that is held open here stay
-/// usable when the process at the other end dies.
+/// The wakeup pipes that this process has opened, by participant; 0: not opened yet. An open pipe stays
+/// usable when the process at its other end dies.
 struct o2lab_clock_pipes {
   char clock_file[4096];
-  int pipes[O2LAB_CLOCK_WHO];
+  int pipes[O2LAB_CLOCK_MAX_PARTICIPANTS];
 };
 
-/// Returns the pipe of `who`, -1 if there is none. Whoever reads it makes it.
-static inline int o2lab_clock_pipe(struct o2lab_clock_pipes* all, int who, int make) {
-  if (all->pipes[who] > 0) return all->pipes[who];
+/// Returns the file descriptor of a participant's wakeup pipe, or -1 if the pipe does not exist. The reader
+/// of the pipe passes `create`.
+static inline int o2lab_clock_open_pipe(struct o2lab_clock_pipes* all, int participant, int create) {
+  if (all->pipes[participant] > 0) return all->pipes[participant];
   char path[sizeof all->clock_file + 8];
-  snprintf(path, sizeof path, "%s.%d", all->clock_file, who);
-  if (make) mkfifo(path, 0600);  // it is there if the node has booted again
-  // For reading as well, so that neither end waits for the other.
+  snprintf(path, sizeof path, "%s.%d", all->clock_file, participant);
+  if (create) mkfifo(path, 0600);  // the pipe already exists after a reboot of the node
+  // With O_RDWR, open() does not depend on a process at the other end.
   const int pipe = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
-  if (pipe > 0) all->pipes[who] = pipe;
+  if (pipe > 0) all->pipes[participant] = pipe;
   return pipe;
 }
 
-/// Wakes those who sleep too long. A pipe that is full has woken its reader already.
-static inline void o2lab_clock_call(struct o2lab_clock_pipes* all, struct o2lab_clock* clock,
-                                    o2lab_host_ns host_ns) {
-  const uint64_t late = o2lab_clock_late(clock, host_ns);
-  for (int who = 0; late >> who != 0; ++who) {
-    if ((late >> who & 1) == 0) continue;
-    const int pipe = o2lab_clock_pipe(all, who, 0);
+/// Wakes the main loops that would sleep past their deadlines. A failed write to a full pipe is harmless,
+/// because the reader already has a wakeup pending.
+static inline void o2lab_clock_wake_oversleepers(struct o2lab_clock_pipes* all, struct o2lab_clock* clock,
+                                                 o2lab_host_ns host_ns) {
+  const uint64_t oversleepers = o2lab_clock_claim_oversleepers(clock, host_ns);
+  for (int participant = 0; oversleepers >> participant != 0; ++participant) {
+    if ((oversleepers >> participant & 1) == 0) continue;
+    const int pipe = o2lab_clock_open_pipe(all, participant, 0);
     if (pipe >= 0 && write(pipe, "", 1) < 0) continue;
   }
 }

@@ -1,53 +1,81 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#pragma once
-
-// The lab clock, usable from C and C++: a shared memory page that the runner, its QEMUs and its disk paths
-// map from one file.
+// The lab clock: the virtual time that all processes of a lab share. Its state is one page of memory, which
+// the runner, every QEMU and every nbdkit map from the same file. This header is both C and C++.
 //
-// The lab's CLOCK_MONOTONIC follows a course: a function of the host's clock that holds until somebody
-// publishes another one. While somebody works, time passes as on the host, or more slowly when nodes do not
-// get their CPU. Once all rest, the clock rushes to the next moment that somebody waits for.
+// Cluster tests mostly wait for timeouts, so the clock saves host time by skipping through idle periods.
+//
+// Participants. The runner is participant 0, and each node has its node number. (nbdkit only reads the
+// clock.) Every participant reports whether it is busy, and the next lab time that it waits for: its
+// deadline.
+//
+// Speed. While any participant is busy, lab time runs at the busy speed. That is normally the host's speed,
+// and less while the host cannot give the nodes enough CPU time. When all participants are idle, the clock
+// fast-forwards at the idle speed to the earliest deadline, and then returns to the busy speed. A
+// fast-forward starts only after a grace period since the last message between processes, because the
+// receiver is not marked busy until the message arrives. If both speeds are equal, the rate is constant.
+//
+//   lab time |                  ___---   busy speed
+//   deadline |............___---
+//            |           /
+//            |          /                idle speed (fast-forward)
+//            |    ___---
+//            |_---                       busy speed
+//            +---------+---------------- host time
+//                      last message + grace period
+//
+// Time map. No process makes the clock tick. A reader computes lab time from host time with the current time
+// map, the piecewise linear function shown above. A participant that changes the state publishes a new map,
+// which continues from the old one. Reading and publishing are lock-free, because a QEMU can be killed or
+// stopped at any instruction.
+//
+// Sleeping. A sleeper converts its deadline to a host timeout, which a new map can make too long. The main
+// loop of each QEMU therefore records when it will wake, and the process that changes the map wakes it
+// through a pipe. Other threads poll: see o2lab_clock_poll_interval().
+#pragma once
 
 #include <stdint.h>
 
-// Environment variables of a QEMU (runner/qemu-clock/): the clock file, and the number of the node.
+// Environment variables for QEMU (runner/qemu-clock/): the path of the clock file, and the node number.
 #define O2LAB_CLOCK_FILE "O2LAB_CLOCK_FILE"
 #define O2LAB_CLOCK_NODE "O2LAB_CLOCK_NODE"
 
-/// Speed of the host's clock.
-#define O2LAB_CLOCK_ONE (INT64_C(1) << 16)
+/// The speed of the host's clock. Speeds are fixed-point numbers with 16 fractional bits.
+#define O2LAB_CLOCK_HOST_SPEED (INT64_C(1) << 16)
 
 enum {
-  O2LAB_CLOCK_RUNNER = 0,  ///< whose turn it is in at_work, due and courses; nodes have their number
-  O2LAB_CLOCK_WHO = 32,
+  O2LAB_CLOCK_RUNNER = 0,  ///< participant number of the runner; a node uses its node number
+  O2LAB_CLOCK_MAX_PARTICIPANTS = 32,
 };
 
-/// All times in ns since the origin of the clock.
-struct o2lab_course {
-  int64_t host, lab;  ///< a moment on both clocks
-  int64_t busy;       ///< speed from then on
-  int64_t rush;       ///< host time from which it goes at `idle` speed; INT64_MAX: never
-  int64_t due;        ///< lab time from which it goes at `busy` speed again
-  int64_t idle;
+/// A piecewise linear function from host time to lab time. All times are in ns since the clock's origin.
+struct o2lab_time_map {
+  int64_t host, lab;     ///< starting point of the map, in host time and in lab time
+  int64_t busy_speed;    ///< speed before and after the fast-forward
+  int64_t ff_from_host;  ///< host time at which the fast-forward starts; INT64_MAX: no fast-forward
+  int64_t ff_until_lab;  ///< lab time at which the fast-forward ends
+  int64_t idle_speed;    ///< speed during the fast-forward
 };
 
+/// The content of the shared page. Times are in ns since `origin` unless stated otherwise.
 struct o2lab_clock {
-  int64_t origin;      ///< host CLOCK_MONOTONIC in ns at which the lab clock starts
-  int64_t to_wall;     ///< CLOCK_REALTIME minus CLOCK_MONOTONIC in ns, the same for host and lab
-  int64_t tsc_khz;     ///< frequency of the guests' TSC; 0: they read the host's TSC
-  int64_t busy, idle;  ///< speeds: while somebody works, while all rest; equal: a steady clock
-  int64_t sent;        ///< host ns at which the last message left its sender
-  int64_t grace;       ///< host ns after that in which the message may be in flight: the clock does not rush
-  int64_t behind;      ///< total lab ns by which nodes were later than a busy host explains
-  uint64_t at_work;    ///< one bit for each of those who work
-  /// Lab ns that each of them waits for; 0: it waits for nothing; 1: it is about to do something.
-  int64_t due[O2LAB_CLOCK_WHO];
-  /// Two for each process that may publish one, so that one killed meanwhile leaves the clock as it was.
-  struct o2lab_course courses[O2LAB_CLOCK_WHO][2];
-  uint64_t current;  ///< count of courses published << 8 | who << 1 | which of the two
-  /// Host ns at which each main loop that sleeps will look at the clock again; 0: it does not sleep. Who
-  /// changes the clock wakes those that would come too late: o2lab_clock_late().
-  int64_t wakes[O2LAB_CLOCK_WHO];
+  int64_t origin;                  ///< the host's CLOCK_MONOTONIC in ns when the lab clock was created
+  int64_t wall_offset;             ///< CLOCK_REALTIME minus CLOCK_MONOTONIC in ns, the same for host and lab
+  int64_t tsc_khz;                 ///< frequency of the guests' TSC; 0: the guests read the host's TSC
+  int64_t busy_speed, idle_speed;  ///< speeds for the next time map
+  int64_t last_send;               ///< host time at which a participant last sent a message
+  int64_t send_grace;              ///< host ns after last_send during which the clock must not fast-forward
+  /// Total lab ns that passed while nodes were starved of CPU time; see o2lab_clock_record_cpu_use().
+  int64_t total_lag;
+  uint64_t busy_mask;  ///< bit N is set while participant N is busy
+  /// The lab time that each participant waits for. 0 means no deadline. 1 means that the participant has work
+  /// to do now; as a time in the past, it prevents any fast-forward.
+  int64_t deadline[O2LAB_CLOCK_MAX_PARTICIPANTS];
+  /// Two slots per participant. A publisher fills a slot that is not current, so the current map stays intact
+  /// if the publisher is killed halfway.
+  struct o2lab_time_map maps[O2LAB_CLOCK_MAX_PARTICIPANTS][2];
+  uint64_t current;  ///< selects the current map: generation << 8 | participant << 1 | slot
+  /// The host time at which each node's sleeping main loop will wake by itself; 0: the loop is not asleep.
+  int64_t wake_time[O2LAB_CLOCK_MAX_PARTICIPANTS];
 };
 
 /// Returns the host's CLOCK_MONOTONIC in ns.
@@ -61,223 +89,251 @@ static inline void o2lab_clock_set(int64_t* value, int64_t to) {
   __atomic_store_n(value, to, __ATOMIC_SEQ_CST);
 }
 
-static inline int64_t o2lab_clock_within(int64_t value, int64_t least, int64_t most) {
-  return value < least ? least : value > most ? most : value;
+static inline int64_t o2lab_clamp(int64_t value, int64_t min, int64_t max) {
+  return value < min ? min : value > max ? max : value;
 }
 
-static inline int64_t o2lab_clock_scaled(int64_t ns, int64_t by, int64_t of) {
-  return ns / of * by + ns % of * by / of;
+/// Returns ns * numerator / denominator, without overflowing for large values of `ns`.
+static inline int64_t o2lab_scale(int64_t ns, int64_t numerator, int64_t denominator) {
+  return ns / denominator * numerator + ns % denominator * numerator / denominator;
 }
 
-/// The lab time at which the clock begins to rush; INT64_MAX: it does not.
-static inline int64_t o2lab_course_rests(const struct o2lab_course* course) {
-  if (course->rush == INT64_MAX) return INT64_MAX;
+/// Returns the lab time at which the fast-forward starts, or INT64_MAX if the map has none.
+static inline int64_t o2lab_fast_forward_start(const struct o2lab_time_map* map) {
+  if (map->ff_from_host == INT64_MAX) return INT64_MAX;
   const int64_t at =
-      course->lab + o2lab_clock_scaled(course->rush - course->host, course->busy, O2LAB_CLOCK_ONE);
-  return at < course->due ? at : INT64_MAX;
+      map->lab + o2lab_scale(map->ff_from_host - map->host, map->busy_speed, O2LAB_CLOCK_HOST_SPEED);
+  return at < map->ff_until_lab ? at : INT64_MAX;
 }
 
-/// Host ns that the clock needs to rush from `rests` to `lab`.
-static inline int64_t o2lab_course_rush(const struct o2lab_course* course, int64_t rests, int64_t lab) {
-  return o2lab_clock_scaled(lab - rests, O2LAB_CLOCK_ONE, course->idle);
+/// Returns the host ns that a fast-forward needs from the lab time `ff_start` to the lab time `lab`.
+static inline int64_t o2lab_fast_forward_duration(const struct o2lab_time_map* map, int64_t ff_start,
+                                                  int64_t lab) {
+  return o2lab_scale(lab - ff_start, O2LAB_CLOCK_HOST_SPEED, map->idle_speed);
 }
 
 /// Returns the lab time at a host time.
-static inline int64_t o2lab_course_lab(const struct o2lab_course* course, int64_t host) {
-  const int64_t rests = o2lab_course_rests(course);
-  if (rests == INT64_MAX || host <= course->rush)
-    return course->lab + o2lab_clock_scaled(host - course->host, course->busy, O2LAB_CLOCK_ONE);
-  const int64_t lab = rests + o2lab_clock_scaled(host - course->rush, course->idle, O2LAB_CLOCK_ONE);
-  if (lab <= course->due) return lab;
-  const int64_t there = course->rush + o2lab_course_rush(course, rests, course->due);
-  return course->due + o2lab_clock_scaled(host - there, course->busy, O2LAB_CLOCK_ONE);
+static inline int64_t o2lab_host_to_lab(const struct o2lab_time_map* map, int64_t host) {
+  const int64_t ff_start = o2lab_fast_forward_start(map);
+  if (ff_start == INT64_MAX || host <= map->ff_from_host)
+    return map->lab + o2lab_scale(host - map->host, map->busy_speed, O2LAB_CLOCK_HOST_SPEED);
+  const int64_t lab =
+      ff_start + o2lab_scale(host - map->ff_from_host, map->idle_speed, O2LAB_CLOCK_HOST_SPEED);
+  if (lab <= map->ff_until_lab) return lab;
+  const int64_t ff_end_host =
+      map->ff_from_host + o2lab_fast_forward_duration(map, ff_start, map->ff_until_lab);
+  return map->ff_until_lab + o2lab_scale(host - ff_end_host, map->busy_speed, O2LAB_CLOCK_HOST_SPEED);
 }
 
 /// Returns the host time at a lab time.
-static inline int64_t o2lab_course_host(const struct o2lab_course* course, int64_t lab) {
-  const int64_t rests = o2lab_course_rests(course);
-  if (lab <= rests)
-    return course->host + o2lab_clock_scaled(lab - course->lab, O2LAB_CLOCK_ONE, course->busy);
-  if (lab <= course->due) return course->rush + o2lab_course_rush(course, rests, lab);
-  return course->rush + o2lab_course_rush(course, rests, course->due) +
-         o2lab_clock_scaled(lab - course->due, O2LAB_CLOCK_ONE, course->busy);
+static inline int64_t o2lab_lab_to_host(const struct o2lab_time_map* map, int64_t lab) {
+  const int64_t ff_start = o2lab_fast_forward_start(map);
+  if (lab <= ff_start)
+    return map->host + o2lab_scale(lab - map->lab, O2LAB_CLOCK_HOST_SPEED, map->busy_speed);
+  if (lab <= map->ff_until_lab) return map->ff_from_host + o2lab_fast_forward_duration(map, ff_start, lab);
+  return map->ff_from_host + o2lab_fast_forward_duration(map, ff_start, map->ff_until_lab) +
+         o2lab_scale(lab - map->ff_until_lab, O2LAB_CLOCK_HOST_SPEED, map->busy_speed);
 }
 
-/// Returns the value of `current` that belongs to the course.
-static inline uint64_t o2lab_clock_course(const struct o2lab_clock* clock, struct o2lab_course* out) {
+/// Copies the current time map to `out`, and retries if a new map is published meanwhile (like a seqlock
+/// reader). Returns the value of `clock->current` that belongs to the copy.
+static inline uint64_t o2lab_clock_read_map(const struct o2lab_clock* clock, struct o2lab_time_map* out) {
   for (;;) {
     const uint64_t current = __atomic_load_n(&clock->current, __ATOMIC_SEQ_CST);
-    const struct o2lab_course* from = &clock->courses[current >> 1 & (O2LAB_CLOCK_WHO - 1)][current & 1];
+    const struct o2lab_time_map* from =
+        &clock->maps[current >> 1 & (O2LAB_CLOCK_MAX_PARTICIPANTS - 1)][current & 1];
     out->host = o2lab_clock_get(&from->host);
     out->lab = o2lab_clock_get(&from->lab);
-    out->busy = o2lab_clock_get(&from->busy);
-    out->rush = o2lab_clock_get(&from->rush);
-    out->due = o2lab_clock_get(&from->due);
-    out->idle = o2lab_clock_get(&from->idle);
+    out->busy_speed = o2lab_clock_get(&from->busy_speed);
+    out->ff_from_host = o2lab_clock_get(&from->ff_from_host);
+    out->ff_until_lab = o2lab_clock_get(&from->ff_until_lab);
+    out->idle_speed = o2lab_clock_get(&from->idle_speed);
     if (current == __atomic_load_n(&clock->current, __ATOMIC_SEQ_CST)) return current;
   }
 }
 
 /// Returns the lab's CLOCK_MONOTONIC in ns.
 static inline int64_t o2lab_clock_now(const struct o2lab_clock* clock, o2lab_host_ns host_ns) {
-  struct o2lab_course course;
-  o2lab_clock_course(clock, &course);
-  return clock->origin + o2lab_course_lab(&course, host_ns() - clock->origin);
+  struct o2lab_time_map map;
+  o2lab_clock_read_map(clock, &map);
+  return clock->origin + o2lab_host_to_lab(&map, host_ns() - clock->origin);
 }
 
-/// Publishes a course in place of `current`. Returns 0 if there is another one by now.
-static inline int o2lab_clock_publish(struct o2lab_clock* clock, int who, uint64_t current,
-                                      const struct o2lab_course* course) {
-  const uint64_t own = (uint64_t)who << 1;
+/// Makes `map` the current time map, provided that `clock->current` still equals `current`. Returns 0 if
+/// another map was published first.
+static inline int o2lab_clock_publish_map(struct o2lab_clock* clock, int participant, uint64_t current,
+                                          const struct o2lab_time_map* map) {
+  const uint64_t own = (uint64_t)participant << 1;
   const uint64_t slot = (current & 0xff) == own ? own | 1 : own;
-  struct o2lab_course* to = &clock->courses[who][slot & 1];
-  o2lab_clock_set(&to->host, course->host);
-  o2lab_clock_set(&to->lab, course->lab);
-  o2lab_clock_set(&to->busy, course->busy);
-  o2lab_clock_set(&to->rush, course->rush);
-  o2lab_clock_set(&to->due, course->due);
-  o2lab_clock_set(&to->idle, course->idle);
+  struct o2lab_time_map* to = &clock->maps[participant][slot & 1];
+  o2lab_clock_set(&to->host, map->host);
+  o2lab_clock_set(&to->lab, map->lab);
+  o2lab_clock_set(&to->busy_speed, map->busy_speed);
+  o2lab_clock_set(&to->ff_from_host, map->ff_from_host);
+  o2lab_clock_set(&to->ff_until_lab, map->ff_until_lab);
+  o2lab_clock_set(&to->idle_speed, map->idle_speed);
   return __atomic_compare_exchange_n(&clock->current, &current, ((current >> 8) + 1) << 8 | slot, 0,
                                      __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST);
 }
 
-/// The next lab time that somebody waits for; 0 while somebody works.
-static inline int64_t o2lab_clock_next_due(const struct o2lab_clock* clock) {
+/// Returns the earliest deadline of all participants, INT64_MAX if there is none, or 0 while a participant is
+/// busy.
+static inline int64_t o2lab_clock_next_deadline(const struct o2lab_clock* clock) {
   int64_t next = INT64_MAX;
-  for (int who = 0; who < O2LAB_CLOCK_WHO; ++who) {
-    const int64_t due = o2lab_clock_get(&clock->due[who]);
-    if (due != 0 && due < next) next = due;
+  for (int participant = 0; participant < O2LAB_CLOCK_MAX_PARTICIPANTS; ++participant) {
+    const int64_t deadline = o2lab_clock_get(&clock->deadline[participant]);
+    if (deadline != 0 && deadline < next) next = deadline;
   }
-  return __atomic_load_n(&clock->at_work, __ATOMIC_SEQ_CST) != 0 ? 0 : next;
+  return __atomic_load_n(&clock->busy_mask, __ATOMIC_SEQ_CST) != 0 ? 0 : next;
 }
 
-/// Sets the course that follows from at_work, due and the speeds. Call it after any change of these. `who`
-/// must not do it twice at a time.
-static inline void o2lab_clock_settle(struct o2lab_clock* clock, o2lab_host_ns host_ns, int who) {
-  // A course begins a little later than it is published, so that nobody sees time go back.
-  const int64_t ahead = 5000;
+/// Publishes the time map that follows from busy_mask, the deadlines and the speeds, unless the current map
+/// already fits. Call it after changing any of these. Two threads must not call it for the same participant
+/// at the same time.
+static inline void o2lab_clock_update_map(struct o2lab_clock* clock, o2lab_host_ns host_ns, int participant) {
+  // A new map starts slightly in the future, so that readers of the old map never see time go backwards.
+  const int64_t lead_ns = 5000;
   for (;;) {
-    struct o2lab_course old;
-    const uint64_t current = o2lab_clock_course(clock, &old);
+    struct o2lab_time_map old;
+    const uint64_t current = o2lab_clock_read_map(clock, &old);
     const int64_t now = host_ns() - clock->origin;
-    const int64_t host = now + ahead;
-    const int64_t busy = o2lab_clock_get(&clock->busy), idle = o2lab_clock_get(&clock->idle);
-    struct o2lab_course next = {host, o2lab_course_lab(&old, host), busy, INT64_MAX, 0, idle};
-    const int64_t due = o2lab_clock_next_due(clock);
-    const int rushes = old.rush != INT64_MAX && old.due > next.lab;
-    if (idle != busy && due > next.lab) {
-      const int64_t there =
-          rushes ? old.rush : o2lab_clock_get(&clock->sent) + o2lab_clock_get(&clock->grace);
-      next.rush = there > host ? there : host;
-      next.due = due;
+    const int64_t host = now + lead_ns;
+    const int64_t busy_speed = o2lab_clock_get(&clock->busy_speed),
+                  idle_speed = o2lab_clock_get(&clock->idle_speed);
+    struct o2lab_time_map next = {host, o2lab_host_to_lab(&old, host), busy_speed, INT64_MAX, 0, idle_speed};
+    const int64_t deadline = o2lab_clock_next_deadline(clock);
+    const int fast_forwarding = old.ff_from_host != INT64_MAX && old.ff_until_lab > next.lab;
+    if (idle_speed != busy_speed && deadline > next.lab) {
+      const int64_t earliest_start =
+          fast_forwarding ? old.ff_from_host
+                          : o2lab_clock_get(&clock->last_send) + o2lab_clock_get(&clock->send_grace);
+      next.ff_from_host = earliest_start > host ? earliest_start : host;
+      next.ff_until_lab = deadline;
     }
-    const int same_speed = busy - old.busy < busy / 4 && old.busy - busy < busy / 4 && idle == old.idle;
-    if (same_speed && (next.rush == INT64_MAX ? !rushes : rushes && old.due == next.due)) return;
-    // Another process may have changed something while it still saw the old course: look again.
-    if (host_ns() - clock->origin < host) o2lab_clock_publish(clock, who, current, &next);
+    // A change of the busy speed by less than a quarter does not justify a new map.
+    const int same_speed = busy_speed - old.busy_speed < busy_speed / 4 &&
+                           old.busy_speed - busy_speed < busy_speed / 4 && idle_speed == old.idle_speed;
+    if (same_speed &&
+        (next.ff_from_host == INT64_MAX ? !fast_forwarding
+                                        : fast_forwarding && old.ff_until_lab == next.ff_until_lab))
+      return;
+    // Publish only if the start of the new map is still in the future. Then check again in any case, because
+    // another process may have changed the state while it still saw the old map.
+    if (host_ns() - clock->origin < host) o2lab_clock_publish_map(clock, participant, current, &next);
   }
 }
 
-/// Returns, as bits, those who sleep past the time that they wait for as the clock goes now. The caller has
-/// to wake them: nobody else is told the same. Call it after any change of the clock, and when a time that
-/// somebody waited for has come.
-static inline uint64_t o2lab_clock_late(struct o2lab_clock* clock, o2lab_host_ns host_ns) {
-  // Waking costs more than it gains if they come by themselves this much later.
-  const int64_t bearable = 50000;
-  struct o2lab_course course;
-  o2lab_clock_course(clock, &course);
-  const int64_t lab = o2lab_course_lab(&course, host_ns() - clock->origin);
-  // The main loop that a rush is for calls those who come after it, unless they come at once.
-  const int rushes = o2lab_course_rests(&course) != INT64_MAX && lab < course.due;
-  const int is_told = rushes && course.due != o2lab_clock_get(&clock->due[O2LAB_CLOCK_RUNNER]);
-  const int64_t last = is_told ? course.due : INT64_MAX;
-  uint64_t late = 0;
-  for (int who = 0; who < O2LAB_CLOCK_WHO; ++who) {
-    int64_t wakes = o2lab_clock_get(&clock->wakes[who]);
-    const int64_t due = wakes == 0 ? 0 : o2lab_clock_get(&clock->due[who]);
-    if (due <= 1 || due - 4 * bearable > last || due >= o2lab_course_lab(&course, wakes - bearable)) continue;
-    if (__atomic_compare_exchange_n(&clock->wakes[who], &wakes, 0, 0, __ATOMIC_SEQ_CST, __ATOMIC_SEQ_CST))
-      late |= UINT64_C(1) << who;
+/// Returns a bit mask of the participants whose main loops would sleep past their deadlines under the current
+/// time map. Each sleeper is reported to one caller only, so the caller must wake them all. Call it after
+/// every change of the clock, and when a deadline has been reached.
+static inline uint64_t o2lab_clock_claim_oversleepers(struct o2lab_clock* clock, o2lab_host_ns host_ns) {
+  // Waking a sleeper is not worth its cost if the sleeper is late by no more than this.
+  const int64_t tolerance = 50000;
+  struct o2lab_time_map map;
+  o2lab_clock_read_map(clock, &map);
+  const int64_t lab = o2lab_host_to_lab(&map, host_ns() - clock->origin);
+  // During a fast-forward to a node's deadline, wake only the nodes that are due at or just after its end.
+  // Their main loops call this function again when they wake, and so wake the later sleepers.
+  const int fast_forwarding = o2lab_fast_forward_start(&map) != INT64_MAX && lab < map.ff_until_lab;
+  const int ends_at_node =
+      fast_forwarding && map.ff_until_lab != o2lab_clock_get(&clock->deadline[O2LAB_CLOCK_RUNNER]);
+  const int64_t wake_limit = ends_at_node ? map.ff_until_lab : INT64_MAX;
+  uint64_t oversleepers = 0;
+  for (int participant = 0; participant < O2LAB_CLOCK_MAX_PARTICIPANTS; ++participant) {
+    int64_t wake_time = o2lab_clock_get(&clock->wake_time[participant]);
+    const int64_t deadline = wake_time == 0 ? 0 : o2lab_clock_get(&clock->deadline[participant]);
+    if (deadline <= 1 || deadline - 4 * tolerance > wake_limit ||
+        deadline >= o2lab_host_to_lab(&map, wake_time - tolerance))
+      continue;
+    if (__atomic_compare_exchange_n(&clock->wake_time[participant], &wake_time, 0, 0, __ATOMIC_SEQ_CST,
+                                    __ATOMIC_SEQ_CST))
+      oversleepers |= UINT64_C(1) << participant;
   }
-  return late;
+  return oversleepers;
 }
 
-/// For a main loop that is about to sleep until its `due`: returns the host ns to sleep, 0 if the time has
-/// come. Set `wakes` to 0 after the sleep. It is no longer than `most`, lest a process that was killed before
-/// it woke this one holds it up.
-static inline int64_t o2lab_clock_sleep(struct o2lab_clock* clock, o2lab_host_ns host_ns, int who,
-                                        int64_t until, int64_t most) {
+/// Prepares a main loop to sleep until the lab's CLOCK_MONOTONIC reaches `until`. Records the wake time and
+/// returns the host ns to sleep, or 0 if `until` has been reached. The caller must reset its wake_time to 0
+/// after the sleep. The result is at most `max_ns`, because the process that should wake this one may be
+/// killed first.
+static inline int64_t o2lab_clock_begin_sleep(struct o2lab_clock* clock, o2lab_host_ns host_ns,
+                                              int participant, int64_t until, int64_t max_ns) {
   for (;;) {
-    struct o2lab_course course;
-    const uint64_t current = o2lab_clock_course(clock, &course);
+    struct o2lab_time_map map;
+    const uint64_t current = o2lab_clock_read_map(clock, &map);
     const int64_t now = host_ns() - clock->origin;
-    if (o2lab_course_lab(&course, now) >= until - clock->origin) return 0;
-    const int64_t there = o2lab_course_host(&course, until - clock->origin) + 1;
-    const int64_t wakes = there - now < most ? there : now + most;
-    o2lab_clock_set(&clock->wakes[who], wakes);
-    // Who has published another course since may have seen no sleeper.
-    if (current == __atomic_load_n(&clock->current, __ATOMIC_SEQ_CST)) return wakes > now ? wakes - now : 1;
+    if (o2lab_host_to_lab(&map, now) >= until - clock->origin) return 0;
+    const int64_t host_deadline = o2lab_lab_to_host(&map, until - clock->origin) + 1;
+    const int64_t wake_time = host_deadline - now < max_ns ? host_deadline : now + max_ns;
+    o2lab_clock_set(&clock->wake_time[participant], wake_time);
+    // If a new map was published meanwhile, its publisher may have missed the wake time: start again.
+    if (current == __atomic_load_n(&clock->current, __ATOMIC_SEQ_CST))
+      return wake_time > now ? wake_time - now : 1;
   }
 }
 
-/// `who` works, which keeps the clock from rushing.
-static inline void o2lab_clock_works(struct o2lab_clock* clock, o2lab_host_ns host_ns, int who) {
-  __atomic_fetch_or(&clock->at_work, 1ULL << who, __ATOMIC_SEQ_CST);
-  o2lab_clock_settle(clock, host_ns, who);
+/// Marks a participant as busy, which prevents any fast-forward.
+static inline void o2lab_clock_mark_busy(struct o2lab_clock* clock, o2lab_host_ns host_ns, int participant) {
+  __atomic_fetch_or(&clock->busy_mask, 1ULL << participant, __ATOMIC_SEQ_CST);
+  o2lab_clock_update_map(clock, host_ns, participant);
 }
 
-/// Call this before sending something to another process of the lab.
-static inline void o2lab_clock_sends(struct o2lab_clock* clock, o2lab_host_ns host_ns) {
-  o2lab_clock_set(&clock->sent, host_ns() - clock->origin);
+/// Starts the grace period for a message in flight. Call it before sending to another process of the lab.
+static inline void o2lab_clock_record_send(struct o2lab_clock* clock, o2lab_host_ns host_ns) {
+  o2lab_clock_set(&clock->last_send, host_ns() - clock->origin);
 }
 
-static inline void o2lab_clock_rests(struct o2lab_clock* clock, o2lab_host_ns host_ns, int who) {
-  __atomic_fetch_and(&clock->at_work, ~(1ULL << who), __ATOMIC_SEQ_CST);
-  o2lab_clock_settle(clock, host_ns, who);
+static inline void o2lab_clock_mark_idle(struct o2lab_clock* clock, o2lab_host_ns host_ns, int participant) {
+  __atomic_fetch_and(&clock->busy_mask, ~(1ULL << participant), __ATOMIC_SEQ_CST);
+  o2lab_clock_update_map(clock, host_ns, participant);
 }
 
-/// Call this with the lab's CLOCK_MONOTONIC that `who` sleeps until, 1 when it has been woken, 0 when it is
-/// gone.
-static inline void o2lab_clock_sleeps(struct o2lab_clock* clock, o2lab_host_ns host_ns, int who,
-                                      int64_t until) {
-  const int64_t due = until > clock->origin ? until - clock->origin : until != 0;
-  if (__atomic_exchange_n(&clock->due[who], due, __ATOMIC_SEQ_CST) != due)
-    o2lab_clock_settle(clock, host_ns, who);
+/// Sets the deadline of a participant. `until` is the lab's CLOCK_MONOTONIC in ns, or 1 if the participant
+/// has work to do now, or 0 to remove the deadline.
+static inline void o2lab_clock_set_deadline(struct o2lab_clock* clock, o2lab_host_ns host_ns, int participant,
+                                            int64_t until) {
+  const int64_t deadline = until > clock->origin ? until - clock->origin : until != 0;
+  if (__atomic_exchange_n(&clock->deadline[participant], deadline, __ATOMIC_SEQ_CST) != deadline)
+    o2lab_clock_update_map(clock, host_ns, participant);
 }
 
-/// Call this when a node woke `late` host ns after it wanted to. Messages to other nodes are on their way for
-/// as long.
-static inline void o2lab_clock_woke(struct o2lab_clock* clock, int64_t late) {
-  int64_t grace = o2lab_clock_get(&clock->grace);
-  grace += (2 * late - grace) / 8;
-  o2lab_clock_set(&clock->grace, o2lab_clock_within(grace, 200000, 10000000));
+/// Records that a node woke `latency` host ns later than it requested. Message delivery suffers the same
+/// scheduling latency, so the grace period is a moving average of twice the latency, from 0.2 to 10 ms.
+static inline void o2lab_clock_record_wake_latency(struct o2lab_clock* clock, int64_t latency) {
+  int64_t send_grace = o2lab_clock_get(&clock->send_grace);
+  send_grace += (2 * latency - send_grace) / 8;
+  o2lab_clock_set(&clock->send_grace, o2lab_clamp(send_grace, 200000, 10000000));
 }
 
-/// Call this when a node that worked for `passed` host ns got a CPU for `used` of them, during which `lab` ns
-/// went by. Time then passes more slowly, so that its CPU looks at most `slower` times as slow as it is.
-static inline void o2lab_clock_ran(struct o2lab_clock* clock, int64_t passed, int64_t used, int64_t lab) {
-  const int64_t slower = 2, least = O2LAB_CLOCK_ONE / 64, memory = 20000000;
-  const int64_t late = lab - slower * used;
-  if (late > 10000000) __atomic_fetch_add(&clock->behind, late, __ATOMIC_SEQ_CST);
-  const int64_t old = o2lab_clock_get(&clock->busy);
-  if (passed <= 0 || o2lab_clock_get(&clock->idle) == old) return;
-  int64_t busy =
-      slower * used >= passed ? O2LAB_CLOCK_ONE : o2lab_clock_scaled(slower * used, O2LAB_CLOCK_ONE, passed);
-  if (passed < memory) busy = old + (busy - old) * passed / memory;
-  o2lab_clock_set(&clock->busy, busy < least ? least : busy);
+/// Records that a node was busy for `passed` host ns, received `used` ns of CPU time, and that `lab` ns of
+/// lab time went by. Adjusts the busy speed, so that the node's CPU appears at most `max_slowdown` times
+/// slower than it is. A clock with a constant rate keeps its speed and only accumulates total_lag.
+static inline void o2lab_clock_record_cpu_use(struct o2lab_clock* clock, int64_t passed, int64_t used,
+                                              int64_t lab) {
+  const int64_t max_slowdown = 2, min_speed = O2LAB_CLOCK_HOST_SPEED / 64, averaging_ns = 20000000;
+  const int64_t lag = lab - max_slowdown * used;
+  if (lag > 10000000) __atomic_fetch_add(&clock->total_lag, lag, __ATOMIC_SEQ_CST);
+  const int64_t old = o2lab_clock_get(&clock->busy_speed);
+  if (passed <= 0 || o2lab_clock_get(&clock->idle_speed) == old) return;
+  int64_t busy_speed = max_slowdown * used >= passed
+                           ? O2LAB_CLOCK_HOST_SPEED
+                           : o2lab_scale(max_slowdown * used, O2LAB_CLOCK_HOST_SPEED, passed);
+  if (passed < averaging_ns) busy_speed = old + (busy_speed - old) * passed / averaging_ns;
+  o2lab_clock_set(&clock->busy_speed, busy_speed < min_speed ? min_speed : busy_speed);
 }
 
-/// Host ns to sleep before checking again whether `left` lab ns have passed, for a caller that has waited for
-/// `waited` host ns. If the clock begins to rush during the sleep, the caller wakes late: by a quarter of its
-/// wait, which keeps the number of checks low, and by 1 ms at most.
-static inline int64_t o2lab_clock_nap(const struct o2lab_clock* clock, o2lab_host_ns host_ns, int64_t left,
-                                      int64_t waited) {
-  struct o2lab_course course;
-  o2lab_clock_course(clock, &course);
+/// For threads that nobody wakes when the time map changes: returns the host ns to sleep before checking
+/// again whether `left` lab ns have passed. `waited` is the host ns that the caller has waited so far. If a
+/// fast-forward starts during the sleep, the caller wakes late by up to a quarter of `waited` (at least 30
+/// us, at most 1 ms). This tolerance keeps the number of checks low.
+static inline int64_t o2lab_clock_poll_interval(const struct o2lab_clock* clock, o2lab_host_ns host_ns,
+                                                int64_t left, int64_t waited) {
+  struct o2lab_time_map map;
+  o2lab_clock_read_map(clock, &map);
   const int64_t now = host_ns() - clock->origin;
-  const int64_t latest = o2lab_course_host(&course, o2lab_course_lab(&course, now) + left) - now + 1;
-  const int64_t soonest = o2lab_clock_scaled(left, O2LAB_CLOCK_ONE, course.idle) + 1;
-  const int64_t late =
-      o2lab_clock_scaled(o2lab_clock_within(waited / 4, 30000, 1000000), O2LAB_CLOCK_ONE, course.busy);
-  return soonest + late < latest ? soonest + late : latest;
+  const int64_t latest = o2lab_lab_to_host(&map, o2lab_host_to_lab(&map, now) + left) - now + 1;
+  const int64_t soonest = o2lab_scale(left, O2LAB_CLOCK_HOST_SPEED, map.idle_speed) + 1;
+  const int64_t tolerance =
+      o2lab_scale(o2lab_clamp(waited / 4, 30000, 1000000), O2LAB_CLOCK_HOST_SPEED, map.busy_speed);
+  return soonest + tolerance < latest ? soonest + tolerance : latest;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads the CPU time that a process has used.
 #pragma once
 
 #include <sys/types.h>

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The exception type of o2lab, and functions that throw it. In comments, "throws infra" or "throws input"
+// means an Error of that ErrorKind.
 #pragma once
 
 #include <fmt/format.h>
@@ -9,7 +11,7 @@
 
 namespace o2lab {
 
-/// Kind of a failure. It determines the exit code and how a case is judged (DESIGN, "How a case is judged").
+/// The kind of a failure. It determines the exit code and the verdict of a case.
 enum class ErrorKind {
   input,        ///< bad usage or bad file: exit 2
   environment,  ///< the host does not meet the requirements of the run: exit 3
@@ -20,7 +22,7 @@ enum class ErrorKind {
   infra,        ///< the lab itself failed; retried once
 };
 
-/// The exception for every failure that a stage reports. The text is one line that says what failed, where
+/// The exception for every failure that o2lab reports. The text is one line that says what failed, where
 /// (node, command, file) and, if the user can fix it, how.
 class Error : public std::runtime_error {
  public:
@@ -41,7 +43,7 @@ template <class... Args>
 /// Throws infra with strerror(errno) appended to `what`; for system calls that cannot reasonably fail.
 [[noreturn]] void fail_errno(const std::string& what);
 
-/// Exit code of the program when an error of this kind ended it (DESIGN): 2 for input, 3 otherwise.
+/// Returns the exit code of a program that an error of this kind has ended: 2 for input, 3 otherwise.
 int exit_code(ErrorKind kind);
 
 }  // namespace o2lab

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The lines of events.jsonl.
+// Formats and parses the lines of events.jsonl.
 #pragma once
 
 #include <optional>
@@ -12,7 +12,7 @@ namespace o2lab {
 
 /// Returns the line of an event, with its newline. `wall_offset`: wall clock minus the event's clock, in ns.
 std::string format_event(const Event& event, int64_t wall_offset);
-/// Returns nullopt for a line that is no event, such as one that is incomplete because its writer was killed.
+/// Returns nullopt for a line that is not an event, for example an incomplete line whose writer was killed.
 std::optional<Event> parse_event(std::string_view line);
 
 /// The members of a line before "fields". The views point into the line.
@@ -24,10 +24,10 @@ struct EventHead {
   std::string_view fields;  ///< JSON text
   std::string_view tail;    ///< the line from the key "node" on
 };
-/// Reads the head of a line without parsing JSON, which takes many times as long. Returns nullopt unless the
-/// line is laid out as format_event() writes it. Does not check "fields".
+/// Reads the head of a line without the JSON parser, which is many times slower. Returns nullopt unless the
+/// line has the layout of format_event(). Does not validate "fields".
 std::optional<EventHead> scan_event(std::string_view line);
-/// Appends the line to `out` with another time and lab number, and the same wall time.
+/// Appends the line to `out` with its time and lab number replaced. The wall time is kept.
 void append_moved_event(std::string& out, const EventHead& head, int64_t ns, int lab);
 
 }  // namespace o2lab

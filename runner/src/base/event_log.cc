@@ -19,7 +19,7 @@ void EventLog::add(const Event& event) {
   {
     const std::lock_guard lock(mutex_);
     if (file_) {
-      // fwrite() counts a line as written also when it fails to flush it.
+      // fwrite() reports success even if flushing the line fails, so check ferror().
       std::fwrite(text.data(), 1, text.size(), file_.get());
       if (std::ferror(file_.get()) != 0 && write_error_.empty()) write_error_ = std::strerror(errno);
     }

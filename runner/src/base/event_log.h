@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The event log: the timeline of everything that happens in a run.
 #pragma once
 
 #include <cstdio>
@@ -30,7 +31,7 @@ struct Event {
   bool is(std::string_view from, std::string_view what) const { return source == from && kind == what; }
 };
 
-/// The timeline of a run: kept in memory for the judge, and appended to events.jsonl immediately.
+/// The timeline of a run. Events are kept in memory for the audits, and appended to events.jsonl immediately.
 /// Thread-safe.
 class EventLog {
  public:

@@ -11,7 +11,7 @@
 namespace o2lab {
 namespace event_log_test {
 
-TEST(EventLog, TimelinesOfSeveralLabsBecomeOne) {
+TEST(EventLog, MergesTheTimelinesOfSeveralLabs) {
   const fs::path dir = make_runtime_dir();
   {
     EventLog first(dir / "1");

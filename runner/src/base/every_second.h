@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A background thread that calls a function once per second.
 #pragma once
 
 #include <chrono>

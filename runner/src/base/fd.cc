@@ -155,7 +155,7 @@ void FileWriter::write(std::string_view text) {
 }
 
 void FileWriter::commit() {
-  // NFS reports a full disk only now.
+  // NFS may not report a full disk until close().
   if (::close(fd_.release()) != 0) fail_errno(fmt::format("write {}", path_.native()));
   if (::rename(temporary_.c_str(), path_.c_str()) != 0)
     fail_errno(fmt::format("rename to {}", path_.native()));

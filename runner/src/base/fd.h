@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// File descriptor ownership, unix sockets, and reading and writing whole files.
 #pragma once
 
 #include <filesystem>
@@ -47,19 +48,22 @@ UniqueFd listen_unix(const fs::path& path, int backlog = 4);
 /// Connected unix stream socket; throws infra when nobody listens.
 UniqueFd connect_unix(const fs::path& path);
 
-/// Opens a file to read and write, unless it is a link or belongs to another user: then the result is empty.
+/// Opens a file for reading and writing. Returns an invalid descriptor for a symbolic link or for a file of
+/// another user.
 UniqueFd open_own(const fs::path& path);
-/// The rest of an open file, as far as it can be read.
+//ALIAS inline UniqueFd open_own(const fs::path& p) { return open_if_owned(p); }  ///< earlier name
+/// Reads from the current position to the end of the file or to the first read error.
 std::string read_rest(const UniqueFd& fd);
-/// Whole file as a string; throws infra naming the file.
+/// Returns the content of a file. Throws an infra error that names the file.
 std::string read_file(const fs::path& path);
-/// Whole file, or empty when it cannot be read.
+/// Returns the content of a file, or an empty string if the file cannot be read.
 std::string read_file_or_empty(const fs::path& path);
-/// Replaces the file atomically (temp file and rename in the same folder); throws infra naming the file (no
-/// space included).
+/// Replaces the file atomically, by renaming a temporary file in the same directory. Throws an infra error
+/// that names the file, also if the disk is full.
 void write_file(const fs::path& path, std::string_view text, unsigned mode = 0644);
-/// For a file that the user has named. What is there already is written to as by the shell's `>`: a device,
-/// FIFO or link stays one, and a file keeps its owner and mode. Throws like write_file().
+/// Writes an output file that the user has named. An existing file is overwritten in place, as by the shell's
+/// `>`: a device, FIFO or link is not replaced, and a file keeps its owner and mode. Throws like
+/// write_file().
 void write_output(const fs::path& path, std::string_view text);
 
 }  // namespace o2lab

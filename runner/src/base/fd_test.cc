@@ -20,7 +20,7 @@ class Output : public testing::Test {
   const fs::path file_ = dir_.path() / "file", other_ = dir_.path() / "file.new";
 };
 
-TEST_F(Output, GoesThroughALinkEvenToNothing) {
+TEST_F(Output, FollowsADanglingSymlink) {
   fs::create_symlink(other_, file_);
   for (const char* text : {"the first", "second"}) {
     write_output(file_, text);
@@ -29,7 +29,7 @@ TEST_F(Output, GoesThroughALinkEvenToNothing) {
   }
 }
 
-TEST_F(Output, GoesIntoAFifo) {
+TEST_F(Output, WritesToAFifo) {
   ASSERT_EQ(::mkfifo(file_.c_str(), 0600), 0);
   const UniqueFd reader(::open(file_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   write_output(file_, "text");
@@ -38,7 +38,7 @@ TEST_F(Output, GoesIntoAFifo) {
   EXPECT_TRUE(fs::is_fifo(file_));
 }
 
-TEST_F(Output, LeavesADeviceADevice) {
+TEST_F(Output, DoesNotReplaceADevice) {
   if (::mknod(file_.c_str(), S_IFCHR | 0600, makedev(1, 3)) != 0 ||
       !UniqueFd(::open(file_.c_str(), O_WRONLY | O_CLOEXEC)))
     GTEST_SKIP() << "no null device can be made here";
@@ -63,7 +63,7 @@ TEST_F(Output, TouchesNoOtherFile) {
   EXPECT_EQ(read_file(dir_.path() / "latest"), "mine");
 }
 
-TEST_F(Output, ThatFailsLeavesNothing) {
+TEST_F(Output, FailedWriteLeavesNoFile) {
   fs::create_directory(file_);
   EXPECT_THROW(write_output(file_, "text"), Error);
   EXPECT_THROW(write_file(file_, "text"), Error);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Replaces a file atomically with content that is written in pieces.
 #pragma once
 
 #include <string_view>
@@ -16,7 +17,7 @@ class FileWriter {
   FileWriter(const FileWriter&) = delete;
   FileWriter& operator=(const FileWriter&) = delete;
 
-  /// Not buffered.
+  /// Writes without buffering.
   void write(std::string_view text);
   void commit();
 

@@ -24,16 +24,15 @@ fs::path installed_files() {
 }
 
 /// Makes `link` point to `target`. Several processes may do so at once.
-void keep_link(const fs::path& link, const fs::path& target) {
+void ensure_link(const fs::path& link, const fs::path& target) {
   std::error_code error;
   if (fs::read_symlink(link, error) == target) return;
-  const fs::path made = link.native() + "." + std::to_string(::getpid());
-  fs::create_symlink(target, made, error);
-  if (!error) fs::rename(made, link, error);
+  const fs::path temporary = link.native() + "." + std::to_string(::getpid());
+  fs::create_symlink(target, temporary, error);
+  if (!error) fs::rename(temporary, link, error);
   if (error)
-    fail(ErrorKind::environment,
-         "{}: cannot be created: {}: set XDG_CACHE_HOME to a folder that you may write to", link.native(),
-         error.message());
+    fail(ErrorKind::environment, "{}: cannot be created: {}: set XDG_CACHE_HOME to a writable directory",
+         link.native(), error.message());
 }
 
 fs::path make_root() {
@@ -41,13 +40,13 @@ fs::path make_root() {
   std::error_code error;
   fs::create_directories(root, error);
   for (const fs::directory_entry& entry : fs::directory_iterator(installed_files()))
-    keep_link(root / entry.path().filename(), entry.path());
+    ensure_link(root / entry.path().filename(), entry.path());
   return root;
 }
 
 }  // namespace
 
-fs::path beside_program(const char* name) {
+fs::path path_in_program_dir(const char* name) {
   return fs::read_symlink("/proc/self/exe").parent_path() / name;
 }
 
@@ -80,8 +79,8 @@ fs::path folder_for_new_cases(const fs::path& repository) {
 }
 
 std::string typed_program() {
-  const char* told = std::getenv(kCalledAs);
-  return shell_line({told != nullptr && told[0] != '\0' ? told : program_invocation_name});
+  const char* called_as = std::getenv(kCalledAs);
+  return shell_line({called_as != nullptr && called_as[0] != '\0' ? called_as : program_invocation_name});
 }
 
 std::string command_for_kernel(const std::string& kernel) {

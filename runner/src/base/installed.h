@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// An installed program, PREFIX/lib/o2lab/o2lab, has its cases, topologies and build recipes in
-// PREFIX/share/o2lab. It writes nothing there.
+// Paths that differ between an installed o2lab and a source checkout. An installed program,
+// PREFIX/lib/o2lab/o2lab, has its cases, topologies and build recipes in PREFIX/share/o2lab, and never writes
+// there.
 #pragma once
 
 #include <string>
@@ -12,26 +13,31 @@ namespace o2lab {
 
 /// Whether this program is an installed one. False if O2LAB_ROOT names another repository.
 bool is_installed();
-/// The path of `name` in the folder of this program, where its libraries are. The file may be missing.
-fs::path beside_program(const char* name);
-/// The repository of an installed program: a folder in the cache with links to the installed files. Build
-/// scripts that are called through it leave their links there, as in a checkout.
+/// Returns the path of `name` in the directory of this program, which also holds its libraries. The file may
+/// be missing.
+fs::path path_in_program_dir(const char* name);
+/// Returns the directory that an installed program uses as its repository. It is in the cache and holds links
+/// to the installed files. Build scripts that are called through it create their result links there, as in a
+/// checkout.
 fs::path installed_root();
-/// cases/ of the working directory, if the program is installed and that folder is there; else empty.
+/// Returns cases/ in the working directory if the program is installed and that directory exists; otherwise
+/// an empty path.
 fs::path own_cases();
-/// The folders with cases and bugs: cases/ of the repository, then own_cases().
+/// Returns the directories with cases and bugs: cases/ in the repository, then user_cases_dir().
 std::vector<fs::path> case_folders(const fs::path& repository);
-/// The folder for new cases: cases/ of a checkout, or of the working directory.
+/// Returns the directory for new cases: cases/ in the checkout or, if installed, in the working directory.
 fs::path folder_for_new_cases(const fs::path& repository);
-/// This program as the user called it, quoted for a shell. Every command that it suggests begins with this.
+/// Returns the name by which the user invoked this program, quoted for a shell. Commands that messages
+/// suggest begin with this name.
 std::string typed_program();
-/// Whoever starts a copy of the program for the user puts the user's name for it into this variable.
+/// When o2lab starts another copy of itself, this environment variable passes on the name that the user
+/// typed.
 inline constexpr const char* kCalledAs = "O2LAB_CALLED_AS";
-/// What a user types to build a kernel or an image for nodes.
+/// These return the command that a user types to build a kernel or a node image.
 std::string command_for_kernel(const std::string& kernel);
 std::string command_for_image(const std::string& image);
-/// The default folder for run directories. Installed: results/ of the working directory if that is there or
-/// if there are own_cases(), else results/ in state_dir().
+/// Returns the default parent of run directories. An installed program uses results/ in the working directory
+/// if that or user_cases_dir() exists, and otherwise results/ in state_dir().
 fs::path default_results(const fs::path& repository);
 
 }  // namespace o2lab

@@ -20,36 +20,39 @@ namespace o2lab {
 
 namespace {
 
-/// Speed of idle time with `auto`. A node that its host wakes 100 us late is 6 ms late by this clock.
-constexpr int kIdle = 64;
-/// Initial grace period: time for a request from a node to its disk path and back, or to another node.
-constexpr Duration kOnItsWay = 200us;
+/// Fast-forward speed of an `auto` clock. At this speed, a node that wakes 100 us late is 6 ms late in lab
+/// time.
+constexpr int kAutoIdleSpeed = 64;
+/// Initial grace period: the time for a request to travel from a node to its nbdkit and back, or to another
+/// node.
+constexpr Duration kInitialSendGrace = 200us;
 
-/// Null: Clock is the host's clock. The page is never unmapped because any thread may be reading it.
-std::atomic<o2lab_clock*> current = nullptr;
+/// The shared page; null while Clock is the host's clock. The page is never unmapped, because any thread may
+/// be reading it.
+std::atomic<o2lab_clock*> current_page = nullptr;
 
-std::mutex clock_mutex;            ///< held while this process changes the clock
-int working = 0;                   ///< number of threads of this process that are AtWork
-std::multiset<TimePoint> awaited;  ///< of all AwaitedTime
-thread_local bool works = false;
-o2lab_clock_pipes pipes{};  ///< of the clock that this process changes
+std::mutex clock_mutex;                     ///< held while this process changes the clock
+int busy_threads = 0;                       ///< number of threads in a BusyScope
+std::multiset<TimePoint> runner_deadlines;  ///< the times of all ClockDeadline objects
+thread_local bool thread_is_busy = false;
+o2lab_clock_pipes pipes{};  ///< wakeup pipes of the current clock
 
 int64_t host_ns() {
   return Duration(HostClock::now().time_since_epoch()).count();
 }
 
-o2lab_clock* map(const fs::path& file, int flags) {
+o2lab_clock* map_clock_page(const fs::path& file, int flags) {
   const UniqueFd fd(::open(file.c_str(), flags | O_RDWR | O_CLOEXEC, 0600));
   if (!fd || ((flags & O_CREAT) != 0 && ::ftruncate(fd.get(), sizeof(o2lab_clock)) != 0))
-    fail_errno(fmt::format("the clock of the lab, {}", file.native()));
+    fail_errno(fmt::format("open the lab clock file {}", file.native()));
   void* page = ::mmap(nullptr, sizeof(o2lab_clock), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0);
   if (page == MAP_FAILED) fail_errno(fmt::format("map {}", file.native()));
   return static_cast<o2lab_clock*>(page);
 }
 
-/// Wakes the nodes that a change of the clock concerns.
-void tell_nodes(o2lab_clock* page) {
-  o2lab_clock_call(&pipes, page, host_ns);
+/// Wakes the nodes that would oversleep after a change of the clock.
+void wake_nodes(o2lab_clock* page) {
+  o2lab_clock_wake_oversleepers(&pipes, page, host_ns);
 }
 
 void use_pipes_of(const fs::path& clock) {
@@ -60,62 +63,64 @@ void use_pipes_of(const fs::path& clock) {
 }
 
 void set_pace(o2lab_clock& page, Pace pace) {
-  o2lab_clock_set(&page.busy, int64_t{pace.busy} * O2LAB_CLOCK_ONE);
-  o2lab_clock_set(&page.idle, int64_t{pace.idle} * O2LAB_CLOCK_ONE);
-  o2lab_clock_settle(&page, host_ns, O2LAB_CLOCK_RUNNER);
-  tell_nodes(&page);
+  o2lab_clock_set(&page.busy_speed, int64_t{pace.busy} * O2LAB_CLOCK_HOST_SPEED);
+  o2lab_clock_set(&page.idle_speed, int64_t{pace.idle} * O2LAB_CLOCK_HOST_SPEED);
+  o2lab_clock_update_map(&page, host_ns, O2LAB_CLOCK_RUNNER);
+  wake_nodes(&page);
 }
 
-void tell_awaited(o2lab_clock* page) {
+void publish_runner_deadline(o2lab_clock* page) {
   if (page == nullptr) return;
-  o2lab_clock_sleeps(page, host_ns, O2LAB_CLOCK_RUNNER, awaited.empty() ? 0 : to_ns(*awaited.begin()));
-  tell_nodes(page);
+  o2lab_clock_set_deadline(page, host_ns, O2LAB_CLOCK_RUNNER,
+                           runner_deadlines.empty() ? 0 : to_ns(*runner_deadlines.begin()));
+  wake_nodes(page);
 }
 
-/// Marks this thread as working or not; returns the previous state.
-bool set_works(bool on) {
-  const bool before = std::exchange(works, on);
+/// Marks this thread as busy or idle, and returns the previous state.
+bool set_thread_busy(bool on) {
+  const bool before = std::exchange(thread_is_busy, on);
   if (before == on) return before;
   const std::lock_guard lock(clock_mutex);
-  working += on ? 1 : -1;
-  o2lab_clock* page = current.load(std::memory_order_acquire);
+  busy_threads += on ? 1 : -1;
+  o2lab_clock* page = current_page.load(std::memory_order_acquire);
   if (page == nullptr) return before;
-  if (on && working == 1) o2lab_clock_works(page, host_ns, O2LAB_CLOCK_RUNNER);
-  if (working == 0) {
-    o2lab_clock_sends(page, host_ns);  // it may have sent commands
-    o2lab_clock_rests(page, host_ns, O2LAB_CLOCK_RUNNER);
+  if (on && busy_threads == 1) o2lab_clock_mark_busy(page, host_ns, O2LAB_CLOCK_RUNNER);
+  if (busy_threads == 0) {
+    o2lab_clock_record_send(page, host_ns);  // the runner may just have sent commands
+    o2lab_clock_mark_idle(page, host_ns, O2LAB_CLOCK_RUNNER);
   }
-  tell_nodes(page);
+  wake_nodes(page);
   return before;
 }
 
 }  // namespace
 
 TimePoint Clock::now() noexcept {
-  const o2lab_clock* page = current.load(std::memory_order_acquire);
+  const o2lab_clock* page = current_page.load(std::memory_order_acquire);
   return from_ns(page == nullptr ? host_ns() : o2lab_clock_now(page, host_ns));
 }
 
 Duration host_nap(Duration left) {
-  const o2lab_clock* page = current.load(std::memory_order_acquire);
+  const o2lab_clock* page = current_page.load(std::memory_order_acquire);
   if (page == nullptr || left <= Duration::zero()) return left;
-  return Duration(o2lab_clock_nap(page, host_ns, left.count(), INT64_MAX));
+  return Duration(o2lab_clock_poll_interval(page, host_ns, left.count(), INT64_MAX));
 }
 
 Deadline Deadline::of_host(Duration d) {
-  const o2lab_clock* page = current.load(std::memory_order_acquire);
-  Deadline out = in(page == nullptr ? d : d * (o2lab_clock_get(&page->idle) / O2LAB_CLOCK_ONE));
+  const o2lab_clock* page = current_page.load(std::memory_order_acquire);
+  Deadline out = in(page == nullptr ? d : d * (o2lab_clock_get(&page->idle_speed) / O2LAB_CLOCK_HOST_SPEED));
   out.of_host_ = true;
   return out;
 }
 
 Pace pace_from(const std::string& text) {
   if (text == "real") return {};
-  if (text == "auto") return {1, kIdle};
+  if (text == "auto") return {1, kAutoIdleSpeed};
   int rate = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), rate);
-  if (error != std::errc() || end != text.data() + text.size() || rate < 1 || rate > Pace::kMost)
-    fail(ErrorKind::input, "clock '{}': not real, auto or a whole rate from 1 to {}", text, Pace::kMost);
+  if (error != std::errc() || end != text.data() + text.size() || rate < 1 || rate > Pace::kMaxSpeed)
+    fail(ErrorKind::input, "clock '{}': expected real, auto or an integer rate from 1 to {}", text,
+         Pace::kMaxSpeed);
   return {rate, rate};
 }
 
@@ -131,24 +136,24 @@ Pace slower(const Pace& pace) {
 }
 
 LabClock::LabClock(const fs::path& file, Pace pace, unsigned tsc_khz)
-    : file_(file), pace_(pace), page_(map(file, O_CREAT | O_EXCL)) {
+    : file_(file), pace_(pace), page_(map_clock_page(file, O_CREAT | O_EXCL)) {
   page_->origin = host_ns();
-  page_->to_wall = wall_offset_ns();
+  page_->wall_offset = wall_offset_ns();
   page_->tsc_khz = tsc_khz;
-  page_->grace = kOnItsWay.count();
+  page_->send_grace = kInitialSendGrace.count();
   const std::lock_guard lock(clock_mutex);
   use_pipes_of(file);
-  // An earlier lab may have left Clock away from the host's clock.
-  page_->courses[0][0] = {.host = 0,
-                          .lab = to_ns(Clock::now()) - page_->origin,
-                          .busy = O2LAB_CLOCK_ONE,
-                          .rush = INT64_MAX,
-                          .due = 0,
-                          .idle = O2LAB_CLOCK_ONE};
-  page_->at_work = working > 0 ? uint64_t{1} << O2LAB_CLOCK_RUNNER : 0;
-  current.store(page_, std::memory_order_release);
+  // Continue from Clock::now(): an earlier lab may have left Clock ahead of or behind the host's clock.
+  page_->maps[0][0] = {.host = 0,
+                       .lab = to_ns(Clock::now()) - page_->origin,
+                       .busy_speed = O2LAB_CLOCK_HOST_SPEED,
+                       .ff_from_host = INT64_MAX,
+                       .ff_until_lab = 0,
+                       .idle_speed = O2LAB_CLOCK_HOST_SPEED};
+  page_->busy_mask = busy_threads > 0 ? uint64_t{1} << O2LAB_CLOCK_RUNNER : 0;
+  current_page.store(page_, std::memory_order_release);
   set_pace(*page_, pace);
-  tell_awaited(page_);
+  publish_runner_deadline(page_);
 }
 
 LabClock::~LabClock() {
@@ -158,48 +163,48 @@ LabClock::~LabClock() {
 }
 
 Duration LabClock::behind() const {
-  return Duration(__atomic_load_n(&page_->behind, __ATOMIC_SEQ_CST));
+  return Duration(__atomic_load_n(&page_->total_lag, __ATOMIC_SEQ_CST));
 }
 
 void follow_clock(const fs::path& file) {
   const std::lock_guard lock(clock_mutex);
   use_pipes_of(file);
-  current.store(map(file, 0), std::memory_order_release);
+  current_page.store(map_clock_page(file, 0), std::memory_order_release);
 }
 
 void rests_for_good(int node) {
-  o2lab_clock* page = current.load(std::memory_order_acquire);
+  o2lab_clock* page = current_page.load(std::memory_order_acquire);
   if (page == nullptr) return;
   const std::lock_guard lock(clock_mutex);
-  const int who = node & (O2LAB_CLOCK_WHO - 1);
-  __atomic_fetch_and(&page->at_work, ~(uint64_t{1} << who), __ATOMIC_SEQ_CST);
-  o2lab_clock_set(&page->due[who], 0);
-  o2lab_clock_settle(page, host_ns, O2LAB_CLOCK_RUNNER);
-  tell_nodes(page);
+  const int participant = node & (O2LAB_CLOCK_MAX_PARTICIPANTS - 1);
+  __atomic_fetch_and(&page->busy_mask, ~(uint64_t{1} << participant), __ATOMIC_SEQ_CST);
+  o2lab_clock_set(&page->deadline[participant], 0);
+  o2lab_clock_update_map(page, host_ns, O2LAB_CLOCK_RUNNER);
+  wake_nodes(page);
 }
 
-AwaitedTime::AwaitedTime(TimePoint at) : at_(at) {
+ClockDeadline::ClockDeadline(TimePoint at) : at_(at) {
   const std::lock_guard lock(clock_mutex);
-  awaited.insert(at);
-  tell_awaited(current.load(std::memory_order_acquire));
+  runner_deadlines.insert(at);
+  publish_runner_deadline(current_page.load(std::memory_order_acquire));
 }
 
-AwaitedTime::~AwaitedTime() {
+ClockDeadline::~ClockDeadline() {
   const std::lock_guard lock(clock_mutex);
-  awaited.erase(awaited.find(at_));
-  tell_awaited(current.load(std::memory_order_acquire));
+  runner_deadlines.erase(runner_deadlines.find(at_));
+  publish_runner_deadline(current_page.load(std::memory_order_acquire));
 }
 
-AtWork::AtWork() : was_(set_works(true)) {}
+AtWork::AtWork() : was_busy_(set_thread_busy(true)) {}
 
 AtWork::~AtWork() {
-  set_works(was_);
+  set_thread_busy(was_busy_);
 }
 
-AtRest::AtRest() : was_at_work_(set_works(false)) {}
+IdleScope::IdleScope() : was_busy_(set_thread_busy(false)) {}
 
-AtRest::~AtRest() {
-  set_works(was_at_work_);
+IdleScope::~IdleScope() {
+  set_thread_busy(was_busy_);
 }
 
 }  // namespace o2lab

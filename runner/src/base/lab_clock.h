@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The runner's interface to the lab clock: creating the clock, choosing its speed, and marking threads as
+// busy or idle. base/clock_page.h explains how the clock works.
 #pragma once
 
 #include <memory>
@@ -11,31 +13,32 @@ struct o2lab_clock;
 
 namespace o2lab {
 
-/// Speed of the lab clock, as a multiple of the host's.
+/// The speeds of the lab clock, as multiples of the host clock's speed.
 struct Pace {
-  int busy = 1;  ///< while a node or the runner works, 1 to kMost
-  int idle = 1;  ///< while all nodes and the runner are idle, `busy` to kMost
+  int busy = 1;  ///< speed while a node or the runner is busy, 1 to kMaxSpeed
+  int idle = 1;  ///< speed while all nodes and the runner are idle, `busy` to kMaxSpeed
 
-  static constexpr int kMost = 64;
+  static constexpr int kMaxSpeed = 64;
   bool real() const { return idle == 1; }
   bool steady() const { return busy == idle; }
   bool operator==(const Pace&) const = default;
 };
 
-/// Parses "real", "auto" (idle time passes quickly) or a constant speed from 1 to Pace::kMost; throws input
-/// for anything else.
+/// Parses "real", "auto" (idle time is fast-forwarded) or a constant speed from 1 to ClockSpeed::kMaxSpeed.
+/// Throws an input error for any other text.
 Pace pace_from(const std::string& text);
-/// The text from which pace_from() makes this pace.
+/// The inverse of parse_clock_speed().
 std::string text_of(const Pace& pace);
-/// A slower pace, to retry something that may have failed because of the speed; real time in the end.
+/// Returns a slower speed, for retrying work that may have failed because the clock was too fast. Repeated
+/// calls end at real time.
 Pace slower(const Pace& pace);
 
-/// Makes Clock run at another speed than the host's clock, in this process and in all that map the file. At
-/// most one may exist at a time. It continues from where the previous one stopped; once it is destroyed,
-/// Clock runs in real time.
+/// Makes Clock run at a different speed than the host's clock, in this process and in every process that maps
+/// the file. At most one LabClock may exist at a time. A new one continues from the current value of Clock.
+/// After its destruction, Clock runs in real time.
 class LabClock {
  public:
-  /// Creates `file`. `tsc_khz`: frequency of the guests' TSC; 0: they read the host's TSC.
+  /// Creates `file`. `tsc_khz` is the frequency of the guests' TSC, or 0 if the guests read the host's TSC.
   LabClock(const fs::path& file, Pace pace, unsigned tsc_khz);
   ~LabClock();
   LabClock(const LabClock&) = delete;
@@ -53,16 +56,16 @@ class LabClock {
   o2lab_clock* page_;
 };
 
-/// Makes Clock of this process follow the LabClock of another process through its file; throws infra naming
-/// the file.
+/// Makes Clock in this process follow the LabClock that another process has created in `file`. Throws an
+/// infra error that names the file.
 void follow_clock(const fs::path& file);
 
-/// Marks a node as idle after its QEMU exited or was stopped, as QEMU may not have done so itself.
+/// Marks a node as idle and removes its deadline. Call it after the node's QEMU has exited or was stopped,
+/// because such a QEMU cannot do that itself.
 void rests_for_good(int node);
 
-/// Marks this thread as working for the lab while the object exists, except while it is AtRest. An "auto"
-/// clock runs at its busy speed meanwhile. Other threads of the runner do only short work and are not
-/// counted.
+/// Marks this thread as busy while the object exists, except inside an IdleScope. An "auto" clock does not
+/// fast-forward meanwhile. Threads without a BusyScope do only short work and are not counted.
 class AtWork {
  public:
   AtWork();
@@ -71,19 +74,20 @@ class AtWork {
   AtWork& operator=(const AtWork&) = delete;
 
  private:
-  bool was_;
+  bool was_busy_;
 };
 
-/// Marks this thread as waiting, for nodes or for time to pass, while the object exists.
-class AtRest {
+/// Marks this thread as idle while the object exists, so that the clock may fast-forward. Use it while
+/// waiting for nodes or for time to pass.
+class IdleScope {
  public:
-  AtRest();
-  ~AtRest();
-  AtRest(const AtRest&) = delete;
-  AtRest& operator=(const AtRest&) = delete;
+  IdleScope();
+  ~IdleScope();
+  IdleScope(const IdleScope&) = delete;
+  IdleScope& operator=(const IdleScope&) = delete;
 
  private:
-  bool was_at_work_;
+  bool was_busy_;
 };
 
 }  // namespace o2lab

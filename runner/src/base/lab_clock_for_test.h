@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Isolates unit tests that change the speed of Clock.
 #pragma once
 
 #include <gtest/gtest.h>

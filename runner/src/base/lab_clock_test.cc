@@ -30,138 +30,140 @@ class ClockPage : public testing::Test {
   ClockPage() {
     host = 500 * kSecond;
     page_.origin = host;
-    page_.busy = O2LAB_CLOCK_ONE;
-    page_.idle = 10 * O2LAB_CLOCK_ONE;
-    page_.grace = kSecond / 10;
-    page_.courses[0][0] = {0, 0, O2LAB_CLOCK_ONE, INT64_MAX, 0, O2LAB_CLOCK_ONE};
-    o2lab_clock_settle(&page_, host_ns, O2LAB_CLOCK_RUNNER);
+    page_.busy_speed = O2LAB_CLOCK_HOST_SPEED;
+    page_.idle_speed = 10 * O2LAB_CLOCK_HOST_SPEED;
+    page_.send_grace = kSecond / 10;
+    page_.maps[0][0] = {0, 0, O2LAB_CLOCK_HOST_SPEED, INT64_MAX, 0, O2LAB_CLOCK_HOST_SPEED};
+    o2lab_clock_update_map(&page_, host_ns, O2LAB_CLOCK_RUNNER);
   }
   /// Advances the host time; returns the lab time since the origin, in seconds.
   double after(double host_seconds) {
     host += static_cast<int64_t>(host_seconds * kSecond);
     return static_cast<double>(o2lab_clock_now(&page_, host_ns) - page_.origin) / kSecond;
   }
-  void sleeps(int who, double until) {
-    o2lab_clock_sleeps(&page_, host_ns, who, page_.origin + static_cast<int64_t>(until * kSecond));
+  void set_deadline(int participant, double until) {
+    o2lab_clock_set_deadline(&page_, host_ns, participant,
+                             page_.origin + static_cast<int64_t>(until * kSecond));
   }
-  double nap(double left, double waited = 1) {
-    return static_cast<double>(o2lab_clock_nap(&page_, host_ns, static_cast<int64_t>(left * kSecond),
-                                               static_cast<int64_t>(waited * kSecond))) /
+  double poll_interval(double left, double waited = 1) {
+    return static_cast<double>(o2lab_clock_poll_interval(&page_, host_ns,
+                                                         static_cast<int64_t>(left * kSecond),
+                                                         static_cast<int64_t>(waited * kSecond))) /
            kSecond;
   }
-  /// Host seconds that the main loop of `who` sleeps for, at most `most` at a time.
-  double sleep(int who, double until, double most = 1000) {
-    return static_cast<double>(o2lab_clock_sleep(&page_, host_ns, who,
-                                                 page_.origin + static_cast<int64_t>(until * kSecond),
-                                                 static_cast<int64_t>(most * kSecond))) /
+  /// Returns the host seconds that a participant's main loop sleeps, at most `max` at a time.
+  double sleep(int participant, double until, double max = 1000) {
+    return static_cast<double>(o2lab_clock_begin_sleep(&page_, host_ns, participant,
+                                                       page_.origin + static_cast<int64_t>(until * kSecond),
+                                                       static_cast<int64_t>(max * kSecond))) /
            kSecond;
   }
-  uint64_t late() { return o2lab_clock_late(&page_, host_ns); }
-  void sends() { o2lab_clock_sends(&page_, host_ns); }
+  uint64_t oversleepers() { return o2lab_clock_claim_oversleepers(&page_, host_ns); }
+  void record_send() { o2lab_clock_record_send(&page_, host_ns); }
   static constexpr double kNear = 1e-3;
   o2lab_clock page_{};
 };
 
-TEST_F(ClockPage, RushesOnceTheLastMessageMustHaveArrived) {
+TEST_F(ClockPage, FastForwardsAfterTheSendGracePeriod) {
   EXPECT_NEAR(after(0.05), 0.05, kNear);
   EXPECT_NEAR(after(0.05), 0.1, kNear);
   EXPECT_NEAR(after(1), 10.1, kNear);
 }
 
-TEST_F(ClockPage, RushesAtOnceWhenNobodyHasSentAnything) {
+TEST_F(ClockPage, FastForwardsAtOnceWithoutARecentMessage) {
   after(1.1);
-  o2lab_clock_works(&page_, host_ns, 1);
+  o2lab_clock_mark_busy(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 11.1, kNear);
-  o2lab_clock_rests(&page_, host_ns, 1);
+  o2lab_clock_mark_idle(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 21.1, kNear);
 }
 
-TEST_F(ClockPage, KeepsToTheHostWhileSomebodyWorks) {
+TEST_F(ClockPage, RunsAtHostSpeedWhileAParticipantIsBusy) {
   EXPECT_NEAR(after(1.1), 10.1, kNear);
-  o2lab_clock_works(&page_, host_ns, 1);
-  o2lab_clock_works(&page_, host_ns, 2);
+  o2lab_clock_mark_busy(&page_, host_ns, 1);
+  o2lab_clock_mark_busy(&page_, host_ns, 2);
   EXPECT_NEAR(after(3), 13.1, kNear);
-  o2lab_clock_rests(&page_, host_ns, 1);
+  o2lab_clock_mark_idle(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 14.1, kNear);
-  sends();
-  o2lab_clock_rests(&page_, host_ns, 2);
+  record_send();
+  o2lab_clock_mark_idle(&page_, host_ns, 2);
   EXPECT_NEAR(after(0.1), 14.2, kNear);
   EXPECT_NEAR(after(1), 24.2, kNear);
 }
 
-TEST_F(ClockPage, RushesNoFurtherThanTheNextTimeThatSomebodyWaitsFor) {
-  sleeps(1, 5.1);
-  sleeps(2, 8.1);
+TEST_F(ClockPage, FastForwardEndsAtTheEarliestDeadline) {
+  set_deadline(1, 5.1);
+  set_deadline(2, 8.1);
   EXPECT_NEAR(after(0.6), 5.1, kNear);
   EXPECT_NEAR(after(0.2), 5.3, kNear);
-  sends();
-  sleeps(1, 100);
+  record_send();
+  set_deadline(1, 100);
   EXPECT_NEAR(after(0.1), 5.4, kNear);
   EXPECT_NEAR(after(0.2), 7.4, kNear);
-  o2lab_clock_sleeps(&page_, host_ns, 2, 0);
+  o2lab_clock_set_deadline(&page_, host_ns, 2, 0);
   EXPECT_NEAR(after(1), 17.4, kNear);
 }
 
-TEST_F(ClockPage, WaitsForWhoHasBeenWoken) {
-  o2lab_clock_sleeps(&page_, host_ns, 1, 1);
+TEST_F(ClockPage, PendingWorkPreventsAFastForward) {
+  o2lab_clock_set_deadline(&page_, host_ns, 1, 1);
   EXPECT_NEAR(after(3), 3, kNear);
-  sends();
-  sleeps(1, 100);
+  record_send();
+  set_deadline(1, 100);
   EXPECT_NEAR(after(1.1), 13.1, kNear);
 }
 
-TEST_F(ClockPage, GoesMoreSlowlyWhereNodesDoNotGetTheirCpu) {
-  o2lab_clock_works(&page_, host_ns, 1);
+TEST_F(ClockPage, SlowsDownWhenNodesAreStarvedOfCpu) {
+  o2lab_clock_mark_busy(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 1, kNear);
-  o2lab_clock_ran(&page_, kSecond, kSecond / 20, kSecond);
-  EXPECT_EQ(page_.behind, kSecond / 10 * 9);
-  o2lab_clock_settle(&page_, host_ns, 1);
+  o2lab_clock_record_cpu_use(&page_, kSecond, kSecond / 20, kSecond);
+  EXPECT_EQ(page_.total_lag, kSecond / 10 * 9);
+  o2lab_clock_update_map(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 1.1, kNear);
-  o2lab_clock_ran(&page_, kSecond, kSecond / 2, kSecond / 10);
-  o2lab_clock_settle(&page_, host_ns, 1);
+  o2lab_clock_record_cpu_use(&page_, kSecond, kSecond / 2, kSecond / 10);
+  o2lab_clock_update_map(&page_, host_ns, 1);
   EXPECT_NEAR(after(1), 2.1, kNear);
-  EXPECT_EQ(page_.behind, kSecond / 10 * 9);
+  EXPECT_EQ(page_.total_lag, kSecond / 10 * 9);
 }
 
-TEST_F(ClockPage, AKilledNodeLeavesItAsItWas) {
+TEST_F(ClockPage, NodeKilledWhilePublishingDoesNotCorruptTheClock) {
   EXPECT_NEAR(after(0.1), 0.1, kNear);
-  // It died before it could say that this is the course.
-  page_.courses[1][0] = page_.courses[1][1] = {7, 7, 7, 7, 7, 7};
+  // Node 1 was killed after it wrote its slots, but before it published one of them.
+  page_.maps[1][0] = page_.maps[1][1] = {7, 7, 7, 7, 7, 7};
   EXPECT_NEAR(after(1), 10.1, kNear);
 }
 
-TEST_F(ClockPage, NobodySleepsPastTheTimeItWaitsFor) {
+TEST_F(ClockPage, PollIntervalBoundsOversleeping) {
   after(1.1);
-  EXPECT_NEAR(nap(5), 0.5, 1e-6);
-  o2lab_clock_works(&page_, host_ns, 1);
-  EXPECT_NEAR(nap(5), 0.501, 1e-6);
-  EXPECT_NEAR(nap(5, 1e-3), 0.50025, 1e-6) << "late by a quarter of the wait";
-  EXPECT_NEAR(nap(1e-4), 1e-4, 1e-6);
+  EXPECT_NEAR(poll_interval(5), 0.5, 1e-6);
+  o2lab_clock_mark_busy(&page_, host_ns, 1);
+  EXPECT_NEAR(poll_interval(5), 0.501, 1e-6);
+  EXPECT_NEAR(poll_interval(5, 1e-3), 0.50025, 1e-6) << "late by a quarter of the wait";
+  EXPECT_NEAR(poll_interval(1e-4), 1e-4, 1e-6);
 }
 
-TEST_F(ClockPage, NamesThoseWhoSleepTooLongOnceItRushes) {
-  o2lab_clock_works(&page_, host_ns, 3);
+TEST_F(ClockPage, ReportsOversleepersWhenAFastForwardStarts) {
+  o2lab_clock_mark_busy(&page_, host_ns, 3);
   EXPECT_NEAR(after(1), 1, kNear);
-  sleeps(1, 11);
-  sleeps(2, 21);
+  set_deadline(1, 11);
+  set_deadline(2, 21);
   EXPECT_NEAR(sleep(1, 11), 10, kNear);
   EXPECT_NEAR(sleep(2, 21), 20, kNear);
-  EXPECT_EQ(late(), 0U);
-  o2lab_clock_rests(&page_, host_ns, 3);
-  EXPECT_EQ(late(), 1U << 1) << "the one that it rushes to";
-  EXPECT_EQ(late(), 0U) << "has been named";
+  EXPECT_EQ(oversleepers(), 0U);
+  o2lab_clock_mark_idle(&page_, host_ns, 3);
+  EXPECT_EQ(oversleepers(), 1U << 1) << "the node at whose deadline the fast-forward ends";
+  EXPECT_EQ(oversleepers(), 0U) << "a sleeper is reported only once";
   EXPECT_NEAR(sleep(1, 11), 1, kNear);
   EXPECT_NEAR(after(1.001), 11, 0.01);
-  EXPECT_EQ(late(), 1U << 2) << "while the other works";
-  EXPECT_EQ(sleep(1, 11), 0) << "its time has come";
+  EXPECT_EQ(oversleepers(), 1U << 2) << "node 2 is reported once the deadline of node 1 is reached";
+  EXPECT_EQ(sleep(1, 11), 0) << "the deadline has been reached";
 }
 
-TEST_F(ClockPage, WhoMayHaveBeenForgottenLooksAtItByItself) {
-  o2lab_clock_works(&page_, host_ns, 3);
-  sleeps(1, 11);
+TEST_F(ClockPage, SleepIsBoundedInCaseAWakeupIsLost) {
+  o2lab_clock_mark_busy(&page_, host_ns, 3);
+  set_deadline(1, 11);
   EXPECT_NEAR(sleep(1, 11, 0.01), 0.01, kNear);
-  o2lab_clock_rests(&page_, host_ns, 3);
-  EXPECT_EQ(late(), 0U) << "it comes soon enough";
+  o2lab_clock_mark_idle(&page_, host_ns, 3);
+  EXPECT_EQ(oversleepers(), 0U) << "the node wakes in time by itself";
 }
 
 class RunningClock : public testing::Test {
@@ -170,7 +172,7 @@ class RunningClock : public testing::Test {
   const TemporaryDir dir_{fs::temp_directory_path()};
 };
 
-TEST_F(RunningClock, GoesAtItsRateAndInRealTimeAfterwards) {
+TEST_F(RunningClock, RunsAtItsRateAndReturnsToRealTime) {
   with_own_clock([&] {
     const TimePoint begun = Clock::now();
     const auto host_begun = HostClock::now();
@@ -191,7 +193,7 @@ TEST_F(RunningClock, GoesAtItsRateAndInRealTimeAfterwards) {
   });
 }
 
-TEST_F(RunningClock, TheHostsOwnBusinessHasTimeOfTheHost) {
+TEST_F(RunningClock, HostDeadlinesAreScaledByTheIdleSpeed) {
   with_own_clock([&] {
     const LabClock clock(dir_.path() / "clock", {1, 50}, 1000);
     const Deadline of_lab = Deadline::in(10s);
@@ -200,14 +202,14 @@ TEST_F(RunningClock, TheHostsOwnBusinessHasTimeOfTheHost) {
   });
 }
 
-TEST_F(RunningClock, DoesNotRushPastAnAwaitedTime) {
+TEST_F(RunningClock, DoesNotFastForwardPastAClockDeadline) {
   with_own_clock([&] {
     const LabClock clock(dir_.path() / "clock", {1, 60}, 1000);
     const TimePoint at = Clock::now() + 1s;
-    const AwaitedTime later(at + 1s);
+    const ClockDeadline later(at + 1s);
     const auto host_begun = HostClock::now();
     {
-      const AwaitedTime awaited(at);
+      const ClockDeadline awaited(at);
       while (Clock::now() < at) {
       }
       EXPECT_LT(HostClock::now() - host_begun, 900ms);
@@ -224,7 +226,7 @@ TEST_F(RunningClock, DoesNotRushPastAnAwaitedTime) {
   });
 }
 
-TEST_F(RunningClock, WakesTheNodeThatItRushesTo) {
+TEST_F(RunningClock, WakesTheNodeWhoseDeadlineEndsTheFastForward) {
   with_own_clock([&] {
     const LabClock clock(dir_.path() / "clock", {1, 60}, 1000);
     const UniqueFd file(::open(clock.file().c_str(), O_RDWR | O_CLOEXEC));
@@ -233,22 +235,22 @@ TEST_F(RunningClock, WakesTheNodeThatItRushesTo) {
     ASSERT_NE(page, MAP_FAILED);
     o2lab_clock_pipes pipes{};
     clock.file().native().copy(pipes.clock_file, sizeof pipes.clock_file - 1);
-    pollfd called{o2lab_clock_pipe(&pipes, 5, 1), POLLIN, 0};
+    pollfd wakeup{o2lab_clock_open_pipe(&pipes, 5, 1), POLLIN, 0};
     {
-      const AtWork at_work;
+      const AtWork busy;
       const int64_t until = to_ns(Clock::now() + 60s) - page->origin;
-      o2lab_clock_set(&page->due[5], until);
-      o2lab_clock_set(&page->wakes[5], until);
-      EXPECT_EQ(::poll(&called, 1, 0), 0);
+      o2lab_clock_set(&page->deadline[5], until);
+      o2lab_clock_set(&page->wake_time[5], until);
+      EXPECT_EQ(::poll(&wakeup, 1, 0), 0);
     }
-    EXPECT_EQ(::poll(&called, 1, 10000), 1);
+    EXPECT_EQ(::poll(&wakeup, 1, 10000), 1);
   });
 }
 
-TEST_F(RunningClock, WorkOfTheRunnerIsNoIdleTime) {
+TEST_F(RunningClock, DoesNotFastForwardWhileTheRunnerIsBusy) {
   with_own_clock([&] {
     const LabClock clock(dir_.path() / "clock", {1, 60}, 1000);
-    const AtWork at_work;
+    const AtWork busy;
     const TimePoint begun = Clock::now();
     const auto host_begun = HostClock::now();
     while (HostClock::now() - host_begun < 20ms) {
@@ -257,7 +259,7 @@ TEST_F(RunningClock, WorkOfTheRunnerIsNoIdleTime) {
   });
 }
 
-TEST(Pace, IsReadAndWritten) {
+TEST(ClockSpeed, ParsesAndFormats) {
   EXPECT_EQ(pace_from("real"), (Pace{1, 1}));
   EXPECT_EQ(pace_from("8"), (Pace{8, 8}));
   EXPECT_EQ(slower({16, 16}), (Pace{4, 4}));

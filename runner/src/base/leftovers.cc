@@ -28,9 +28,9 @@ namespace {
 
 using nlohmann::json;
 
-constexpr const char* kRemedy = "set XDG_STATE_HOME to a folder that you may write to";
+constexpr const char* kRemedy = "set XDG_STATE_HOME to a writable directory";
 
-struct Recorded {
+struct RecordedProcess {
   pid_t pid = 0;
   unsigned long long start_time = 0;
 };
@@ -38,8 +38,8 @@ struct Recorded {
 struct DeadRun {
   std::string id;
   fs::path runtime_dir;
-  Recorded supervisor;
-  std::vector<Recorded> processes;
+  RecordedProcess supervisor;
+  std::vector<RecordedProcess> processes;
 };
 
 fs::path records_dir() {
@@ -50,7 +50,7 @@ json to_json(pid_t pid) {
   return {{"pid", pid}, {"start_time", start_time_of(pid)}};
 }
 
-Recorded recorded_from(const json& object) {
+RecordedProcess recorded_from(const json& object) {
   return {object.value("pid", 0), object.value("start_time", 0ULL)};
 }
 
@@ -79,7 +79,7 @@ bool readable_within(int fd, int milliseconds) {
 
 // Opens a pidfd for the recorded process; empty when it has exited. The start time is read after the pidfd is
 // open, so the pid cannot be reused in between.
-UniqueFd open_process(const Recorded& process) {
+UniqueFd open_process(const RecordedProcess& process) {
   if (process.pid <= 1 || process.start_time == 0) return {};
   UniqueFd handle(static_cast<int>(::syscall(SYS_pidfd_open, process.pid, 0)));
   if (!handle || start_time_of(process.pid) != process.start_time || readable_within(handle.get(), 0))
@@ -87,15 +87,15 @@ UniqueFd open_process(const Recorded& process) {
   return handle;
 }
 
-bool end_process(const Recorded& process) {
+bool kill_recorded_process(const RecordedProcess& process) {
   const UniqueFd handle = open_process(process);
   if (!handle || ::syscall(SYS_pidfd_send_signal, handle.get(), SIGKILL, nullptr, 0) != 0) return false;
   readable_within(handle.get(), 5000);  // its ports and locks are released only when it has exited
   return true;
 }
 
-// Accepts only folders that make_runtime_dir() can have created, and no symbolic links: the record may have
-// been edited.
+// Accepts only directories that make_runtime_dir() can have created, and no symbolic links: the record may
+// have been edited.
 bool is_runtime_dir(const fs::path& dir) {
   struct stat info {};
   if (dir.filename().native().rfind("o2lab-", 0) != 0) return false;
@@ -108,7 +108,7 @@ bool is_runtime_dir(const fs::path& dir) {
 
 std::string clean_up(const DeadRun& run) {
   int ended = 0;
-  for (const Recorded& process : run.processes) ended += end_process(process) ? 1 : 0;
+  for (const RecordedProcess& process : run.processes) ended += kill_recorded_process(process) ? 1 : 0;
   const bool had_dir = is_runtime_dir(run.runtime_dir);
   std::error_code error;
   if (had_dir) fs::remove_all(run.runtime_dir, error);
@@ -148,7 +148,7 @@ LeftoverRecord::LeftoverRecord(const std::string& id, const fs::path& runtime_di
   if (error)
     fail(ErrorKind::environment, "{}: cannot be created: {}: {}", records_dir().native(), error.message(),
          kRemedy);
-  if (fs::exists(file_)) fail(ErrorKind::input, "{}: a run of that id is recorded already", file_.native());
+  if (fs::exists(file_)) fail(ErrorKind::input, "{}: a run with this id is already recorded", file_.native());
   // Lock the file before it gets its final name, so that no sweep ever finds it unlocked.
   const fs::path unnamed = file_.native() + ".new";
   fd_ = UniqueFd(::open(unnamed.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
@@ -160,8 +160,8 @@ LeftoverRecord::LeftoverRecord(const std::string& id, const fs::path& runtime_di
   write_line(json_text(head));
   add(::getpid());
   if (::rename(unnamed.c_str(), file_.c_str()) != 0) fail_errno(fmt::format("rename to {}", file_.native()));
-  held_ = UniqueFd(::open(runtime_dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (held_) ::flock(held_.get(), LOCK_SH | LOCK_NB);
+  dir_lock_ = UniqueFd(::open(runtime_dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (dir_lock_) ::flock(dir_lock_.get(), LOCK_SH | LOCK_NB);
   leave_clean(runtime_dir, file_);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Cleans up the processes and files that a killed run has left behind.
 #pragma once
 
 #include <sys/types.h>
@@ -11,7 +12,7 @@
 
 namespace o2lab {
 
-/// Record of the processes and the runtime folder of a run: `state_dir()/runs/ID.jsonl`, locked (flock(2))
+/// Record of the processes and the runtime directory of a run: `state_dir()/runs/ID.jsonl`, locked (flock(2))
 /// while the run is alive, so that the next start can clean up after a killed run. Processes are identified
 /// by pid and start time, never by program name. Thread-safe.
 class LeftoverRecord {
@@ -35,12 +36,12 @@ class LeftoverRecord {
 
   fs::path file_;
   UniqueFd fd_;
-  UniqueFd held_;  ///< lock on the runtime folder: systemd-tmpfiles(8) skips locked folders
+  UniqueFd dir_lock_;  ///< lock on the runtime directory, which keeps systemd-tmpfiles(8) from cleaning it
   std::mutex mutex_;
 };
 
 /// Cleans up after dead runs: kills their recorded processes (only if the start time matches, as pids are
-/// reused) and removes their runtime folders and records. Leaves runs alone that are alive or whose
+/// reused) and removes their runtime directories and records. Leaves runs alone that are alive or whose
 /// supervisor is still cleaning up. Returns one line for each run that left something behind. Never throws: a
 /// failed cleanup is one of the lines.
 std::vector<std::string> sweep_leftovers();

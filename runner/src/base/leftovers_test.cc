@@ -55,7 +55,7 @@ class Leftovers : public testing::Test {
   std::string state_before_;
 };
 
-TEST_F(Leftovers, RecordOfAnotherUserEndsNothing) {
+TEST_F(Leftovers, RecordOfAnotherUserIsIgnored) {
   Process left = sleeper();
   dead_run("other", {}, {left.pid()});
   if (::chown(file_of("other").c_str(), ::geteuid() + 1, ::getegid()) != 0) GTEST_SKIP() << "needs root";
@@ -64,7 +64,7 @@ TEST_F(Leftovers, RecordOfAnotherUserEndsNothing) {
   EXPECT_TRUE(fs::exists(file_of("other")));
 }
 
-TEST_F(Leftovers, EndsWhatAKilledRunLeft) {
+TEST_F(Leftovers, KillsTheProcessesOfAKilledRun) {
   Process left = sleeper();
   const fs::path dir = make_runtime_dir();
   fs::create_directories(published_lab_file("r1").parent_path());
@@ -95,7 +95,7 @@ TEST_F(Leftovers, LivingLabIsNotTouchedWhileADeadOneIsSwept) {
   fs::remove_all(dir);
 }
 
-TEST_F(Leftovers, ReusedPidIsAnotherProcess) {
+TEST_F(Leftovers, ProcessWithAReusedPidIsNotKilled) {
   Process stranger = sleeper();
   dead_run("r1", "/nonexistent", {});
   std::string record = read_file(file_of("r1"));
@@ -106,7 +106,7 @@ TEST_F(Leftovers, ReusedPidIsAnotherProcess) {
   EXPECT_TRUE(alive(stranger));
 }
 
-TEST_F(Leftovers, RecordCutShortIsUsedAsFarAsItGoes) {
+TEST_F(Leftovers, CompleteLinesOfATruncatedRecordAreUsed) {
   Process left = sleeper();
   dead_run("r1", "/nonexistent", {left.pid()});
   write_file(file_of("r1"), read_file(file_of("r1")) + "{\"pid\": 12");
@@ -151,7 +151,7 @@ TEST_F(Leftovers, SameIdTwiceIsRefused) {
   EXPECT_THROW(LeftoverRecord("r1", "/nonexistent"), Error);
 }
 
-TEST_F(Leftovers, RunWhoseSupervisorCleansUpIsLeftToIt) {
+TEST_F(Leftovers, SkipsARunWhoseSupervisorIsStillAlive) {
   Process supervisor = sleeper();
   dead_run("r1", "/nonexistent", {});
   const std::string head =

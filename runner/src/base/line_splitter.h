@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Splits a byte stream into lines with arrival times.
 #pragma once
 
 #include <functional>
@@ -13,11 +14,11 @@ namespace o2lab {
 struct StampedLine {
   std::string text;
   TimePoint at;          ///< arrival of the line's first byte
-  bool cut = false;      ///< longer than the limit: the rest of it was dropped
+  bool cut = false;      ///< the line exceeded the limit and was truncated
   bool partial = false;  ///< the stream ended before the line did
 };
 
-/// Cuts a byte stream into lines: ends at LF, drops CRs before it, keeps every other byte as it is.
+/// Splits a byte stream into lines at each LF. Drops CRs before the LF and keeps every other byte.
 class LineSplitter {
  public:
   using Callback = std::function<void(const StampedLine&)>;

@@ -29,13 +29,13 @@ TEST(LineSplitter, LinesMayArriveInAnyPieces) {
   EXPECT_TRUE(lines[3].partial);
 }
 
-TEST(LineSplitter, StampIsThatOfTheFirstByte) {
+TEST(LineSplitter, TimestampIsTheArrivalOfTheFirstByte) {
   const auto lines = split({"one\r\ntw", "o\n"});
   ASSERT_EQ(lines.size(), 2u);
   EXPECT_EQ(lines[1].at, TimePoint(1ms));
 }
 
-TEST(LineSplitter, AnEndlessLineIsCut) {
+TEST(LineSplitter, OverlongLineIsTruncated) {
   const auto lines =
       split({std::string(10, 'x') + "\r\n", std::string(11, 'y'), std::string(1000, 'z') + "\nshort\n"}, 10);
   ASSERT_EQ(lines.size(), 3u);

@@ -9,7 +9,7 @@ namespace o2lab {
 
 namespace {
 
-/// Letters to add, remove or replace, and neighbours to swap (optimal string alignment).
+/// Counts insertions, deletions, substitutions and swaps of adjacent letters (optimal string alignment).
 size_t edit_distance(const std::string& a, const std::string& b) {
   const auto same = [&](size_t i, size_t j) {
     return std::tolower(static_cast<unsigned char>(a[i - 1])) ==
@@ -33,11 +33,11 @@ size_t edit_distance(const std::string& a, const std::string& b) {
 
 std::string nearest_name(const std::string& typed, const std::vector<std::string>& names) {
   std::string best;
-  size_t least = typed.size() / 3 + 1;
+  size_t best_distance = typed.size() / 3 + 1;
   for (const std::string& name : names) {
-    if (typed.size() >= name.size() + least) continue;
-    if (const size_t distance = edit_distance(typed, name); distance < least) {
-      least = distance;
+    if (typed.size() >= name.size() + best_distance) continue;
+    if (const size_t distance = edit_distance(typed, name); distance < best_distance) {
+      best_distance = distance;
       best = name;
     }
   }

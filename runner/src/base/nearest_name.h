@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Suggests the intended name for a misspelled one.
 #pragma once
 
 #include <string>
@@ -6,8 +7,8 @@
 
 namespace o2lab {
 
-/// The name that `typed` may be a misspelling of: the nearest by edit distance, whatever the case of the
-/// letters. Empty if more than a third of its letters would be wrong.
+/// Returns the name with the smallest case-insensitive edit distance from `typed`. Returns an empty string if
+/// the distance exceeds a third of the length of `typed`.
 std::string nearest_name(const std::string& typed, const std::vector<std::string>& names);
 
 }  // namespace o2lab

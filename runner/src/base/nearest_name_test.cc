@@ -6,7 +6,7 @@
 namespace o2lab {
 namespace nearest_name_test {
 
-TEST(NearestName, FindsSlipsAndNothingElse) {
+TEST(NearestName, FindsTyposButNotUnrelatedNames) {
   const std::vector<std::string> names{"run", "repro", "report", "Fencing"};
   EXPECT_EQ(nearest_name("rnu", names), "run");
   EXPECT_EQ(nearest_name("reprot", names), "repro");

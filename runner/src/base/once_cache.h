@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A thread-safe memoization cache.
 #pragma once
 
 #include <map>
@@ -10,13 +11,13 @@ namespace o2lab {
 template <typename Key, typename Value>
 class OnceCache {
  public:
-  /// Returns the value for `key`, computed by `ask(key)` on first use. If `ask` throws, nothing is stored and
-  /// the next call tries again. `ask` must not use this cache (deadlock).
-  template <typename Ask>
-  Value get(const Key& key, Ask&& ask) {
+  /// Returns the value for `key`, computed by `compute(key)` on first use. If `compute` throws, nothing is
+  /// stored and the next call tries again. `compute` must not use this cache (deadlock).
+  template <typename Compute>
+  Value get(const Key& key, Compute&& compute) {
     const std::lock_guard lock(mutex_);
     if (const auto known = values_.find(key); known != values_.end()) return known->second;
-    return values_.emplace(key, ask(key)).first->second;
+    return values_.emplace(key, compute(key)).first->second;
   }
   void clear() {
     const std::lock_guard lock(mutex_);

@@ -13,11 +13,11 @@
 namespace o2lab {
 namespace asked_once_test {
 
-TEST(OnceCache, ThreadsAtOnceGetEachItsOwnAndAskOnceForEach) {
+TEST(OnceCache, ConcurrentThreadsComputeEachKeyOnce) {
   constexpr int kKeys = 3, kThreads = 9, kRounds = 200;
   for (int round = 0; round < kRounds; ++round) {
     OnceCache<int, std::string> once;
-    std::array<std::atomic<int>, kKeys> asked{};
+    std::array<std::atomic<int>, kKeys> calls_made{};
     std::array<std::string, kThreads> got;
     std::atomic<int> waiting = 0;
     std::vector<std::thread> threads;
@@ -26,19 +26,19 @@ TEST(OnceCache, ThreadsAtOnceGetEachItsOwnAndAskOnceForEach) {
         ++waiting;
         while (waiting < kThreads) std::this_thread::yield();
         got[static_cast<size_t>(t)] = once.get(t % kKeys, [&](int key) {
-          ++asked[static_cast<size_t>(key)];
+          ++calls_made[static_cast<size_t>(key)];
           return "volume" + std::to_string(key);
         });
       });
     for (std::thread& thread : threads) thread.join();
     for (int t = 0; t < kThreads; ++t)
       ASSERT_EQ(got[static_cast<size_t>(t)], "volume" + std::to_string(t % kKeys));
-    for (const auto& times : asked) ASSERT_EQ(times, 1);
+    for (const auto& times : calls_made) ASSERT_EQ(times, 1);
     ASSERT_EQ(once.known().size(), size_t{kKeys});
   }
 }
 
-TEST(OnceCache, AsksAgainAfterAFailureAndAfterClear) {
+TEST(OnceCache, RecomputesAfterAFailureAndAfterClear) {
   OnceCache<int, int> once;
   EXPECT_THROW(once.get(1, [](int) -> int { throw std::runtime_error("disk gone"); }), std::runtime_error);
   EXPECT_EQ(once.get(1, [](int) { return 5; }), 5);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// nlohmann::json::parse() for large input. This folder is compiled with optimisation, and most callers are
-// not.
+// nlohmann::json::parse() for large input. These wrappers are faster than a direct call, because base/ is
+// compiled with optimisation and most callers are not.
 #pragma once
 
 #include <nlohmann/json.hpp>

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// An interruptible sleep on the lab clock.
 #pragma once
 
 #include "base/awaited_time.h"
@@ -8,7 +9,7 @@ namespace o2lab {
 
 /// Waits until `until`. Interrupts of `hub` end the wait early.
 inline void pass_time(WaitHub& hub, const std::string& what, TimePoint until) {
-  const AwaitedTime exact(until);
+  const ClockDeadline exact(until);
   hub.wait(
       what, Deadline::at(until + 10s),
       [until] {

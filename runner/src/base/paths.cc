@@ -10,7 +10,7 @@ namespace o2lab {
 
 namespace {
 
-fs::path xdg(const char* variable, const char* below_home) {
+fs::path xdg_dir(const char* variable, const char* below_home) {
   const char* set = std::getenv(variable);
   std::error_code error;
   fs::path base;
@@ -20,17 +20,17 @@ fs::path xdg(const char* variable, const char* below_home) {
     const char* home = std::getenv("HOME");
     if (home == nullptr || home[0] != '/')
       fail(ErrorKind::environment, "neither {} nor HOME is set to an absolute path: set one", variable);
-    // Do not create a missing HOME: root could, and the folder would stay behind.
+    // Do not create a missing HOME. Root would succeed, and would leave a stray directory.
     if (!fs::exists(home, error) && !error)
-      fail(ErrorKind::environment, "HOME={}: no such folder: set HOME or {} to one that you may write to",
-           home, variable);
+      fail(ErrorKind::environment, "HOME={}: no such folder: set HOME or {} to a writable directory", home,
+           variable);
     base = fs::path(home) / below_home;
   }
   fs::path dir = base / "o2lab";
   fs::create_directories(dir, error);
   if (error)
-    fail(ErrorKind::environment, "{}: cannot be created: {}: set {} to a folder that you may write to",
-         dir.native(), error.message(), variable);
+    fail(ErrorKind::environment, "{}: cannot be created: {}: set {} to a writable directory", dir.native(),
+         error.message(), variable);
   return dir;
 }
 
@@ -47,11 +47,11 @@ fs::path search_upwards(fs::path dir) {
 }  // namespace
 
 fs::path state_dir() {
-  return xdg("XDG_STATE_HOME", ".local/state");
+  return xdg_dir("XDG_STATE_HOME", ".local/state");
 }
 
 fs::path cache_dir() {
-  return xdg("XDG_CACHE_HOME", ".cache");
+  return xdg_dir("XDG_CACHE_HOME", ".cache");
 }
 
 fs::path published_lab_file(const std::string& id) {
@@ -83,8 +83,7 @@ uint64_t free_bytes(fs::path path) {
   while (!fs::exists(path, error) && path.has_relative_path()) path = path.parent_path();
   const fs::space_info space = fs::space(path, error);
   if (error)
-    fail(ErrorKind::environment, "{}: cannot be asked for its free space: {}", path.native(),
-         error.message());
+    fail(ErrorKind::environment, "{}: cannot determine the free space: {}", path.native(), error.message());
   return space.available;
 }
 

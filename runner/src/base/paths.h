@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The directories and files in which o2lab keeps its state, caches and sockets.
 #pragma once
 
 #include <string>
@@ -13,14 +14,16 @@ fs::path state_dir();
 fs::path cache_dir();
 /// The file by which other processes find the lab `id` while it runs.
 fs::path published_lab_file(const std::string& id);
-/// Creates a folder for the sockets of one lab, mode 0700, with a random name, in one of runtime_parents().
+/// Creates a directory for the sockets of one lab, mode 0700, with a random name, in one of
+/// runtime_parents().
 fs::path make_runtime_dir();
 /// Points the symbolic link RESULTS/latest to this run; ignores errors.
 void link_latest(const fs::path& results, const std::string& run);
 /// Free bytes for this user on the file system of `path`, which need not exist yet.
 uint64_t free_bytes(fs::path path);
-/// The repository: $O2LAB_ROOT, else installed_root() of an installed program, else the nearest folder above
-/// the program that holds lab/ and kernel-config/, else above the working directory.
+/// Returns the root of the repository. The first of these applies: $O2LAB_ROOT; installed_root() for an
+/// installed program; the nearest directory with lab/ and kernel-config/ above the program; the same above
+/// the working directory.
 fs::path repository_root();
 
 }  // namespace o2lab

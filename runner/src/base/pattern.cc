@@ -25,7 +25,7 @@ std::optional<Pattern::Match> match_of(const std::smatch& found) {
 Pattern::Pattern(const std::string& expression) try
     : compiled_(std::make_unique<const Compiled>(Compiled{std::regex(expression)})) {
 } catch (const std::regex_error& error) {
-  fail(ErrorKind::input, "is no regular expression: {}", error.what());
+  fail(ErrorKind::input, "is not a valid regular expression: {}", error.what());
 }
 
 Pattern::~Pattern() = default;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Regular expressions and wildcard patterns.
 #pragma once
 
 #include <memory>
@@ -8,18 +9,18 @@
 
 namespace o2lab {
 
-/// An ECMAScript regular expression. std::regex takes seconds to compile in each file that uses it, so only
-/// pattern.cc does.
+/// An ECMAScript regular expression. This wrapper confines std::regex to pattern.cc, because std::regex adds
+/// seconds of compile time to each file that uses it.
 class Pattern {
  public:
-  /// Throws an input error: "is no regular expression: …".
+  /// Throws an input error: "is not a valid regular expression: …".
   explicit Pattern(const std::string& expression);
   ~Pattern();
   Pattern(const Pattern&) = delete;
   Pattern& operator=(const Pattern&) = delete;
 
   struct Match {
-    std::vector<std::string> groups;  ///< the whole match, then each group; empty if it took no part
+    std::vector<std::string> groups;  ///< the whole match, then each group; empty for an unmatched group
     std::string before, after;
   };
   /// Matches all of the text.

@@ -18,7 +18,7 @@ TEST(Pattern, MatchesAsGoogleTestFiltersDo) {
   EXPECT_FALSE(pattern_matches("", "Fencing.HungDisk"));
 }
 
-TEST(Pattern, GivesGroupsAndWhatStandsAround) {
+TEST(Pattern, ReturnsGroupsPrefixAndSuffix) {
   const Pattern pattern("([a-z]+)(-)?([0-9])");
   EXPECT_FALSE(pattern.whole("<node1>"));
   const auto found = pattern.first("<node1>");

@@ -27,7 +27,8 @@
 
 namespace o2lab::precompiled {
 
-// Never called: clang instantiates what these functions use once, instead of in each unit.
+// These functions are never called. They make clang instantiate common templates once, instead of in each
+// translation unit.
 
 template <class Json>
 std::string use_json(const std::string& text, const std::vector<std::string>& words) {

@@ -12,9 +12,9 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <sstream>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 extern char** environ;
 
@@ -32,8 +32,8 @@ ExitStatus decode(int status) {
   return {WEXITSTATUS(status), 0};
 }
 
-/// $PATH and the sbin folders: fsck, mkfs and modprobe are in /usr/sbin, which a regular Debian user's PATH
-/// lacks.
+/// $PATH and the sbin directories: fsck, mkfs and modprobe are in /usr/sbin, which a regular Debian user's
+/// PATH lacks.
 std::string search_path() {
   const char* path = std::getenv("PATH");
   return std::string(path != nullptr ? path : "/usr/bin:/bin") + ":/usr/sbin:/sbin";
@@ -104,8 +104,8 @@ class SpawnPlan {
 
 Process Process::start(const Options& options) {
   if (options.argv.empty()) fail(ErrorKind::infra, "no program to start");
-  const fs::path program = options.argv[0].find('/') != std::string::npos ? fs::path(options.argv[0])
-                                                                          : find_program(options.argv[0]);
+  const fs::path program =
+      contains(options.argv[0], "/") ? fs::path(options.argv[0]) : find_program(options.argv[0]);
   if (program.empty() || ::access(program.c_str(), X_OK) != 0)
     fail(ErrorKind::environment, "{}: program not found: run `make deps`", options.argv[0]);
   UniqueFd out;
@@ -178,8 +178,8 @@ void Process::stop_group(Duration grace) {
   const Deadline deadline = Deadline::of_host(grace);
   ::kill(-pid_, SIGTERM);
   wait(deadline);
-  constexpr int kLookMs = 20;  // only the leader is our child, so the rest of the group must be polled
-  while (::kill(-pid_, 0) == 0 && !deadline.passed()) ::poll(nullptr, 0, kLookMs);
+  constexpr int kPollMs = 20;  // only the leader is our child, so the rest of the group must be polled
+  while (::kill(-pid_, 0) == 0 && !deadline.passed()) ::poll(nullptr, 0, kPollMs);
   ::kill(-pid_, SIGKILL);
 }
 
@@ -205,8 +205,7 @@ RunOutput run_program(const std::vector<std::string>& argv, Deadline deadline) {
 }
 
 fs::path find_program(const std::string& name) {
-  std::istringstream folders(search_path());
-  for (std::string folder; std::getline(folders, folder, ':');) {
+  for (const std::string& folder : split_at(search_path(), ':')) {
     fs::path candidate = fs::path(folder) / name;
     if (::access(candidate.c_str(), X_OK) == 0) return candidate;
   }
@@ -221,10 +220,7 @@ std::vector<std::string> stat_fields(pid_t pid) {
   // The program name (field 2) may hold blanks and parentheses, so fields are counted from the last ')'.
   const size_t after_name = stat.rfind(')');
   if (after_name == std::string::npos) return {};
-  std::istringstream in(stat.substr(after_name + 1));
-  std::vector<std::string> fields;
-  for (std::string field; in >> field;) fields.push_back(field);
-  return fields;
+  return split_words(stat.substr(after_name + 1));
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Starts, waits for and stops child processes.
 #pragma once
 
 #include <sys/types.h>
@@ -21,8 +22,8 @@ struct ExitStatus {
   std::string text() const;  ///< "exit 3", "signal 9 (Killed)"
 };
 
-/// A child process, in a group of its own: the terminal's Ctrl-C does not reach it. Destroying the object
-/// kills (SIGKILL) and reaps it: nothing is left behind.
+/// A child process in its own process group, so that Ctrl-C on the terminal does not reach it. The destructor
+/// kills the process with SIGKILL and reaps it.
 class Process {
  public:
   struct Options {
@@ -42,13 +43,13 @@ class Process {
   ~Process();
 
   pid_t pid() const { return pid_; }
-  /// Reaps it if it has ended; empty while it runs.
+  /// Reaps the process and returns its status if it has ended; otherwise returns nothing.
   std::optional<ExitStatus> poll();
-  /// Waits until it ends; empty when `deadline` passes first.
+  /// Waits until the process ends. Returns nothing if `deadline` passes first.
   std::optional<ExitStatus> wait(Deadline deadline);
-  /// Sends SIGTERM, then SIGKILL after `grace`, and reaps it.
+  /// Sends SIGTERM, then SIGKILL after `grace`, and reaps the process.
   ExitStatus stop(Duration grace = 2s);
-  /// Stops its whole process group in the same way. SIGTERM lets compilers remove half-written files.
+  /// Stops the whole process group like stop(). SIGTERM lets compilers remove half-written files.
   void stop_group(Duration grace);
   void signal(int number) const;
 
@@ -61,14 +62,14 @@ class Process {
 
 struct RunOutput {
   ExitStatus status;
-  std::string out;  ///< stdout and stderr as they came
+  std::string out;  ///< stdout and stderr, interleaved
 };
 
-/// Runs a program to its end with its output captured; throws timeout when it does not end in time (it is
-/// killed).
+/// Runs a program to completion and captures its output. If the deadline passes, kills the program and throws
+/// a timeout error.
 RunOutput run_program(const std::vector<std::string>& argv, Deadline deadline);
 
-/// Full path of a program in PATH (and the sbin folders, which an ordinary user's PATH lacks), empty when
+/// Full path of a program in PATH (and the sbin directories, which an ordinary user's PATH lacks), empty when
 /// there is none.
 fs::path find_program(const std::string& name);
 

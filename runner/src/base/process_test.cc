@@ -10,14 +10,14 @@
 namespace o2lab {
 namespace process_test {
 
-TEST(ProcessRuns, ThisOneDoesUnderItsStartTimeOnly) {
+TEST(ProcessRuns, RunningProcessMatchesOnlyItsOwnStartTime) {
   const unsigned long long start = start_time_of(::getpid());
   EXPECT_NE(start, 0U);
   EXPECT_TRUE(process_runs(::getpid(), start));
   EXPECT_FALSE(process_runs(::getpid(), start + 1));
 }
 
-TEST(ProcessRuns, OneThatWaitsToBeReapedDoesNot) {
+TEST(ProcessRuns, ZombieIsNotRunning) {
   const pid_t pid = ::fork();
   if (pid == 0) ::_exit(0);
   WaitHub().wait("the child to end", Deadline::in(5s), [&] {
@@ -29,8 +29,8 @@ TEST(ProcessRuns, OneThatWaitsToBeReapedDoesNot) {
   EXPECT_FALSE(process_runs(pid, 0));
 }
 
-/// prlimit starts fsck.ocfs2 by its name, and PATH of an ordinary Debian user has no /usr/sbin.
-TEST(RunProgram, ItsChildrenFindWhatOnlyRootHasInItsPath) {
+/// prlimit finds fsck.ocfs2 through PATH, and the PATH of an ordinary Debian user lacks /usr/sbin.
+TEST(RunProgram, ChildrenGetTheSbinDirectoriesInPath) {
   const std::string before = std::getenv("PATH");
   ::setenv("PATH", "/usr/local/bin:/usr/bin:/bin", 1);
   const RunOutput out = run_program({"prlimit", "--core=0", "printenv", "PATH"}, Deadline::in(10s));

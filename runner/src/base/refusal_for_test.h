@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A test helper for code that must reject its input.
 #pragma once
 
 #include <gtest/gtest.h>

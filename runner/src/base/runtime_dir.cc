@@ -15,8 +15,8 @@ namespace o2lab {
 
 namespace {
 
-/// The longest socket path in a lab's folder is libvirt's: it has the domain's number and the first 20 bytes
-/// of its name.
+/// The longest socket path in a lab's directory is libvirt's: it has the domain's number and the first 20
+/// bytes of its name.
 constexpr std::string_view kLongestSocket =
     "/o2lab-XXXXXX/libvirt/lib/qemu/domain-9999-o2lab-f0217a59-node4/monitor.sock";
 constexpr size_t kLongestPath = 107;
@@ -33,19 +33,20 @@ bool lingers(uid_t user) {
 
 }  // namespace
 
-RuntimeSurroundings runtime_surroundings() {
+RuntimeEnvironment runtime_environment() {
   const char* xdg = std::getenv("XDG_RUNTIME_DIR");
   const uid_t user = ::geteuid();
   std::error_code ignored;
-  // The check of sd_login(3) for whether logind is running.
+  // sd_login(3) uses the same check to find out whether logind is running.
   const bool logind = fs::exists("/run/systemd/seats", ignored);
   return {xdg != nullptr ? xdg : "", user, logind && !lingers(user)};
 }
 
-std::vector<fs::path> runtime_parents(const RuntimeSurroundings& here) {
+std::vector<fs::path> runtime_parents(const RuntimeEnvironment& here) {
   std::vector<fs::path> out;
-  const bool goes = here.cleaned_at_logout && here.xdg == fmt::format("/run/user/{}", here.user);
-  if (here.xdg.starts_with('/') && here.xdg.size() <= kLongestParent && !goes) out.emplace_back(here.xdg);
+  const bool removed_at_logout = here.cleaned_at_logout && here.xdg == fmt::format("/run/user/{}", here.user);
+  if (here.xdg.starts_with('/') && here.xdg.size() <= kLongestParent && !removed_at_logout)
+    out.emplace_back(here.xdg);
   // libvirt syncs small files to disk ten times per node, which takes no time on a RAM file system.
   if (!here.cleaned_at_logout || here.user <= kLastSystemUser) out.emplace_back("/dev/shm");
   out.emplace_back("/tmp");
@@ -53,7 +54,7 @@ std::vector<fs::path> runtime_parents(const RuntimeSurroundings& here) {
 }
 
 fs::path make_runtime_dir() {
-  const std::vector<fs::path> parents = runtime_parents(runtime_surroundings());
+  const std::vector<fs::path> parents = runtime_parents(runtime_environment());
   for (const fs::path& parent : parents) {
     if (::access(parent.c_str(), W_OK | X_OK) != 0) continue;
     std::string pattern = parent / "o2lab-XXXXXX";
@@ -63,7 +64,7 @@ fs::path make_runtime_dir() {
   for (const fs::path& parent : parents) names.push_back(parent.native());
   fail(
       ErrorKind::environment,
-      "no folder for the sockets of a lab can be made in {}: set XDG_RUNTIME_DIR to one that you may write to, its path at most {} bytes long",
+      "cannot create a directory for the lab's sockets in {}: set XDG_RUNTIME_DIR to a writable directory with a path of at most {} bytes",
       fmt::join(names, " or "), kLongestParent);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Chooses where the runtime directory of a lab, which holds its unix sockets, is created.
 #pragma once
 
 #include <sys/types.h>
@@ -10,18 +11,18 @@
 
 namespace o2lab {
 
-/// What determines where a lab's sockets can be.
-struct RuntimeSurroundings {
+/// The properties of the host that determine where a lab's sockets can be.
+struct RuntimeEnvironment {
   std::string xdg;  ///< $XDG_RUNTIME_DIR
   uid_t user = 0;
   /// systemd-logind removes this user's files when the last session ends: /run/user/UID (pam_systemd(8)) and,
   /// for regular users, everything in /dev/shm (RemoveIPC in logind.conf(5)).
   bool cleaned_at_logout = false;
 };
-RuntimeSurroundings runtime_surroundings();
+RuntimeEnvironment runtime_environment();
 
-/// Possible parents for a lab's socket folder, best first. They survive a logout, leave room for socket paths
-/// of at most 107 bytes (unix(7)), and are in RAM where possible.
-std::vector<fs::path> runtime_parents(const RuntimeSurroundings& here);
+/// Returns the candidate parents of a lab's runtime directory, best first. Each survives a logout and leaves
+/// room for the socket paths, which are limited to 107 bytes (unix(7)). RAM file systems come first.
+std::vector<fs::path> runtime_parents(const RuntimeEnvironment& here);
 
 }  // namespace o2lab

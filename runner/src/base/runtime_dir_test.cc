@@ -11,13 +11,13 @@ namespace runtime_dir_test {
 
 using testing::ElementsAre;
 
-TEST(RuntimeDir, LiesInRamWhereNobodyTakesItAway) {
+TEST(RuntimeDir, PrefersRamIfLogindDoesNotCleanIt) {
   EXPECT_THAT(runtime_parents({"", 1000, false}), ElementsAre("/dev/shm", "/tmp"));
   EXPECT_THAT(runtime_parents({"/run/user/1000", 1000, false}),
               ElementsAre("/run/user/1000", "/dev/shm", "/tmp"));
 }
 
-TEST(RuntimeDir, OutlivesTheLogoutOfItsUser) {
+TEST(RuntimeDir, SurvivesTheUsersLogout) {
   EXPECT_THAT(runtime_parents({"", 1000, true}), ElementsAre("/tmp"));
   EXPECT_THAT(runtime_parents({"/run/user/1000", 1000, true}), ElementsAre("/tmp"));
   // For system users logind removes only /run/user/UID.
@@ -25,7 +25,7 @@ TEST(RuntimeDir, OutlivesTheLogoutOfItsUser) {
   EXPECT_THAT(runtime_parents({"", 998, true}), ElementsAre("/dev/shm", "/tmp"));
 }
 
-TEST(RuntimeDir, OfAServiceIsWhereTheServiceSays) {
+TEST(RuntimeDir, ServiceUsesItsOwnRuntimeDirectory) {
   EXPECT_THAT(runtime_parents({"/run/o2lab", 1000, true}), ElementsAre("/run/o2lab", "/tmp"));
 }
 

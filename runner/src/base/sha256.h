@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// SHA-256 checksums.
 #pragma once
 
 #include <cstddef>

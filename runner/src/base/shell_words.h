@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Quotes arguments for a POSIX shell.
 #pragma once
 
 #include <string>

@@ -13,7 +13,7 @@ TEST(ShellWords, AreQuoted) {
   EXPECT_EQ(shell_quoted(""), "''");
 }
 
-TEST(ShellWords, OfALineAreQuotedWhereTheyMustBe) {
+TEST(ShellWords, AreQuotedInACommandLineOnlyWhereNeeded) {
   EXPECT_EQ(shell_line({"o2lab", "run", "Fencing.*", "--seed", "5"}), "o2lab run 'Fencing.*' --seed 5");
   EXPECT_EQ(shell_line({"a", "", "it's"}), "a '' 'it'\\''s'");
 }

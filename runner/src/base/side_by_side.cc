@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/lab_clock.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -16,22 +17,22 @@ void side_by_side(size_t count, const std::function<void(size_t)>& work) {
   running.reserve(count);
   for (size_t index = 0; index < count; ++index)
     running.push_back(std::async(std::launch::async, [&work, index] {
-      const AtWork at_work;
+      const AtWork busy;
       work(index);
     }));
-  const AtRest waits;
-  std::string texts;
+  const IdleScope idle;
+  std::string messages;
   ErrorKind kind = ErrorKind::infra;
   for (std::future<void>& one : running) {
     try {
       one.get();
     } catch (const Error& error) {
-      if (texts.empty()) kind = error.kind();
-      if (texts.find(error.what()) == std::string::npos)
-        texts += (texts.empty() ? "" : "; ") + std::string(error.what());
+      if (messages.empty()) kind = error.kind();
+      if (!contains(messages, error.what()))
+        messages += (messages.empty() ? "" : "; ") + std::string(error.what());
     }
   }
-  if (!texts.empty()) throw Error(kind, texts);
+  if (!messages.empty()) throw Error(kind, messages);
 }
 
 }  // namespace o2lab

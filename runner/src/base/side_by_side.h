@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs a function in parallel threads and combines their errors.
 #pragma once
 
 #include <cstddef>

@@ -11,7 +11,7 @@
 namespace o2lab {
 namespace side_by_side_test {
 
-TEST(SideBySide, AllAreUnderWayTogether) {
+TEST(RunInParallel, AllCallsRunConcurrently) {
   std::latch all(8);  // hangs unless all run concurrently
   std::atomic<size_t> sum = 0;
   side_by_side(8, [&](size_t index) {
@@ -21,7 +21,7 @@ TEST(SideBySide, AllAreUnderWayTogether) {
   EXPECT_EQ(sum, 28);
 }
 
-TEST(SideBySide, OneErrorNamesAllAndTheOthersEnd) {
+TEST(RunInParallel, WaitsForAllCallsAndCombinesTheirErrors) {
   std::atomic<size_t> done = 0;
   try {
     side_by_side(4, [&](size_t index) {

@@ -25,9 +25,9 @@ void on_signal(int number) {
 }  // namespace
 
 SignalStop::SignalStop() {
-  const StopFd* nobody = nullptr;
-  if (!raised_by_signal.compare_exchange_strong(nobody, &stop_))
-    fail(ErrorKind::infra, "two owners of the stop signals");
+  const StopFd* unset = nullptr;
+  if (!raised_by_signal.compare_exchange_strong(unset, &stop_))
+    fail(ErrorKind::infra, "internal error: a second SignalStop was created");
   first_signal = 0;
   struct sigaction action {};
   action.sa_handler = on_signal;

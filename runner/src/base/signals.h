@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Turns termination signals into a stop request that poll loops can watch.
 #pragma once
 
 #include <signal.h>
@@ -9,7 +10,8 @@
 
 namespace o2lab {
 
-/// While it lives, SIGINT, SIGTERM and SIGHUP do not end the process but raise stop(). At most one at a time.
+/// While this object exists, SIGINT, SIGTERM and SIGHUP raise stop() instead of ending the process. At most
+/// one may exist at a time.
 class SignalStop {
  public:
   SignalStop();
@@ -18,7 +20,7 @@ class SignalStop {
   ~SignalStop();
 
   const StopFd& stop() const { return stop_; }
-  /// The signal that came first; 0 when none has.
+  /// Returns the first signal that was received, or 0.
   int received() const;
 
  private:
@@ -27,8 +29,8 @@ class SignalStop {
   std::array<struct sigaction, signals_.size()> before_{};
 };
 
-/// File descriptor of the current SignalStop, readable after its first signal; -1 when there is none. For
-/// waits in code that has no access to the stop of the run.
+/// Returns the file descriptor of the current SignalStop, or -1 if there is none. The descriptor becomes
+/// readable at the first signal. Use it in code that has no access to the run's StopFd.
 int stop_signal_fd();
 
 }  // namespace o2lab

@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace signals_test {
 
-TEST(SignalStop, RaisesInsteadOfEnding) {
+TEST(SignalStop, SignalRaisesTheStopInsteadOfKilling) {
   const SignalStop signals;
   EXPECT_FALSE(signals.stop().raised());
   ::raise(SIGTERM);
@@ -17,7 +17,7 @@ TEST(SignalStop, RaisesInsteadOfEnding) {
   EXPECT_EQ(signals.received(), SIGTERM);
 }
 
-TEST(SignalStop, PutsBackWhatWasThere) {
+TEST(SignalStop, RestoresThePreviousHandlers) {
   struct sigaction before {};
   ::sigaction(SIGHUP, nullptr, &before);
   { const SignalStop signals; }
@@ -26,7 +26,7 @@ TEST(SignalStop, PutsBackWhatWasThere) {
   EXPECT_EQ(after.sa_handler, before.sa_handler);
 }
 
-TEST(SignalStop, OnlyOneOwner) {
+TEST(SignalStop, OnlyOneMayExist) {
   const SignalStop signals;
   EXPECT_THROW(SignalStop second, Error);
 }

@@ -29,22 +29,22 @@ namespace {
 // Paths to remove after a child has exited. They are in memory shared with the supervisor, as the child may
 // die at any moment. A nested supervisor has a slot in the same memory: when it is killed together with its
 // child, the outer one removes the paths of both.
-struct Named {
+struct CleanupPaths {
   std::array<char, 1024> folder;
   std::array<char, 1024> file;
   std::array<char, 1024> published;
 };
 struct Shared {
-  std::array<Named, 64> named;
+  std::array<CleanupPaths, 64> cleanup_paths;
   std::array<std::atomic<bool>, 64> taken;
 };
 static_assert(std::atomic<bool>::is_always_lock_free);
 
 Shared* shared_with_supervisor = nullptr;
-Named* own = nullptr;
+CleanupPaths* own_cleanup_paths = nullptr;
 pid_t supervisor = 0;
 
-void remember(std::array<char, 1024>& to, const fs::path& path) {
+void store_path(std::array<char, 1024>& to, const fs::path& path) {
   const bool fits = path.native().size() < to.size();
   std::snprintf(to.data(), to.size(), "%s", fits ? path.c_str() : "");
 }
@@ -54,7 +54,7 @@ struct Child {
   std::optional<int> result;
 };
 
-// Reaps whatever has ended. False when this process has no child left.
+// Reaps all children that have exited. Returns false if this process has no children left.
 bool reap(Child& child) {
   for (;;) {
     int status = 0;
@@ -90,12 +90,11 @@ std::vector<pid_t> own_children() {
 
 // Kills direct children only: nobody else can reap them, so their pids cannot have been reused. When they
 // die, their children become ours, so every round reaches the next generation.
-void end_all(Child& child, int signals) {
+void kill_descendants(Child& child, int signals) {
   const Deadline deadline = Deadline::in(10s);
   while (reap(child)) {
     if (deadline.passed()) {
-      fmt::print(stderr,
-                 "o2lab: processes of this run do not die of SIGKILL (stuck in the kernel); left: {}\n",
+      fmt::print(stderr, "o2lab: {} processes of this run survived SIGKILL (stuck in the kernel)\n",
                  own_children().size());
       return;
     }
@@ -114,7 +113,7 @@ void watch(Child& child, int signals) {
     ::poll(&wake, 1, -1);
     signalfd_siginfo info{};
     while (::read(signals, &info, sizeof info) == sizeof info) {
-      // The terminal sends Ctrl-C to the whole group, so the child has that one already.
+      // The terminal sends Ctrl-C to the whole process group, so that signal is not forwarded a second time.
       const auto number = static_cast<int>(info.ssi_signo);
       if (number == SIGQUIT)
         ::kill(child.pid, SIGKILL);
@@ -125,13 +124,13 @@ void watch(Child& child, int signals) {
   }
 }
 
-[[noreturn]] void be_the_child(const std::function<int()>& body, pid_t parent, Shared* shared, size_t slot,
-                               const sigset_t& mask) {
+[[noreturn]] void run_child(const std::function<int()>& body, pid_t parent, Shared* shared, size_t slot,
+                            const sigset_t& mask) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   if (::getppid() != parent) ::_exit(128 + SIGTERM);  // the parent died before prctl()
   ::sigprocmask(SIG_SETMASK, &mask, nullptr);
   shared_with_supervisor = shared;
-  own = &shared->named[slot];
+  own_cleanup_paths = &shared->cleanup_paths[slot];
   supervisor = parent;
   int result = 3;
   try {
@@ -144,18 +143,18 @@ void watch(Child& child, int signals) {
   ::_exit(result);
 }
 
-void remove_named(Named& named) {
+void remove_paths(CleanupPaths& cleanup_paths) {
   std::error_code ignored;
-  if (named.folder[0] != '\0') fs::remove_all(named.folder.data(), ignored);
-  if (named.file[0] != '\0') fs::remove(named.file.data(), ignored);
-  if (named.published[0] != '\0') fs::remove(named.published.data(), ignored);
-  named.folder[0] = named.file[0] = named.published[0] = '\0';
+  if (cleanup_paths.folder[0] != '\0') fs::remove_all(cleanup_paths.folder.data(), ignored);
+  if (cleanup_paths.file[0] != '\0') fs::remove(cleanup_paths.file.data(), ignored);
+  if (cleanup_paths.published[0] != '\0') fs::remove(cleanup_paths.published.data(), ignored);
+  cleanup_paths.folder[0] = cleanup_paths.file[0] = cleanup_paths.published[0] = '\0';
 }
 
 size_t take_slot(Shared& shared) {
   for (size_t slot = 0; slot < shared.taken.size(); ++slot)
     if (!shared.taken[slot].exchange(true)) return slot;
-  fail(ErrorKind::infra, "more than {} supervisors below each other", shared.taken.size());
+  fail(ErrorKind::infra, "more than {} nested supervisors", shared.taken.size());
 }
 
 }  // namespace
@@ -183,14 +182,14 @@ int run_under_supervisor(const std::function<int()>& body) {
   Child child;
   child.pid = ::fork();
   if (child.pid < 0) fail_errno("fork");
-  if (child.pid == 0) be_the_child(body, parent, shared, slot, before);
+  if (child.pid == 0) run_child(body, parent, shared, slot, before);
   watch(child, signals.get());
-  end_all(child, signals.get());
+  kill_descendants(child, signals.get());
   if (outermost) {
-    for (Named& named : shared->named) remove_named(named);
+    for (CleanupPaths& cleanup_paths : shared->cleanup_paths) remove_paths(cleanup_paths);
     ::munmap(shared, sizeof(Shared));
   } else {
-    remove_named(shared->named[slot]);
+    remove_paths(shared->cleanup_paths[slot]);
     shared->taken[slot] = false;
   }
   ::sigprocmask(SIG_SETMASK, &before, nullptr);
@@ -198,13 +197,13 @@ int run_under_supervisor(const std::function<int()>& body) {
 }
 
 void leave_clean(const fs::path& folder, const fs::path& file) {
-  if (own == nullptr) return;
-  remember(own->folder, folder);
-  remember(own->file, file);
+  if (own_cleanup_paths == nullptr) return;
+  store_path(own_cleanup_paths->folder, folder);
+  store_path(own_cleanup_paths->file, file);
 }
 
 void leave_clean_published(const fs::path& file) {
-  if (own != nullptr) remember(own->published, file);
+  if (own_cleanup_paths != nullptr) store_path(own_cleanup_paths->published, file);
 }
 
 pid_t supervisor_pid() {

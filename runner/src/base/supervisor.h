@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The supervisor: a parent process that kills all processes of a run and removes its files, however the run
+// ends.
 #pragma once
 
 #include <sys/types.h>
@@ -22,10 +24,11 @@ namespace o2lab {
 /// removes the paths that they named.
 int run_under_supervisor(const std::function<int()>& body);
 
-/// In the child: a folder and a file to remove when the child has exited. Each call replaces the previous
-/// paths; empty for none. No effect without a supervisor. Paths longer than 1,023 bytes are ignored.
+/// In the child: registers a directory and a file that the supervisor removes when the child has exited. Each
+/// call replaces the previous paths; an empty path means none. Has no effect without a supervisor. Paths
+/// longer than 1,023 bytes are ignored.
 void leave_clean(const fs::path& folder, const fs::path& file);
-/// The same for the file by which other processes find the lab (published_lab_file()).
+/// Like remove_at_exit(), for the file by which other processes find the lab (published_lab_file()).
 void leave_clean_published(const fs::path& file);
 
 /// In the child: pid of its supervisor; 0 when there is none.

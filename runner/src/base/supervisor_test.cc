@@ -36,10 +36,10 @@ class Supervised {
   }
 
   pid_t pid() const { return pid_; }
-  pid_t hear() const {
+  pid_t read_report() const {
     pid_t pid = 0;
     pollfd p{in_.get(), POLLIN, 0};
-    EXPECT_EQ(::poll(&p, 1, 20000), 1) << "nothing heard from the supervised process";
+    EXPECT_EQ(::poll(&p, 1, 20000), 1) << "no report from the supervised process";
     EXPECT_EQ(::read(in_.get(), &pid, sizeof pid), static_cast<ssize_t>(sizeof pid));
     return pid;
   }
@@ -55,7 +55,7 @@ class Supervised {
   pid_t pid_ = -1;
 };
 
-void tell(int out, pid_t pid) {
+void report_pid(int out, pid_t pid) {
   [[maybe_unused]] const ssize_t n = ::write(out, &pid, sizeof pid);
 }
 
@@ -73,7 +73,7 @@ void spawn_daemon(int out) {
       ::signal(SIGTERM, SIG_IGN);
       sleep_for_ever();
     }
-    tell(out, daemon);  // not by the daemon, which may be killed before it can
+    report_pid(out, daemon);  // the daemon could be killed before it reports its own pid
     ::_exit(0);
   }
   ::waitpid(middle, nullptr, 0);
@@ -89,12 +89,12 @@ bool gone_soon(pid_t pid) {
   return true;
 }
 
-TEST(Supervisor, PassesTheResultOn) {
+TEST(Supervisor, ReturnsTheChildsExitCode) {
   EXPECT_EQ(Supervised([](int) { return 7; }).wait(), 7);
   EXPECT_EQ(Supervised([](int) -> int { throw std::runtime_error("told to"); }).wait(), 3);
 }
 
-TEST(Supervisor, KilledChildGivesItsSignal) {
+TEST(Supervisor, ExitCodeReportsTheSignalThatKilledTheChild) {
   EXPECT_EQ(Supervised([](int) -> int {
               ::raise(SIGKILL);
               return 0;
@@ -108,7 +108,7 @@ TEST(Supervisor, DaemonsEndWithAChildThatReturns) {
     spawn_daemon(out);
     return 0;
   });
-  const std::vector<pid_t> daemons{lab.hear(), lab.hear()};
+  const std::vector<pid_t> daemons{lab.read_report(), lab.read_report()};
   EXPECT_EQ(lab.wait(), 0);
   for (const pid_t pid : daemons) EXPECT_TRUE(gone_soon(pid));
 }
@@ -120,12 +120,12 @@ TEST(Supervisor, DaemonsAndTheirChildrenEndWithAChildThatIsKilled) {
       spawn_daemon(out);
       sleep_for_ever();
     }
-    tell(out, ::getpid());
+    report_pid(out, ::getpid());
     sleep_for_ever();
     return 0;
   });
   std::vector<pid_t> all;
-  for (int i = 0; i < 3; ++i) all.push_back(lab.hear());
+  for (int i = 0; i < 3; ++i) all.push_back(lab.read_report());
   for (const pid_t pid : all) EXPECT_NE(start_time_of(pid), 0U);
   // Kill only the body: it is in this session, while the daemons have their own.
   for (const pid_t pid : all)
@@ -134,7 +134,7 @@ TEST(Supervisor, DaemonsAndTheirChildrenEndWithAChildThatIsKilled) {
   for (const pid_t pid : all) EXPECT_TRUE(gone_soon(pid)) << pid;
 }
 
-TEST(Supervisor, WhatOnesBelowNamedIsRemovedByTheOneAbove) {
+TEST(Supervisor, OuterSupervisorRemovesThePathsOfNestedOnes) {
   const fs::path dir = make_runtime_dir();
   write_file(dir / "file", "");
   Supervised lab([&](int out) {
@@ -142,16 +142,16 @@ TEST(Supervisor, WhatOnesBelowNamedIsRemovedByTheOneAbove) {
     if (below == 0)
       ::_exit(run_under_supervisor([&]() -> int {
         leave_clean(dir, {});
-        tell(out, ::getpid());
+        report_pid(out, ::getpid());
         sleep_for_ever();
       }));
-    tell(out, below);
-    tell(out, ::getpid());
+    report_pid(out, below);
+    report_pid(out, ::getpid());
     sleep_for_ever();
     return 0;
   });
   std::vector<pid_t> all;
-  for (int i = 0; i < 3; ++i) all.push_back(lab.hear());
+  for (int i = 0; i < 3; ++i) all.push_back(lab.read_report());
   EXPECT_TRUE(fs::exists(dir));
   // This kills both bodies and the inner supervisor, so only the outer supervisor can clean up.
   for (const pid_t pid : all) ::kill(pid, SIGKILL);
@@ -160,37 +160,37 @@ TEST(Supervisor, WhatOnesBelowNamedIsRemovedByTheOneAbove) {
   for (const pid_t pid : all) EXPECT_TRUE(gone_soon(pid)) << pid;
 }
 
-TEST(Supervisor, PassesSignalsOn) {
+TEST(Supervisor, ForwardsSignals) {
   for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
     Supervised lab([](int out) {
       const SignalStop signals;
-      tell(out, ::getpid());
+      report_pid(out, ::getpid());
       pollfd p{signals.stop().get(), POLLIN, 0};
       while (!signals.stop().raised()) ::poll(&p, 1, 20000);
       return signals.received();
     });
-    lab.hear();
+    lab.read_report();
     ::kill(lab.pid(), number);
     EXPECT_EQ(lab.wait(), number);
   }
 }
 
-TEST(Supervisor, ChildHearsOfItsSupervisorsDeath) {
+TEST(Supervisor, ChildIsSignalledWhenTheSupervisorDies) {
   Supervised lab([](int out) {
     const SignalStop signals;
-    tell(out, ::getpid());
+    report_pid(out, ::getpid());
     pollfd p{signals.stop().get(), POLLIN, 0};
     while (!signals.stop().raised()) ::poll(&p, 1, 20000);
-    tell(out, signals.received());
+    report_pid(out, signals.received());
     return 0;
   });
-  const pid_t child = lab.hear();
+  const pid_t child = lab.read_report();
   ::kill(lab.pid(), SIGKILL);
-  EXPECT_EQ(lab.hear(), SIGTERM);
+  EXPECT_EQ(lab.read_report(), SIGTERM);
   EXPECT_TRUE(gone_soon(child));
 }
 
-TEST(Supervisor, RemovesWhatTheChildNamed) {
+TEST(Supervisor, RemovesTheRegisteredPaths) {
   const fs::path folder = make_runtime_dir();
   const fs::path file = folder.native() + ".record";
   write_file(folder / "socket", "x");
@@ -209,12 +209,12 @@ TEST(Supervisor, RemovesWhatTheChildNamed) {
   EXPECT_FALSE(fs::exists(published));
 }
 
-TEST(Supervisor, IsKnownInsideOnly) {
+TEST(Supervisor, PidIsKnownOnlyInTheChild) {
   Supervised lab([](int out) {
-    tell(out, supervisor_pid());
+    report_pid(out, supervisor_pid());
     return 0;
   });
-  EXPECT_EQ(lab.hear(), lab.pid());
+  EXPECT_EQ(lab.read_report(), lab.pid());
   lab.wait();
   EXPECT_EQ(supervisor_pid(), 0);
 }

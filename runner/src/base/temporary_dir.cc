@@ -17,16 +17,16 @@ namespace o2lab {
 
 namespace {
 
-/// The host name in a folder's name. Folders of other hosts, which may share the parent, are kept: whether
-/// their processes are alive is not known here.
-std::string host_mark() {
+/// Returns the part of a directory name that identifies this host. Other hosts may share the parent
+/// directory. Their directories are kept, because this host cannot check whether their processes are alive.
+std::string host_tag() {
   utsname name{};
   ::uname(&name);
   return fmt::format("@{}-", name.nodename);
 }
 
-void remove_of_the_dead(const fs::path& parent) {
-  const std::string mark = host_mark();
+void remove_orphaned_dirs(const fs::path& parent) {
+  const std::string mark = host_tag();
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(parent, ignored)) {
     const std::string name = entry.path().filename();
@@ -43,12 +43,12 @@ void remove_of_the_dead(const fs::path& parent) {
 TemporaryDir::TemporaryDir(const fs::path& parent) {
   std::error_code error;
   fs::create_directories(parent, error);
-  remove_of_the_dead(parent);
+  remove_orphaned_dirs(parent);
   std::string pattern =
-      (parent / fmt::format("o2lab-{}-{}{}XXXXXX", ::getpid(), start_time_of(::getpid()), host_mark()))
+      (parent / fmt::format("o2lab-{}-{}{}XXXXXX", ::getpid(), start_time_of(::getpid()), host_tag()))
           .native();
   if (error || ::mkdtemp(pattern.data()) == nullptr)
-    fail(ErrorKind::environment, "{}: no folder can be made in it: {}", parent.native(),
+    fail(ErrorKind::environment, "{}: cannot create a temporary directory there: {}", parent.native(),
          error ? error.message() : std::strerror(errno));
   path_ = pattern;
 }

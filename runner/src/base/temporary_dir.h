@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A temporary directory that is cleaned up even after its process was killed.
 #pragma once
 
 #include "base/fd.h"
 
 namespace o2lab {
 
-/// A new folder (mode 0700), removed with its contents by the destructor. If the process was killed, the next
-/// TemporaryDir in the same parent removes it.
+/// A new directory (mode 0700), removed with its contents by the destructor. If the process was killed, the
+/// next TemporaryDir in the same parent removes it.
 class TemporaryDir {
  public:
-  /// Creates it in `parent`, which is created if missing; throws environment naming `parent` on failure.
+  /// Creates the directory in `parent`, and `parent` if necessary. Throws an environment error that names
+  /// `parent`.
   explicit TemporaryDir(const fs::path& parent);
   ~TemporaryDir();
   TemporaryDir(const TemporaryDir&) = delete;

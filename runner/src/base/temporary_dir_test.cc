@@ -11,7 +11,7 @@
 namespace o2lab {
 namespace temporary_dir_test {
 
-TEST(TemporaryDir, GoesWithTheObjectOrAfterItsProcess) {
+TEST(TemporaryDir, IsRemovedByTheDestructorOrAfterItsProcessDied) {
   const TemporaryDir parent{testing::TempDir()};
   // Same pid but another start time: an earlier process whose pid was reused.
   utsname host{};
@@ -25,12 +25,12 @@ TEST(TemporaryDir, GoesWithTheObjectOrAfterItsProcess) {
     const TemporaryDir one{parent.path()};
     const TemporaryDir two{parent.path()};
     path = one.path();
-    EXPECT_TRUE(fs::is_directory(path)) << "made by a process that lives";
+    EXPECT_TRUE(fs::is_directory(path)) << "the process that created it is still running";
     EXPECT_NE(one.path(), two.path());
   }
   EXPECT_FALSE(fs::exists(path));
   EXPECT_FALSE(fs::exists(dead));
-  EXPECT_TRUE(fs::exists(elsewhere)) << "its process may live on that host";
+  EXPECT_TRUE(fs::exists(elsewhere)) << "its process may still run on the other host";
   EXPECT_TRUE(fs::exists(other));
 }
 

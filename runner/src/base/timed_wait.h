@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Timed waits on condition variables, mutexes and futures, with timeouts in lab time.
 #pragma once
 
 #include <condition_variable>
@@ -9,7 +10,7 @@
 
 namespace o2lab {
 
-/// Waits for a notification, at most until `until` on the run clock; may return early without one.
+/// Waits for a notification, at most until `until` in lab time; may return early without one.
 inline void wait_until(std::condition_variable& changed, std::unique_lock<std::mutex>& lock,
                        TimePoint until) {
   const Duration left = until - Clock::now();
@@ -27,8 +28,9 @@ bool wait_until(std::condition_variable& changed, std::unique_lock<std::mutex>& 
   return true;
 }
 
-/// Tries to lock `mutex` until the deadline; the returned lock tells whether it succeeded.
-inline std::unique_lock<std::timed_mutex> lock_by(std::timed_mutex& mutex, Deadline deadline) {
+/// Tries to lock `mutex` until the deadline; check the returned lock for success.
+inline std::unique_lock<std::timed_mutex> try_lock_until_deadline(std::timed_mutex& mutex,
+                                                                  Deadline deadline) {
   std::unique_lock lock(mutex, std::try_to_lock);
   while (!lock && !deadline.passed() && !lock.try_lock_for(host_nap(deadline.left()))) {
   }
@@ -37,7 +39,7 @@ inline std::unique_lock<std::timed_mutex> lock_by(std::timed_mutex& mutex, Deadl
 
 /// Waits for `work`; returns false when the deadline passes first.
 template <class Result>
-bool ends_by(const std::future<Result>& work, Deadline deadline) {
+bool wait_for_future(const std::future<Result>& work, Deadline deadline) {
   while (work.wait_for(host_nap(deadline.left())) == std::future_status::timeout)
     if (deadline.passed()) return false;
   return true;

@@ -93,14 +93,15 @@ void TomlReader::refuse_unknown() const {
     if (top != nullptr && std::any_of(top->keys.begin(), top->keys.end(), named)) continue;
     const TomlSection* inside = section(name);
     if (inside == nullptr)
-      bad(key.source(), std::string(key.str()), "unknown table or key; known are {}", known_names());
+      fail_at(key.source(), std::string(key.str()), "unknown table or key; valid names are {}",
+              known_names());
     const toml::table* table = value.as_table();
     if (table == nullptr)
-      bad(key.source(), inside->name, "is a {}, not a table; write [{}]", type_of(value), inside->name);
+      fail_at(key.source(), inside->name, "is a {}, not a table; write [{}]", type_of(value), inside->name);
     for (const auto& [inner, unused] : *table)
       if (std::find(inside->keys.begin(), inside->keys.end(), inner.str()) == inside->keys.end())
-        bad(inner.source(), fmt::format("{}.{}", inside->name, std::string_view(inner.str())),
-            "unknown key; [{}] knows {}", inside->name, fmt::join(inside->keys, ", "));
+        fail_at(inner.source(), fmt::format("{}.{}", inside->name, std::string_view(inner.str())),
+                "unknown key; the keys of [{}] are {}", inside->name, fmt::join(inside->keys, ", "));
   }
 }
 
@@ -109,9 +110,11 @@ void TomlReader::whole_number(const char* path, int64_t& value, int64_t low, int
   const toml::node* node = find(path);
   if (!node) return;
   const auto number = node->value_exact<int64_t>();
-  if (!number) bad(node->source(), path, "is a {}; write a whole number, {}..{}", type_of(*node), low, high);
+  if (!number)
+    fail_at(node->source(), path, "is a {}; write a whole number, {}..{}", type_of(*node), low, high);
   if (*number < low || *number > high)
-    bad(node->source(), path, "{} is out of range {}..{}{}", *number, low, high, *number < low ? hint : "");
+    fail_at(node->source(), path, "{} is out of range {}..{}{}", *number, low, high,
+            *number < low ? hint : "");
   value = *number;
 }
 
@@ -119,9 +122,9 @@ void TomlReader::number(const char* path, double& value, double low, double high
   const toml::node* node = find(path);
   if (!node) return;
   const auto number = node->is_number() ? node->value<double>() : std::nullopt;
-  if (!number) bad(node->source(), path, "is a {}; write a number, {}..{}", type_of(*node), low, high);
+  if (!number) fail_at(node->source(), path, "is a {}; write a number, {}..{}", type_of(*node), low, high);
   if (!(*number >= low && *number <= high))
-    bad(node->source(), path, "{} is out of range {}..{}", *number, low, high);
+    fail_at(node->source(), path, "{} is out of range {}..{}", *number, low, high);
   value = *number;
 }
 
@@ -132,10 +135,10 @@ void TomlReader::duration(const char* path, Duration& value, Duration low, Durat
       string_with_unit(*node, path, R"(write a time with its unit: "4 s", "400 ms" or "1 min")");
   const auto ms = with_unit(text, {{"ms", 1}, {"s", 1000}, {"min", 60'000}});
   if (!ms)
-    bad(node->source(), path,
-        "\"{}\" is not a time in whole milliseconds; write \"4 s\", \"400 ms\" or \"1 min\"", text);
+    fail_at(node->source(), path,
+            "\"{}\" is not a time in whole milliseconds; write \"4 s\", \"400 ms\" or \"1 min\"", text);
   if (*ms < static_cast<uint64_t>(low / 1ms) || *ms > static_cast<uint64_t>(high / 1ms))
-    bad(node->source(), path, "\"{}\" is out of range {}..{}", text, spell(low), spell(high));
+    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, spell(low), spell(high));
   value = std::chrono::milliseconds(*ms);
 }
 
@@ -146,9 +149,9 @@ void TomlReader::size(const char* path, uint64_t& value, uint64_t low, uint64_t 
       string_with_unit(*node, path, R"(write a size with its unit: "256 MiB" or "1 GiB")");
   const auto mib = with_unit(text, {{"MiB", 1}, {"GiB", 1024}, {"TiB", 1 << 20}});
   if (!mib)
-    bad(node->source(), path, "\"{}\" is not a size in whole MiB; write \"256 MiB\" or \"1 GiB\"", text);
+    fail_at(node->source(), path, "\"{}\" is not a size in whole MiB; write \"256 MiB\" or \"1 GiB\"", text);
   if (*mib < low >> 20 || *mib > high >> 20)
-    bad(node->source(), path, "\"{}\" is out of range {}..{}", text, spell_size(low), spell_size(high));
+    fail_at(node->source(), path, "\"{}\" is out of range {}..{}", text, spell_size(low), spell_size(high));
   value = *mib << 20;
 }
 
@@ -156,7 +159,7 @@ void TomlReader::boolean(const char* path, bool& value) const {
   const toml::node* node = find(path);
   if (!node) return;
   const auto truth = node->value_exact<bool>();
-  if (!truth) bad(node->source(), path, "is a {}; write true or false", type_of(*node));
+  if (!truth) fail_at(node->source(), path, "is a {}; write true or false", type_of(*node));
   value = *truth;
 }
 
@@ -164,7 +167,7 @@ std::optional<std::string> TomlReader::string(const char* path) const {
   const toml::node* node = find(path);
   if (!node) return {};
   auto text = node->value_exact<std::string>();
-  if (!text) bad(node->source(), path, "is a {}; write a string in quotes", type_of(*node));
+  if (!text) fail_at(node->source(), path, "is a {}; write a string in quotes", type_of(*node));
   return text;
 }
 
@@ -172,18 +175,19 @@ void TomlReader::require(const char* path) const {
   if (find(path)) return;
   const std::string_view all(path);
   const toml::node* table = root_.get(all.substr(0, all.find('.')));
-  bad(table ? table->source() : toml::source_region{}, path, "is missing; {} shows it", example_);
+  fail_at(table ? table->source() : toml::source_region{}, path, "is missing; see {} for an example",
+          example_);
 }
 
 void TomlReader::strings(const char* path, std::vector<std::string>& value) const {
   const toml::node* node = find(path);
   if (!node) return;
   const toml::array* array = node->as_array();
-  if (array == nullptr) bad(node->source(), path, "is a {}; write a list of strings", type_of(*node));
+  if (array == nullptr) fail_at(node->source(), path, "is a {}; write a list of strings", type_of(*node));
   value.clear();
   for (const toml::node& one : *array) {
     const auto text = one.value_exact<std::string>();
-    if (!text) bad(one.source(), path, "holds a {}; write strings in quotes", type_of(one));
+    if (!text) fail_at(one.source(), path, "contains a {}; write strings in quotes", type_of(one));
     value.push_back(*text);
   }
 }
@@ -195,8 +199,8 @@ std::string TomlReader::place(const toml::source_region& at, std::string_view ke
 
 std::string TomlReader::string_with_unit(const toml::node& node, const char* path, const char* remedy) const {
   if (auto text = node.value_exact<std::string>()) return *text;
-  if (node.is_number()) bad(node.source(), path, "has no unit; {}", remedy);
-  bad(node.source(), path, "is a {}; {}", type_of(node), remedy);
+  if (node.is_number()) fail_at(node.source(), path, "has no unit; {}", remedy);
+  fail_at(node.source(), path, "is a {}; {}", type_of(node), remedy);
 }
 
 std::string TomlReader::known_names() const {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads and validates the values of a TOML file, with error messages for the user.
 #pragma once
 
 #include <fmt/format.h>
@@ -25,8 +26,8 @@ struct TomlSection {
   std::vector<const char*> keys;
 };
 
-/// Reads values from a TOML file. Every error is one line of kind input: file, line, key, what to write
-/// instead. A path is "key" or "table.key". If a value is missing, the variable keeps its value.
+/// Reads values from a TOML file. Every error is a one-line input error with the file, line, key and remedy.
+/// A path is "key" or "table.key". If a key is missing, the output variable is left unchanged.
 class TomlReader {
  public:
   /// `shown` names the file in messages. `example` names a complete file, for messages about missing keys.
@@ -58,16 +59,16 @@ class TomlReader {
   template <class... Args>
   [[noreturn]] void refuse(const char* path, fmt::format_string<Args...> text, Args&&... args) const {
     const toml::node* node = find(path);
-    bad(node ? node->source() : toml::source_region{}, path, text, std::forward<Args>(args)...);
+    fail_at(node ? node->source() : toml::source_region{}, path, text, std::forward<Args>(args)...);
   }
 
  private:
   const toml::node* find(const char* path) const { return root_.at_path(path).node(); }
-  /// "lab/x.toml:7: disk.slots".
+  /// Returns a location for messages, such as "lab/x.toml:7: disk.slots".
   std::string place(const toml::source_region& at, std::string_view key) const;
   template <class... Args>
-  [[noreturn]] void bad(const toml::source_region& at, std::string_view key, fmt::format_string<Args...> text,
-                        Args&&... args) const {
+  [[noreturn]] void fail_at(const toml::source_region& at, std::string_view key,
+                            fmt::format_string<Args...> text, Args&&... args) const {
     fail(ErrorKind::input, "{}: {}", place(at, key), fmt::format(text, std::forward<Args>(args)...));
   }
   void whole_number(const char* path, int64_t& value, int64_t low, int64_t high, const char* hint) const;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads text files that users have saved with any editor, including on Windows.
 #pragma once
 
 #include <string>
@@ -8,11 +9,12 @@
 
 namespace o2lab {
 
-/// Text as editors and Windows save it, as UTF-8 with LF: drops a byte order mark, converts UTF-16 that has
-/// one, and drops CRs at the end of lines. All other bytes stay.
+/// Converts text to UTF-8 with LF line ends. Drops a byte order mark, converts UTF-16 that starts with one,
+/// and drops CRs at the end of lines. All other bytes are kept.
 std::string unix_text(std::string_view saved);
 
-/// unix_text() of a file that the user has given; throws input if it cannot be read.
+/// Reads a file that the user has supplied and applies unix_text(). Throws an input error if the file cannot
+/// be read.
 std::string read_text(const fs::path& file);
 
 }  // namespace o2lab

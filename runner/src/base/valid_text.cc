@@ -25,8 +25,8 @@ Utf8Char first_char(std::string_view text) {
     if ((byte(i) & 0xC0) != 0x80) return {};
     code = code << 6 | (byte(i) & 0x3FU);
   }
-  const uint32_t least = length == 4 ? 0x10000 : length == 3 ? 0x800 : 0x80;
-  if (code < least || code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF)) return {};
+  const uint32_t min_code = length == 4 ? 0x10000 : length == 3 ? 0x800 : 0x80;
+  if (code < min_code || code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF)) return {};
   return {code, length};
 }
 
@@ -35,7 +35,7 @@ std::string valid_utf8(std::string_view text) {
   out.reserve(text.size());
   while (!text.empty()) {
     const size_t length = first_char(text).length;
-    out += length == 0 ? kNoChar : text.substr(0, length);
+    out += length == 0 ? kReplacementChar : text.substr(0, length);
     text.remove_prefix(std::max<size_t>(length, 1));
   }
   return out;
@@ -47,7 +47,7 @@ std::string xml_chars(std::string_view text) {
   while (!text.empty()) {
     const Utf8Char c = first_char(text);
     if (c.length == 0) {
-      out += kNoChar;
+      out += kReplacementChar;
     } else if (allowed_in_xml(c.code)) {
       out += text.substr(0, c.length);
     }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Converts arbitrary bytes to valid UTF-8, XML or JSON text. Text from a guest may contain any bytes, such as
+// a file name in Latin-1. All output goes through these functions, so that such bytes cause no exception.
 #pragma once
 
 #include <cstdint>
@@ -7,25 +9,23 @@
 
 namespace o2lab {
 
-// Text from a guest may contain any bytes. All output goes through these functions, so that nothing throws
-// because of, say, a file name in Latin-1.
-
 struct Utf8Char {
   uint32_t code = 0;
   size_t length = 0;  ///< 0: not UTF-8
 };
-/// The character at the start of `text` (not empty), overlong forms and surrogates refused (RFC 3629).
+/// Decodes the first character of `text`, which must not be empty. Rejects overlong forms and surrogates (RFC
+/// 3629).
 Utf8Char first_char(std::string_view text);
 
 /// U+FFFD, which replaces each byte that is not UTF-8.
-inline constexpr std::string_view kNoChar = "\xEF\xBF\xBD";
+inline constexpr std::string_view kReplacementChar = "\xEF\xBF\xBD";
 std::string valid_utf8(std::string_view text);
 
-/// Only characters that XML 1.0 allows (its production Char): bytes that are not UTF-8 become U+FFFD, control
-/// characters other than tab and newline, surrogates, U+FFFE and U+FFFF are dropped.
+/// Keeps only the characters that XML 1.0 allows (its production Char). Invalid UTF-8 becomes U+FFFD. Control
+/// characters other than tab and newline are dropped, as are U+FFFE and U+FFFF.
 std::string xml_chars(std::string_view text);
 
-/// Everything on one line: newlines and tabs become spaces, at most `limit` bytes with "..." for the rest.
+/// Replaces newlines and tabs with spaces, and truncates the text to `limit` bytes, ending in "...".
 std::string one_line(std::string_view text, size_t limit = 200);
 
 /// Converts nlohmann's JSON to text. Use it instead of dump(), which throws on invalid UTF-8 by default.

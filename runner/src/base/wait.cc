@@ -29,27 +29,27 @@ WaitHub::Guard WaitHub::add_interrupt(Interrupt interrupt) {
 }
 
 void WaitHub::check() {
-  std::vector<Interrupt> asked;
+  std::vector<Interrupt> installed;
   {
     const std::lock_guard lock(mutex_);
-    asked.assign(interrupts_.begin(), interrupts_.end());
+    installed.assign(interrupts_.begin(), interrupts_.end());
   }
-  for (const Interrupt& interrupt : asked)
+  for (const Interrupt& interrupt : installed)
     if (std::optional<Error> error = interrupt()) throw *error;
 }
 
-void WaitHub::on_letting_go(std::function<void()> look) {
+void WaitHub::on_letting_go(std::function<void()> callback) {
   const std::lock_guard lock(mutex_);
-  look_ = std::move(look);
+  before_release_ = std::move(callback);
 }
 
 void WaitHub::letting_go() {
-  std::function<void()> look;
+  std::function<void()> callback;
   {
     const std::lock_guard lock(mutex_);
-    look = look_;
+    callback = before_release_;
   }
-  if (look) look();
+  if (callback) callback();
 }
 
 std::string WaitHub::longest_wait() const {
@@ -63,26 +63,26 @@ std::string WaitHub::longest_wait() const {
 void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& predicate, Duration every,
                    Ask ask) {
   const TimePoint start = Clock::now();
-  std::optional<AtRest> waits;
-  if (!deadline.is_of_host()) waits.emplace();
+  std::optional<IdleScope> idle;
+  if (!deadline.is_of_host()) idle.emplace();
   // Keeps the wait in pending_ until it ends, also when it throws.
-  struct Listed {
-    Listed(WaitHub& hub, Pending pending) : of(hub) {
-      const std::lock_guard lock(of.mutex_);
-      at = of.pending_.insert(of.pending_.end(), std::move(pending));
+  struct PendingGuard {
+    PendingGuard(WaitHub& hub, Pending pending) : owner(hub) {
+      const std::lock_guard lock(owner.mutex_);
+      at = owner.pending_.insert(owner.pending_.end(), std::move(pending));
     }
-    ~Listed() {
-      const std::lock_guard lock(of.mutex_);
-      of.pending_.erase(at);
+    ~PendingGuard() {
+      const std::lock_guard lock(owner.mutex_);
+      owner.pending_.erase(at);
     }
-    void saw(const std::string& last) const {
-      const std::lock_guard lock(of.mutex_);
+    void set_last_seen(const std::string& last) const {
+      const std::lock_guard lock(owner.mutex_);
       at->last = last;
     }
-    WaitHub& of;
+    WaitHub& owner;
     std::list<Pending>::iterator at;
   };
-  const Listed listed(*this, {what, start, {}});
+  const PendingGuard guard(*this, {what, start, {}});
   for (;;) {
     uint64_t before = 0;
     {
@@ -92,7 +92,7 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
     check();
     const Seen seen = predicate();
     if (seen.done) return;
-    listed.saw(seen.last);
+    guard.set_last_seen(seen.last);
     if (deadline.passed())
       fail(ErrorKind::timeout, "waited {} for {}; last seen: {}", human(Clock::now() - start), what,
            seen.last.empty() ? "nothing" : seen.last);

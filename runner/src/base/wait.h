@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Waits for a condition with a deadline, and aborts all waits of a lab when something goes wrong.
 #pragma once
 
 #include <condition_variable>
@@ -33,7 +34,7 @@ class WaitHub {
   /// Announces a change: waits check their predicates again, except polled ones.
   void notify();
 
-  /// Keeps the interrupt installed while it lives.
+  /// Keeps an interrupt installed while the guard exists.
   class Guard {
    public:
     Guard(WaitHub* hub, std::list<Interrupt>::iterator at) : hub_(hub), at_(at) {}
@@ -64,10 +65,13 @@ class WaitHub {
   /// there is none.
   std::string longest_wait() const;
 
-  /// Sets a callback for letting_go(), which is called before a fault, a lock or a writer in the lab is
-  /// released: the callback can inspect the lab while it is still held.
-  void on_letting_go(std::function<void()> look);
+  /// Sets the callback that before_release() calls.
+  void on_letting_go(std::function<void()> callback);
+  /// Call this before releasing a fault, a lock or a writer in the lab. The callback can then inspect the lab
+  /// while that fault, lock or writer is still in place.
   void letting_go();
+  //ALIAS void on_letting_go(std::function<void()> f) { on_before_release(std::move(f)); }  ///< earlier name
+  //ALIAS void letting_go() { before_release(); }  ///< name in earlier releases
 
  private:
   struct Pending {
@@ -80,7 +84,7 @@ class WaitHub {
   std::condition_variable changed_;
   uint64_t generation_ = 0;
   std::list<Interrupt> interrupts_;
-  std::function<void()> look_;
+  std::function<void()> before_release_;
 };
 
 }  // namespace o2lab

@@ -10,7 +10,7 @@
 namespace o2lab {
 namespace wait_test {
 
-TEST(WaitHub, EndsAsSoonAsSomebodyAnnouncesTheChange) {
+TEST(WaitHub, EndsAsSoonAsItIsNotified) {
   WaitHub hub;
   std::atomic<bool> done = false;
   const TimePoint start = Clock::now();
@@ -28,7 +28,7 @@ TEST(WaitHub, EndsAsSoonAsSomebodyAnnouncesTheChange) {
   EXPECT_LT(Clock::now() - start, 5s);
 }
 
-TEST(WaitHub, TimeoutSaysWhatItWaitedForAndLastSaw) {
+TEST(WaitHub, TimeoutNamesTheConditionAndTheLastState) {
   WaitHub hub;
   try {
     hub.wait(
@@ -62,7 +62,7 @@ TEST(WaitHub, AnInterruptEndsTheWaitAtOnce) {
   other.join();
 }
 
-TEST(WaitHub, AGuardThatIsGoneInterruptsNoMore) {
+TEST(WaitHub, DestroyingTheGuardRemovesTheInterrupt) {
   WaitHub hub;
   {
     const auto guard =
@@ -71,49 +71,49 @@ TEST(WaitHub, AGuardThatIsGoneInterruptsNoMore) {
   hub.wait("nothing", Deadline::in(1s), [] { return Seen{true, ""}; });
 }
 
-TEST(WaitHub, APolledPredicateIsNotAskedAtEveryNotice) {
+TEST(WaitHub, PolledPredicateIgnoresNotifications) {
   WaitHub hub;
   std::atomic<bool> over = false;
   std::thread chatty([&] {
     while (!over) hub.notify();
   });
-  int asked = 0;
+  int calls_made = 0;
   EXPECT_THROW(hub.wait(
                    "nothing", Deadline::in(100ms),
                    [&] {
-                     ++asked;
+                     ++calls_made;
                      return Seen{};
                    },
                    30ms, WaitHub::Ask::polled),
                Error);
   over = true;
   chatty.join();
-  EXPECT_LE(asked, 5);
+  EXPECT_LE(calls_made, 5);
 }
 
-TEST(WaitHub, AsksNodesLessOftenTheLongerItWaits) {
+TEST(WaitHub, PollIntervalGrowsWithTheWait) {
   WaitHub hub;
-  int asked = 0;
+  int calls_made = 0;
   const auto never = [&] {
-    ++asked;
+    ++calls_made;
     return Seen{};
   };
   EXPECT_THROW(hub.wait("nothing", Deadline::in(500ms), never, 1ms, WaitHub::Ask::polled), Error);
-  EXPECT_LE(asked, 220);  // 50 in 50 ms, then 2 % apart
+  EXPECT_LE(calls_made, 220);  // 50 in 50 ms, then 2 % apart
 }
 
-TEST(WaitHub, SaysWhatHasBeenWaitedForLongest) {
+TEST(WaitHub, DescribesTheLongestWait) {
   WaitHub hub;
   EXPECT_EQ(hub.longest_wait(), "");
-  std::string said;
+  std::string message;
   hub.wait(
       "node1 to boot", Deadline::in(10s),
       [&] {
-        said = hub.longest_wait();
-        return Seen{said.find("it is early") != std::string::npos, "it is early"};
+        message = hub.longest_wait();
+        return Seen{message.find("it is early") != std::string::npos, "it is early"};
       },
       1ms);
-  EXPECT_THAT(said, testing::MatchesRegex(".* for node1 to boot: it is early"));
+  EXPECT_THAT(message, testing::MatchesRegex(".* for node1 to boot: it is early"));
   EXPECT_EQ(hub.longest_wait(), "");
 }
 

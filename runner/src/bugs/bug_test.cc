@@ -67,12 +67,12 @@ TEST(Bug, KernelsMayDifferInOneFix) {
 TEST(Bug, ErrorsNameFileAndLine) {
   EXPECT_EQ(
       refusal("title = ", "titel = "),
-      "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; known are title, source, case, other_cases, kernels, linux, [symptom], [bad], [good], [expect]");
+      "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; valid names are title, source, case, other_cases, kernels, linux, [symptom], [bad], [good], [expect]");
   EXPECT_EQ(refusal("rate = 0.25", "rate = 0"),
             "/nowhere/some-bug/bug.toml:13: expect.rate: 0 is out of range 0.0001..1");
   EXPECT_NE(refusal("BugTest.Shows", "BugTest.No").find("BugTest.No: there is no such case"),
             std::string::npos);
-  EXPECT_NE(refusal("\"^BUG: \"", "\"(\"").find("symptom.console: is no regular expression"),
+  EXPECT_NE(refusal("\"^BUG: \"", "\"(\"").find("symptom.console: is not a valid regular expression"),
             std::string::npos);
   EXPECT_NE(refusal("[good]", "[good]\nseries_end = \"none\"").find("good: is the same kernel as [bad]"),
             std::string::npos);

@@ -252,7 +252,8 @@ TEST(ExpectedFailures, ErrorsNameFileAndLine) {
   EXPECT_THAT(refused("[[expected]]\ncase = \"Fencing.*\"\nlink = \"x\"\nexpires = 2027-01-01\n"),
               HasSubstr("reason = \"...\" is missing"));
   EXPECT_THAT(refused("\n" + all + "kernels = \"lab\"\n"), HasSubstr(":2: kernels: use case, kernel"));
-  EXPECT_THAT(refused(all + "verdict = \"(\"\n"), HasSubstr(":1: verdict is no regular expression: "));
+  EXPECT_THAT(refused(all + "verdict = \"(\"\n"),
+              HasSubstr(":1: verdict is not a valid regular expression: "));
   EXPECT_THAT(
       refused("[[expected]]\ncase = \"Gone.*\"\nreason = \"r\"\nlink = \"l\"\nexpires = 2027-01-01\n"),
       HasSubstr(":1: no case is named Gone.*: remove the entry"));

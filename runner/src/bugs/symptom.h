@@ -24,7 +24,7 @@ struct Symptom {
   bool operator==(const Symptom&) const = default;
 };
 
-/// Returns why `pattern` is invalid ("is no regular expression: …"); empty if it is valid.
+/// Returns why `pattern` is invalid ("is not a valid regular expression: …"); empty if it is valid.
 std::string pattern_error(const std::string& pattern);
 
 /// Returns the line of a failed case that shows the symptom; nullopt if there is none. `run_dir`: run

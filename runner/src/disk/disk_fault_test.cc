@@ -24,8 +24,8 @@ class FaultyPath : public DiskPathTest {
   bool io(const std::vector<std::string>& commands) const {
     return DiskPathTest::io(*path_, commands).status.ok();
   }
-  Process io_behind(const std::vector<std::string>& commands) {
-    return DiskPathTest::io_behind(*path_, commands);
+  Process io_in_background(const std::vector<std::string>& commands) {
+    return DiskPathTest::io_in_background(*path_, commands);
   }
   std::vector<DiskRequest> writes() const { return DiskPathTest::writes(*path_); }
   void wait_for_writes(size_t count) const { DiskPathTest::wait_for_writes(*path_, count); }
@@ -47,20 +47,20 @@ TEST_F(FaultyPath, StaleReadsMissWhatAnotherNodeWrites) {
   const int rule = path_->set({.action = Action::stale}, "all");
   EXPECT_TRUE(io({"read -P 1 0 1024", "write -P 2 2048 512"}));
   ASSERT_TRUE(other_writes("write -P 3 0 4096"));
-  EXPECT_TRUE(io({"read -P 1 0 1024", "read -P 2 2048 512"})) << "as it last read or wrote them";
+  EXPECT_TRUE(io({"read -P 1 0 1024", "read -P 2 2048 512"})) << "the data that this node last read or wrote";
   EXPECT_TRUE(io({"read -P 3 1024 1024"})) << "new to this node";
   EXPECT_TRUE(io({"write -z 0 512", "read -P 0 0 512", "read -P 1 512 512"}));
   path_->clear(rule);
   EXPECT_TRUE(io({"read -P 3 512 3584"}));
 }
 
-TEST_F(FaultyPath, ARangeHangsAndTheRestGoesOn) {
+TEST_F(FaultyPath, RangeHangsWhileOtherRequestsComplete) {
   const int rule = path_->set({.offset = kMiB, .length = kMiB}, "range");
   std::vector<std::string> commands;
   // One less than QEMU's limit of pending requests, so that it still sends others.
   for (unsigned i = 0; i < 15; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
   commands.insert(commands.end(), {"write -P 5 3M 512", "read -P 5 3M 512", "flush", "aio_flush"});
-  Process behind = io_behind(commands);
+  Process behind = io_in_background(commands);
   wait_for_writes(16);
   // nbdkit logs from several threads, so the order may differ from that of the requests.
   const auto done = [&](bool inside) {
@@ -70,7 +70,7 @@ TEST_F(FaultyPath, ARangeHangsAndTheRestGoesOn) {
     });
   };
   WaitHub().wait(
-      "the write outside", Deadline::in(kSoon),
+      "the write outside", Deadline::in(kIoTimeout),
       [&] {
         return Seen{done(false) == 1, "unfinished"};
       },
@@ -78,37 +78,37 @@ TEST_F(FaultyPath, ARangeHangsAndTheRestGoesOn) {
   EXPECT_EQ(done(true), 0);
   EXPECT_FALSE(behind.poll());
   path_->clear(rule);
-  EXPECT_TRUE(behind.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   for (const DiskRequest& write : writes()) EXPECT_TRUE(write.done());
   EXPECT_THAT(events(), ElementsAre("disk_fault_on", "disk_fault_off"));
 }
 
-TEST_F(FaultyPath, SaysWhenSoManyHangThatQemuAsksForNothingElse) {
+TEST_F(FaultyPath, ReportsWhenHeldRequestsFillQemusQueue) {
   const int rule = path_->set({.offset = kMiB, .length = kMiB}, "range");
   std::vector<std::string> commands;
   for (unsigned i = 0; i < 16; ++i) commands.push_back(fmt::format("aio_write -P 7 {} 512", kMiB + i * 512));
   commands.insert(commands.end(), {"write -P 5 3M 512", "aio_flush"});
-  Process behind = io_behind(commands);
+  Process behind = io_in_background(commands);
   wait_for_writes(16);
   path_->clear(rule);
-  EXPECT_TRUE(behind.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_THAT(events(), ElementsAre("disk_fault_on", "disk_path_full", "disk_fault_off"));
 }
 
-TEST_F(FaultyPath, WhatIsHeldGoesOnWhileTheRulesAreLiftedAndTheyHoldAgain) {
+TEST_F(FaultyPath, HeldRequestsCompleteOnlyWhileHoldsAreBypassed) {
   path_->hang();
   path_->set({.offset = kMiB, .length = kMiB}, "range");
-  Process held = io_behind({"write -P 7 1M 512"});
+  Process held = io_in_background({"write -P 7 1M 512"});
   wait_for_writes(1);
   path_->lift(true);
-  EXPECT_TRUE(held.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(held.wait(Deadline::in(kIoTimeout)));
   path_->lift(false);
-  Process again = io_behind({"write -P 7 1M 512"});
+  Process again = io_in_background({"write -P 7 1M 512"});
   wait_for_writes(2);
   EXPECT_FALSE(writes().back().done());
   EXPECT_FALSE(again.poll());
   path_->heal();
-  EXPECT_TRUE(again.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(again.wait(Deadline::in(kIoTimeout)));
   EXPECT_THAT(events(), ElementsAre("disk_hang", "disk_fault_on", "disk_fault_off", "disk_released"));
 }
 
@@ -130,7 +130,7 @@ TEST_F(FaultyPath, ADelayedWriteTakesItsTimeAndAReadDoesNot) {
   EXPECT_GE(*write.finished - write.at, 200ms);
 }
 
-TEST_F(FaultyPath, ARateHoldsWhatComesTooFast) {
+TEST_F(FaultyPath, RateLimitDelaysRequests) {
   path_->set({.action = Action::rate, .reads = false, .bytes_per_second = 64 << 10}, "all");
   EXPECT_TRUE(io({"aio_write -P 7 1M 16k", "aio_write -P 7 2M 16k", "aio_flush"}));
   const std::vector<DiskRequest> two = writes();
@@ -151,10 +151,10 @@ TEST_F(FaultyPath, ASmallWriteIsRecordedWithItsContentEvenWhenItFails) {
   EXPECT_TRUE(seen[2].content.empty());
 }
 
-TEST_F(FaultyPath, ManyRulesComeAndGoUnderLoad) {
+TEST_F(FaultyPath, RulesCanBeSetAndClearedUnderLoad) {
   std::vector<std::string> many;
   for (int i = 0; i < 1000; ++i) many.push_back(fmt::format("write -q -P 1 {} 512", i * 512));
-  Process behind = io_behind(many);
+  Process behind = io_in_background(many);
   int rounds = 0;
   while (!behind.poll() && rounds < 300) {
     const int slow = path_->set({.action = Action::delay, .delay = 1ms}, "all");
@@ -163,13 +163,13 @@ TEST_F(FaultyPath, ManyRulesComeAndGoUnderLoad) {
     path_->clear(held);
     ++rounds;
   }
-  const auto status = behind.wait(Deadline::in(kSoon));
+  const auto status = behind.wait(Deadline::in(kIoTimeout));
   EXPECT_TRUE(status && status->ok());
   EXPECT_GT(rounds, 0);
   EXPECT_EQ(writes().size(), 1000U);
 }
 
-TEST_F(FaultyPath, AnImpossibleRuleIsRefusedAndThePathGoesOn) {
+TEST_F(FaultyPath, InvalidRuleIsRejectedAndThePathKeepsWorking) {
   EXPECT_THROW(path_->set({.action = Action::rate}, "all"), Error);
   EXPECT_THROW(path_->set({.action = Action::delay, .delay = 1s, .jitter = 2s}, "all"), Error);
   EXPECT_FALSE(path_->faulty());
@@ -178,20 +178,20 @@ TEST_F(FaultyPath, AnImpossibleRuleIsRefusedAndThePathGoesOn) {
   EXPECT_THAT(events(), ElementsAre());
 }
 
-TEST_F(FaultyPath, WhatIsHeldIsLostByDropAndThePathIsAsNewAfterHeal) {
+TEST_F(FaultyPath, DropLosesHeldWritesAndHealRestoresThePath) {
   path_->set({.offset = kMiB, .length = kMiB}, "range");
   path_->set({.action = Action::delay, .delay = 1h}, "all");
-  Process behind = io_behind({"write -P 7 1M 512"});
+  Process behind = io_in_background({"write -P 7 1M 512"});
   wait_for_writes(1);
   path_->drop();
-  EXPECT_TRUE(behind.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_EQ(writes()[0].error, "EIO");
   EXPECT_FALSE(io({"write -P 8 1M 512"}));
   path_->heal();
   EXPECT_TRUE(io({"read -P 0 1M 512", "write -P 9 1M 512"}));
 }
 
-TEST_F(FaultyPath, ARuleThatWasUndoneIsNoErrorAfterHeal) {
+TEST_F(FaultyPath, ClearingARuleAfterHealIsNotAnError) {
   const int rule = path_->set({.action = Action::eio}, "all");
   path_->heal();
   path_->clear(rule);

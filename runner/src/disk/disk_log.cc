@@ -9,6 +9,7 @@
 #include <charconv>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -30,17 +31,10 @@ const char* name_of(DiskRequest::Kind kind) {
 
 namespace {
 
-std::optional<uint64_t> number(std::string_view text) {
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
 /// Decodes HEX and adds zeros up to `length`.
 std::optional<std::vector<std::byte>> bytes_of(std::string_view hex, uint64_t length) {
-  constexpr uint64_t kMost = 1 << 20;
-  if (hex.size() % 2 != 0 || length > kMost || hex.size() / 2 > length) return std::nullopt;
+  constexpr uint64_t kMaxLength = 1 << 20;
+  if (hex.size() % 2 != 0 || length > kMaxLength || hex.size() / 2 > length) return std::nullopt;
   std::vector<std::byte> out(length);
   for (size_t i = 0; i < hex.size(); i += 2) {
     unsigned char value = 0;
@@ -71,23 +65,23 @@ std::optional<DiskRequest::Kind> kind_of(std::string_view word) {
 
 void DiskLogParser::feed(std::string_view text) {
   for (size_t end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
-    if (torn_.empty()) {
-      line(text.substr(0, end));
+    if (partial_line_.empty()) {
+      parse_line(text.substr(0, end));
     } else {
-      line(torn_.append(text.substr(0, end)));
-      torn_.clear();
+      parse_line(partial_line_.append(text.substr(0, end)));
+      partial_line_.clear();
     }
     text.remove_prefix(end + 1);
   }
-  torn_.append(text);
+  partial_line_.append(text);
 }
 
-void DiskLogParser::line(std::string_view text) {
-  const std::optional<uint64_t> stamp = number(take_word(text));
-  if (!stamp || !event(text, from_ns(static_cast<int64_t>(*stamp)))) ++skipped_;
+void DiskLogParser::parse_line(std::string_view text) {
+  const std::optional<uint64_t> stamp = parse_number<uint64_t>(take_word(text));
+  if (!stamp || !parse_record(text, from_ns(static_cast<int64_t>(*stamp)))) ++skipped_;
 }
 
-bool DiskLogParser::event(std::string_view text, TimePoint at) {
+bool DiskLogParser::parse_record(std::string_view text, TimePoint at) {
   const std::string_view word = take_word(text);
   if (word == "full") full_ = true;
   // Pending requests of an earlier nbdkit will never finish, and their ids are used again.
@@ -95,14 +89,14 @@ bool DiskLogParser::event(std::string_view text, TimePoint at) {
   if (word == "full" || word == "ready" || word == "rule" || word == "rule-over") return true;
   const size_t dot = word.find('.');
   if (dot == std::string_view::npos) return false;
-  const std::optional<uint64_t> connection = number(word.substr(0, dot));
-  const std::optional<uint64_t> id = number(word.substr(dot + 1));
+  const std::optional<uint64_t> connection = parse_number<uint64_t>(word.substr(0, dot));
+  const std::optional<uint64_t> id = parse_number<uint64_t>(word.substr(dot + 1));
   if (!connection || !id) return false;
-  return text == "done" || text.starts_with("failed ") ? ended(text, *connection, *id, at)
-                                                       : request(text, *connection, *id, at);
+  return text == "done" || text.starts_with("failed ") ? parse_completion(text, *connection, *id, at)
+                                                       : parse_request(text, *connection, *id, at);
 }
 
-bool DiskLogParser::ended(std::string_view text, uint64_t connection, uint64_t id, TimePoint at) {
+bool DiskLogParser::parse_completion(std::string_view text, uint64_t connection, uint64_t id, TimePoint at) {
   const auto it = unfinished_.find({connection, id});
   if (it == unfinished_.end()) return false;
   DiskRequest& request = requests_[it->second];
@@ -112,10 +106,10 @@ bool DiskLogParser::ended(std::string_view text, uint64_t connection, uint64_t i
   return true;
 }
 
-bool DiskLogParser::request(std::string_view text, uint64_t connection, uint64_t id, TimePoint at) {
+bool DiskLogParser::parse_request(std::string_view text, uint64_t connection, uint64_t id, TimePoint at) {
   const std::optional<DiskRequest::Kind> kind = kind_of(take_word(text));
-  const std::optional<uint64_t> offset = number(take_word(text));
-  const std::optional<uint64_t> length = number(take_word(text));
+  const std::optional<uint64_t> offset = parse_number<uint64_t>(take_word(text));
+  const std::optional<uint64_t> length = parse_number<uint64_t>(take_word(text));
   if (!kind || !offset || !length) return false;
   DiskRequest request;
   request.kind = *kind;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the log in which a disk path (disk/disk_path.h) records every request of its node.
 #pragma once
 
 #include <cstdint>
@@ -24,12 +25,15 @@ struct DiskRequest {
   uint64_t offset = 0;      ///< bytes; 0 for flush
   uint64_t length = 0;      ///< bytes; 0 for flush
   bool fua = false;
-  std::vector<std::byte> content;     ///< all bytes of a write of at most 512; empty for any other request
-  TimePoint at;                       ///< when it reached nbdkit, before any fault
-  std::optional<TimePoint> finished;  ///< empty: hung, or nbdkit was killed; it may have reached the file
-  std::string error;  ///< "EIO"…: it did not reach the file; empty while pending and on success
+  std::vector<std::byte> content;  ///< the data of a write of up to 512 bytes; empty for other requests
+  TimePoint at;                    ///< when it reached nbdkit, before any fault
+  /// Completion time. Empty if the request hangs or nbdkit was killed; the request may still have reached the
+  /// file.
+  std::optional<TimePoint> finished;
+  /// An errno name such as "EIO" if the request failed without reaching the file; otherwise empty.
+  std::string error;
 
-  /// Whether it has reached the shared file (for reads: was answered).
+  /// Whether the request has completed successfully. A completed write is in the shared file.
   bool done() const { return finished && error.empty(); }
   bool changes_data() const { return kind == Kind::write || kind == Kind::trim || kind == Kind::zero; }
 };
@@ -56,12 +60,12 @@ class DiskLogParser {
   bool full() const { return full_; }
 
  private:
-  void line(std::string_view text);
-  bool event(std::string_view text, TimePoint at);
-  bool request(std::string_view text, uint64_t connection, uint64_t id, TimePoint at);
-  bool ended(std::string_view text, uint64_t connection, uint64_t id, TimePoint at);
+  void parse_line(std::string_view text);
+  bool parse_record(std::string_view text, TimePoint at);
+  bool parse_request(std::string_view text, uint64_t connection, uint64_t id, TimePoint at);
+  bool parse_completion(std::string_view text, uint64_t connection, uint64_t id, TimePoint at);
 
-  std::string torn_;
+  std::string partial_line_;
   std::vector<DiskRequest> requests_;
   std::map<std::pair<uint64_t, uint64_t>, size_t> unfinished_;  ///< (connection, id) to index
   size_t skipped_ = 0;

@@ -38,7 +38,7 @@ DiskLogParser parsed(std::string_view text) {
   return parser;
 }
 
-TEST(DiskLog, ReadsEveryKindOfRequestInTheOrderAsked) {
+TEST(DiskLog, ParsesEveryKindOfRequestInOrder) {
   const DiskLogParser parser = parsed(kLog);
   std::vector<std::string> seen;
   for (const DiskRequest& r : parser.requests())
@@ -53,14 +53,14 @@ TEST(DiskLog, ReadsEveryKindOfRequestInTheOrderAsked) {
   EXPECT_EQ(parser.skipped(), 0U);
 }
 
-TEST(DiskLog, StampsAreOfTheRunClock) {
+TEST(DiskLog, TimestampsAreInLabTime) {
   const DiskLogParser parser = parsed(kLog);
   const DiskRequest& write = parser.requests().front();
   EXPECT_EQ(to_ns(write.at), 100000000500);
   EXPECT_EQ(to_ns(*write.finished), 100000002000);
 }
 
-TEST(DiskLog, TheContentOfASmallWriteIsWholeAgain) {
+TEST(DiskLog, RestoresTheTrailingZerosOfASmallWrite) {
   const DiskLogParser parser = parsed(kLog);
   std::vector<std::byte> wanted(512);
   wanted[0] = std::byte{1};
@@ -71,12 +71,12 @@ TEST(DiskLog, TheContentOfASmallWriteIsWholeAgain) {
   EXPECT_EQ(parsed("1 1.1 write 0 512 data=\n").requests().at(0).content, std::vector<std::byte>(512));
 }
 
-TEST(DiskLog, SaysWhenItReachedItsLimit) {
+TEST(DiskLog, ReportsAFullLog) {
   EXPECT_FALSE(parsed(kLog).full());
   EXPECT_TRUE(parsed("1 full\n").full());
 }
 
-TEST(DiskLog, TheSameHoweverItIsCutIntoPieces) {
+TEST(DiskLog, ResultDoesNotDependOnChunkBoundaries) {
   for (size_t size = 1; size < 200; size += 7) {
     DiskLogParser parser;
     for (size_t at = 0; at < kLog.size(); at += size) parser.feed(kLog.substr(at, size));
@@ -86,7 +86,7 @@ TEST(DiskLog, TheSameHoweverItIsCutIntoPieces) {
   }
 }
 
-TEST(DiskLog, ATornLastLineIsNotARequestYet) {
+TEST(DiskLog, IncompleteLastLineIsNotParsedYet) {
   DiskLogParser parser;
   parser.feed("100000000500 1.1 write 10");
   EXPECT_TRUE(parser.requests().empty());
@@ -95,7 +95,7 @@ TEST(DiskLog, ATornLastLineIsNotARequestYet) {
   EXPECT_EQ(parser.requests()[0].offset, 0x100000U);
 }
 
-TEST(DiskLog, ANewNbdkitOnTheSameLogDoesNotFinishWhatTheOldOneLeft) {
+TEST(DiskLog, RestartedNbdkitDoesNotCompleteOldRequests) {
   const std::string again(kLog);
   const DiskLogParser parser =
       parsed(again + "200000000000 ready\n200000000001 1.2 write 0 512 data=\n200000000002 1.2 done\n");
@@ -121,7 +121,7 @@ TEST(DiskLog, LinesThatCannotBeReadAreCounted) {
   EXPECT_EQ(parser.skipped(), 12U);
 }
 
-TEST(DiskLog, AGrowingFileIsReadAsFarAsItGoes) {
+TEST(DiskLog, GrowingFileIsReadIncrementally) {
   const fs::path file = fs::path(testing::TempDir()) / fmt::format("o2lab-disk-log-{}", ::getpid());
   DiskLog log(file);
   log.refresh();

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A disk path is one node's connection to a shared disk, like a path in a SAN. Disk faults are injected
+// there, so they affect only that node.
 #pragma once
 
 #include <string>
@@ -12,11 +14,12 @@ namespace o2lab {
 /// already set does nothing and logs no event. Methods that change a fault throw infra when the path has
 /// died.
 ///
-/// Events have source "disk" and fields {"disk": "shared0"}: disk_hang and disk_released, logged when the
-/// fault is in effect; disk_fault_on and disk_fault_off for set() and clear(), both with fault, of,
-/// operations and those of offset, length, delay_ms, jitter_ms and bytes_per_second that the rule has;
-/// disk_path_died when requests can no longer be answered; disk_path_full when so many requests were held
-/// that QEMU sent no others.
+/// Events have the source "disk" and the field {"disk": "shared0"}:
+/// - disk_hang, disk_released: logged once the change is in effect.
+/// - disk_fault_on, disk_fault_off: logged by set() and clear(), with the fields fault, of and operations,
+/// and with offset, length, delay_ms, jitter_ms and bytes_per_second if the rule has them.
+/// - disk_path_died: requests can no longer be answered.
+/// - disk_path_full: so many requests were held that QEMU sent no others.
 class DiskPath {
  public:
   virtual ~DiskPath() = default;
@@ -47,14 +50,15 @@ class DiskPath {
   /// Whether any fault is set.
   virtual bool faulty() const = 0;
 
-  /// While on, no rule holds requests, and those held before continue; the rules are kept. Logs no event, as
-  /// it is meant for a suspended node, whose QEMU waits for its disks.
+  /// While `on`, no rule holds requests, and requests that were held continue. The rules stay set. Logs no
+  /// event, because it is meant for a suspended node whose QEMU waits for its disk requests.
   virtual void lift(bool on) = 0;
+  //ALIAS void lift(bool on) { bypass_holds(on); }  ///< name in earlier releases
 
   /// Removes all faults: nothing is held and nothing fails.
   virtual void heal() = 0;
-  /// For a dead node: its writes, trims and zeroes that have not reached the file yet never will. Events
-  /// lose_writes_on and lose_writes_off.
+  /// For a dead node: discards its writes, trims and zeroes that have not reached the file yet. Logs the
+  /// events lose_writes_on and lose_writes_off.
   virtual void lose_writes() = 0;
   /// Loses all held writes and every later one: calls lose_writes(), then removes all other faults.
   virtual void drop() = 0;

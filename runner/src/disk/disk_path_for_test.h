@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A test fixture with real disk paths.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -17,10 +18,11 @@
 
 namespace o2lab {
 
-/// A shared disk of 64 MiB with real paths to it, each an nbdkit with our filter, and qemu-io as the node.
+/// A shared disk of 64 MiB with real paths to it. Each path is an nbdkit with the o2lab filter, and qemu-io
+/// acts as the node.
 class DiskPathTest : public testing::Test {
  protected:
-  static constexpr Duration kSoon = 20s;
+  static constexpr Duration kIoTimeout = 20s;
 
   void SetUp() override {
     for (const char* program : {"nbdkit", "qemu-io"})
@@ -53,9 +55,9 @@ class DiskPathTest : public testing::Test {
     return argv;
   }
   static RunOutput io(const DiskPath& path, const std::vector<std::string>& commands) {
-    return run_program(qemu_io(path, commands), Deadline::in(kSoon));
+    return run_program(qemu_io(path, commands), Deadline::in(kIoTimeout));
   }
-  Process io_behind(const DiskPath& path, const std::vector<std::string>& commands) {
+  Process io_in_background(const DiskPath& path, const std::vector<std::string>& commands) {
     return Process::start({qemu_io(path, commands), {}, folder_ / "behind.out"});
   }
   static std::vector<DiskRequest> writes(const DiskPath& path) {
@@ -69,7 +71,7 @@ class DiskPathTest : public testing::Test {
   }
   static void wait_for_writes(const DiskPath& path, size_t count) {
     WaitHub().wait(
-        "writes in the log", Deadline::in(kSoon),
+        "writes in the log", Deadline::in(kIoTimeout),
         [&] {
           const size_t seen = writes(path).size();
           return Seen{seen >= count, fmt::format("{}", seen)};

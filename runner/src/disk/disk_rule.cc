@@ -2,32 +2,30 @@
 #include "disk/disk_rule.h"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <sstream>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
 namespace {
 
-class Words {
+class RuleTokenizer {
  public:
-  explicit Words(std::string_view text) : all_(text), in_(all_) {}
+  explicit RuleTokenizer(std::string_view text) : all_(text), in_(all_) {}
 
   std::string word(const char* what) {
     std::string out;
-    if (!(in_ >> out)) fail(ErrorKind::input, "disk rule '{}': no {}", all_, what);
+    if (!(in_ >> out)) fail(ErrorKind::input, "disk rule '{}': missing {}", all_, what);
     return out;
   }
   uint64_t number(const char* what) {
     const std::string text = word(what);
-    uint64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || end != text.data() + text.size())
-      fail(ErrorKind::input, "disk rule '{}': {} is no {}", all_, text, what);
-    return value;
+    const std::optional<uint64_t> value = parse_number<uint64_t>(text);
+    if (!value) fail(ErrorKind::input, "disk rule '{}': {} is not a valid {}", all_, text, what);
+    return *value;
   }
   Duration duration(const char* what) {
     const uint64_t ns = number(what);
@@ -37,7 +35,7 @@ class Words {
   }
   void end() {
     std::string more;
-    if (in_ >> more) fail(ErrorKind::input, "disk rule '{}': '{}' is too much", all_, more);
+    if (in_ >> more) fail(ErrorKind::input, "disk rule '{}': unexpected '{}' at the end", all_, more);
   }
   const std::string& all() const { return all_; }
 
@@ -87,39 +85,39 @@ std::string text_of(const DiskRule& rule) {
 }
 
 DiskRule parse_disk_rule(std::string_view text) {
-  Words words(text);
+  RuleTokenizer tokens(text);
   DiskRule rule;
-  const std::string name = words.word("action");
+  const std::string name = tokens.word("action");
   const DiskAction* row = find_disk_action(name);
-  if (row == nullptr) fail(ErrorKind::input, "disk rule '{}': {} is no action", words.all(), name);
+  if (row == nullptr) fail(ErrorKind::input, "disk rule '{}': {} is not a known action", tokens.all(), name);
   rule.action = row->action;
-  const std::string operations = words.word("operations");
+  const std::string operations = tokens.word("operations");
   if (operations != "r" && operations != "w" && operations != "rw")
-    fail(ErrorKind::input, "disk rule '{}': operations are r, w or rw", words.all());
+    fail(ErrorKind::input, "disk rule '{}': operations are r, w or rw", tokens.all());
   rule.reads = operations[0] == 'r';
   rule.writes = operations.back() == 'w';
-  if (const std::string range = words.word("range"); range != "all") {
+  if (const std::string range = tokens.word("range"); range != "all") {
     if (range != "in" && range != "out")
-      fail(ErrorKind::input, "disk rule '{}': {} is no range", words.all(), range);
+      fail(ErrorKind::input, "disk rule '{}': {} is not a range: use all, in or out", tokens.all(), range);
     rule.outside = range == "out";
-    rule.offset = words.number("offset");
-    rule.length = words.number("length");
+    rule.offset = tokens.number("offset");
+    rule.length = tokens.number("length");
     if (rule.length == 0 || rule.offset + rule.length < rule.offset)
-      fail(ErrorKind::input, "disk rule '{}': the range is empty or has no end", words.all());
+      fail(ErrorKind::input, "disk rule '{}': the range is empty or overflows", tokens.all());
   }
   if (row_of(rule.action).values == DiskAction::Values::delay) {
-    rule.delay = words.duration("delay");
-    rule.jitter = words.duration("jitter");
-    rule.seed = words.number("seed");
+    rule.delay = tokens.duration("delay");
+    rule.jitter = tokens.duration("jitter");
+    rule.seed = tokens.number("seed");
     if (rule.jitter > rule.delay)
-      fail(ErrorKind::input, "disk rule '{}': the jitter is more than the delay", words.all());
+      fail(ErrorKind::input, "disk rule '{}': the jitter is more than the delay", tokens.all());
   }
   if (row_of(rule.action).values == DiskAction::Values::rate) {
-    rule.bytes_per_second = words.number("rate");
+    rule.bytes_per_second = tokens.number("rate");
     if (rule.bytes_per_second == 0)
-      fail(ErrorKind::input, "disk rule '{}': a rate of 0 is a hang", words.all());
+      fail(ErrorKind::input, "disk rule '{}': the rate must not be 0: use hang instead", tokens.all());
   }
-  words.end();
+  tokens.end();
   return rule;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Disk rules describe the faults of a disk path: which requests are affected, and what happens to them.
 #pragma once
 
 #include <cstdint>
@@ -17,29 +18,31 @@ struct DiskRule {
   bool writes = true;  ///< trim and zero are writes
   uint64_t offset = 0;
   uint64_t length = 0;   ///< bytes; 0: the whole disk
-  bool outside = false;  ///< for everything except that range
+  bool outside = false;  ///< the rule applies to everything outside that range
   Duration delay = Duration::zero();
   Duration jitter = Duration::zero();  ///< at most `delay`
-  uint64_t bytes_per_second = 0;       ///< at least 1 for rate: one request after the other
+  uint64_t bytes_per_second = 0;       ///< for Action::rate, at least 1; requests pass one at a time
   uint64_t seed = 0;                   ///< for the jitter
 
-  /// Whether a request matches: at least one of its bytes is where the rule applies.
+  /// Whether the rule applies to at least one byte of a request.
   bool is_for(bool write, uint64_t at, uint64_t bytes) const;
+  //ALIAS bool is_for(bool w, uint64_t at, uint64_t n) const { return matches(w, at, n); }  ///< earlier name
 };
 
-/// A kind of disk fault. From its row come the rule's text for nbdkit, `o2lab fault COMMAND` with its help,
-/// the fields of its events, the words on the page, and `disk_fault("NAME")` for cases.
+/// Describes one kind of disk fault. The table kDiskActions defines the rule's text for nbdkit, `o2lab fault
+/// COMMAND` and its help, the fields of events, the text in the HTML report, and `disk_fault("NAME")` for
+/// cases.
 struct DiskAction {
   enum class Effect {
-    holds,    ///< the request waits, for as long as DiskRules::ask() says
-    fails,    ///< it ends with EIO and does not reach the file
-    changes,  ///< it passes, and nbdkit/filter.cc does something else with it
+    holds,    ///< the request waits for as long as DiskRules::evaluate() decides
+    fails,    ///< the request fails with EIO and does not reach the file
+    changes,  ///< the request passes, but nbdkit/filter.cc changes its result
   };
   enum class Values { none, delay, rate };  ///< delay: with jitter and seed
   DiskRule::Action action;
   const char* name;
   const char* command;
-  const char* does;  ///< for --help
+  const char* does;  ///< description for --help
   Effect effect;
   Values values = Values::none;
 };
@@ -47,9 +50,9 @@ struct DiskAction {
 // clang-format off
 inline constexpr DiskAction kDiskActions[] = {
     {DiskRule::Action::hang, "hang", "disk-hang", "hold requests", DiskAction::Effect::holds},
-    {DiskRule::Action::eio, "eio", "disk-fail", "end requests with EIO", DiskAction::Effect::fails},
-    {DiskRule::Action::delay, "delay", "disk-delay", "delay requests --by, give or take --jitter", DiskAction::Effect::holds, DiskAction::Values::delay},
-    {DiskRule::Action::rate, "rate", "disk-rate", "let --rate bytes a second through", DiskAction::Effect::holds, DiskAction::Values::rate},
+    {DiskRule::Action::eio, "eio", "disk-fail", "fail requests with EIO", DiskAction::Effect::fails},
+    {DiskRule::Action::delay, "delay", "disk-delay", "delay requests by --by, plus or minus --jitter", DiskAction::Effect::holds, DiskAction::Values::delay},
+    {DiskRule::Action::rate, "rate", "disk-rate", "limit throughput to --rate bytes per second", DiskAction::Effect::holds, DiskAction::Values::rate},
     {DiskRule::Action::stale, "stale", "disk-stale", "answer reads with what this node last read or wrote there", DiskAction::Effect::changes},
 };
 // clang-format on
@@ -57,7 +60,8 @@ inline constexpr DiskAction kDiskActions[] = {
 constexpr const DiskAction& row_of(DiskRule::Action action) {
   return kDiskActions[static_cast<size_t>(action)];
 }
-/// The row with this name; null if there is none.
+//ALIAS inline constexpr auto& row_of = action_info;  ///< name in earlier releases
+/// Returns the entry of kDiskActions with this name, or null.
 const DiskAction* find_disk_action(std::string_view name);
 
 const char* name_of(DiskRule::Action action);

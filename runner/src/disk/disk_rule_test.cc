@@ -11,16 +11,16 @@ namespace o2lab {
 namespace disk_rule_test {
 
 using Action = DiskRule::Action;
-using What = DiskRules::Answer::What;
+using Kind = DiskRules::Decision::Kind;
 
-TEST(DiskRule, IsTheSameAfterItsText) {
+TEST(DiskRule, TextRoundTrips) {
   for (const char* text :
        {"hang rw all", "eio w in 4096 512", "eio r out 4096 512", "delay rw all 3000000000 500000000 42",
         "delay w in 0 1 1 0 0", "rate rw out 1048576 131072 65536"})
     EXPECT_EQ(text_of(parse_disk_rule(text)), text);
 }
 
-TEST(DiskRule, WhatIsNotOneSaysSo) {
+TEST(DiskRule, InvalidTextIsRejected) {
   for (const char* text :
        {"", "hang", "hang rw", "hang wr all", "stop rw all", "hang rw all 1", "eio w in 4096",
         "eio w in 4096 0", "eio w in x 512", "eio w at 0 512", "eio w in 18446744073709551615 2",
@@ -28,7 +28,7 @@ TEST(DiskRule, WhatIsNotOneSaysSo) {
     EXPECT_THROW(parse_disk_rule(text), Error) << text;
 }
 
-TEST(DiskRule, ARangeIsForWhatTouchesItAndItsOutsideForWhatLeavesIt) {
+TEST(DiskRule, MatchesRequestsThatOverlapTheRangeOrItsComplement) {
   DiskRule rule{.offset = 1000, .length = 100};
   for (const auto& [at, bytes, inside, outside] : {std::tuple{900, 100, false, true},
                                                    {900, 101, true, true},
@@ -50,37 +50,37 @@ TEST(DiskRule, ARangeIsForWhatTouchesItAndItsOutsideForWhatLeavesIt) {
 
 class Rules : public testing::Test {
  protected:
-  DiskRules::Answer ask(Duration at) { return rules_.ask(request_, start_ + at); }
+  DiskRules::Decision evaluate(Duration at) { return rules_.evaluate(request_, start_ + at); }
   DiskRules rules_;
   DiskRules::Request request_{true, 4096, 1000, {}};
   const TimePoint start_ = Clock::now();
 };
 
-TEST_F(Rules, NoneLetsEverythingGo) {
-  EXPECT_EQ(ask(0s).what, What::go);
+TEST_F(Rules, AllRequestsPassWithoutRules) {
+  EXPECT_EQ(evaluate(0s).kind, Kind::go);
 }
 
-TEST_F(Rules, WhatHangsIsLostOnlyOnceItIsReleased) {
+TEST_F(Rules, HungRequestFailsOnlyAfterItsRelease) {
   rules_.set(1, {.action = Action::eio});
-  EXPECT_EQ(ask(0s).what, What::fail);
+  EXPECT_EQ(evaluate(0s).kind, Kind::fail);
   rules_.set(2, {.action = Action::hang});
-  EXPECT_EQ(ask(0s).what, What::hang);
+  EXPECT_EQ(evaluate(0s).kind, Kind::hang);
   EXPECT_TRUE(rules_.clear(2));
   EXPECT_FALSE(rules_.clear(2));
-  EXPECT_EQ(ask(0s).what, What::fail);
+  EXPECT_EQ(evaluate(0s).kind, Kind::fail);
   rules_.clear_all();
-  EXPECT_EQ(ask(0s).what, What::go);
+  EXPECT_EQ(evaluate(0s).kind, Kind::go);
 }
 
-TEST_F(Rules, ADelayCountsFromTheFirstLookAndEndsWithItsRule) {
+TEST_F(Rules, DelayStartsAtTheFirstEvaluationAndEndsWithItsRule) {
   rules_.set(1, {.action = Action::delay, .delay = 3s});
   rules_.set(2, {.action = Action::delay, .delay = 1s});
-  EXPECT_EQ(ask(0s).until, start_ + 3s);
-  EXPECT_EQ(ask(2s).until, start_ + 3s);
-  EXPECT_EQ(ask(3s).what, What::go);
+  EXPECT_EQ(evaluate(0s).until, start_ + 3s);
+  EXPECT_EQ(evaluate(2s).until, start_ + 3s);
+  EXPECT_EQ(evaluate(3s).kind, Kind::go);
   rules_.clear(1);
-  EXPECT_EQ(ask(0s).until, start_ + 1s);
-  EXPECT_EQ(ask(1s).what, What::go);
+  EXPECT_EQ(evaluate(0s).until, start_ + 1s);
+  EXPECT_EQ(evaluate(1s).kind, Kind::go);
 }
 
 TEST_F(Rules, JitterIsSeededAndStaysWithinItsBounds) {
@@ -89,26 +89,26 @@ TEST_F(Rules, JitterIsSeededAndStaysWithinItsBounds) {
     rules_.set(1, {.action = Action::delay, .delay = 3s, .jitter = 1s, .seed = 7});
     for (int i = 0; i < 200; ++i) {
       request_.due.clear();
-      run.push_back(ask(0s).until - start_);
+      run.push_back(evaluate(0s).until - start_);
     }
   }
   EXPECT_EQ(seen[0], seen[1]);
-  const auto [least, most] = std::minmax_element(seen[0].begin(), seen[0].end());
-  EXPECT_GE(*least, 2s);
-  EXPECT_LT(*least, 2200ms);
-  EXPECT_LE(*most, 4s);
-  EXPECT_GT(*most, 3800ms);
+  const auto [min, max] = std::minmax_element(seen[0].begin(), seen[0].end());
+  EXPECT_GE(*min, 2s);
+  EXPECT_LT(*min, 2200ms);
+  EXPECT_LE(*max, 4s);
+  EXPECT_GT(*max, 3800ms);
 }
 
-TEST_F(Rules, ARateTakesOneAfterTheOther) {
+TEST_F(Rules, RateRuleSerializesRequests) {
   rules_.set(1, {.action = Action::rate, .bytes_per_second = 500});
   DiskRules::Request other{false, 0, 500, {}};
-  EXPECT_EQ(ask(0s).until, start_ + 2s);
-  EXPECT_EQ(rules_.ask(other, start_ + 1s).until, start_ + 3s);
-  EXPECT_EQ(ask(2s).what, What::go);
-  EXPECT_EQ(rules_.ask(other, start_ + 2s).until, start_ + 3s);
+  EXPECT_EQ(evaluate(0s).until, start_ + 2s);
+  EXPECT_EQ(rules_.evaluate(other, start_ + 1s).until, start_ + 3s);
+  EXPECT_EQ(evaluate(2s).kind, Kind::go);
+  EXPECT_EQ(rules_.evaluate(other, start_ + 2s).until, start_ + 3s);
   request_.due.clear();
-  EXPECT_EQ(ask(10s).until, start_ + 12s);
+  EXPECT_EQ(evaluate(10s).until, start_ + 12s);
 }
 
 }  // namespace disk_rule_test

@@ -17,13 +17,13 @@ TimePoint DiskRules::due(Entry& entry, const Request& request, TimePoint now) {
   }
   const double seconds =
       static_cast<double>(request.length) / static_cast<double>(entry.rule.bytes_per_second);
-  entry.free = std::max(now, entry.free) + Duration(static_cast<int64_t>(seconds * 1e9));
-  return entry.free;
+  entry.busy_until = std::max(now, entry.busy_until) + Duration(static_cast<int64_t>(seconds * 1e9));
+  return entry.busy_until;
 }
 
-DiskRules::Answer DiskRules::ask(Request& request, TimePoint now) {
+DiskRules::Decision DiskRules::evaluate(Request& request, TimePoint now) {
   using Action = DiskRule::Action;
-  using What = Answer::What;
+  using Kind = Decision::Kind;
   bool hang = false;
   bool fail = false;
   TimePoint until = now;
@@ -43,9 +43,9 @@ DiskRules::Answer DiskRules::ask(Request& request, TimePoint now) {
       until = std::max(until, known->second);
     }
   }
-  if (hang) return {What::hang, {}};
-  if (until > now) return {What::delay, until};
-  return {fail ? What::fail : What::go, {}};
+  if (hang) return {Kind::hang, {}};
+  if (until > now) return {Kind::delay, until};
+  return {fail ? Kind::fail : Kind::go, {}};
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Decides what happens to a disk request under the active rules.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +14,8 @@ namespace o2lab {
 /// The active rules of one disk path; decides what happens to each request. Has no clock and no lock: the
 /// filter in runner/nbdkit/ provides both.
 ///
-/// Rules add up: a request first waits for every rule that holds it, and only then meets those that fail it.
-/// So hung requests can be lost instead of arriving late: set eio, then clear the hang.
+/// Rules combine: a request first waits for every rule that holds it, and only then can a rule fail it. To
+/// lose hung requests instead of letting them arrive late, set an eio rule and then clear the hang.
 class DiskRules {
  public:
   /// A request on its way through the path.
@@ -22,18 +23,18 @@ class DiskRules {
     bool write = false;
     uint64_t offset = 0;
     uint64_t length = 0;
-    std::map<int, TimePoint> due;  ///< by rule number: when that rule releases it; updated by ask()
-    /// Set by ask(): for each action that changes the request, the number of its first rule.
+    std::map<int, TimePoint> due;  ///< by rule number: when that rule releases it; updated by evaluate()
+    /// Set by evaluate(): for each action that changes the request, the number of its first rule.
     std::map<DiskRule::Action, int> changes = {};
   };
-  struct Answer {
-    enum class What {
+  struct Decision {
+    enum class Kind {
       go,     ///< pass it to the file
       fail,   ///< EIO
-      hang,   ///< ask again when the rules have changed
-      delay,  ///< ask again at `until`, or when the rules have changed
+      hang,   ///< evaluate again when the rules have changed
+      delay,  ///< evaluate again at `until`, or when the rules have changed
     };
-    What what = What::go;
+    Kind kind = Kind::go;
     TimePoint until;
   };
 
@@ -45,13 +46,13 @@ class DiskRules {
   size_t size() const { return rules_.size(); }
 
   /// Delay and rate rules count from the first call for a request.
-  Answer ask(Request& request, TimePoint now);
+  Decision evaluate(Request& request, TimePoint now);
 
  private:
   struct Entry {
     DiskRule rule;
     std::mt19937_64 random;
-    TimePoint free;  ///< rate: when the last request so far is through
+    TimePoint busy_until;  ///< for a rate rule: when the last request so far has been transferred
   };
   static TimePoint due(Entry& entry, const Request& request, TimePoint now);
 

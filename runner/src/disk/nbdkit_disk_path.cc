@@ -22,9 +22,9 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kStart = 60s;
-// Setting a rule waits for pending requests, and so for the disk of a busy host.
-constexpr Duration kControl = 10s;
+constexpr Duration kStartTimeout = 60s;
+// Setting a rule waits for requests in flight, which can take long on a host with a busy disk.
+constexpr Duration kControlTimeout = 10s;
 constexpr Duration kGrace = 1s;
 // QEMU's limit of pending requests (MAX_NBD_REQUESTS, block/nbd.c, 7.2): while all are held, it sends no
 // others. nbdkit has a thread for each and some to spare.
@@ -51,15 +51,15 @@ nlohmann::json fields_of(const DiskRule& rule, const std::string& of, int number
 }  // namespace
 
 fs::path filter_module() {
-  fs::path module = beside_program("nbdkit-o2lab-filter.so");
-  if (!fs::exists(module))
-    fail(ErrorKind::environment, "{} is not there: run `make runner`", module.native());
+  fs::path module = path_in_program_dir("nbdkit-o2lab-filter.so");
+  if (!fs::exists(module)) fail(ErrorKind::environment, "{} is missing: run `make runner`", module.native());
   return module;
 }
 
 std::string filter_problem() {
-  const RunOutput loaded = run_program(
-      {"nbdkit", "--filter=" + filter_module().native(), "file", "--version"}, Deadline::of_host(kStart));
+  const RunOutput loaded =
+      run_program({"nbdkit", "--filter=" + filter_module().native(), "file", "--version"},
+                  Deadline::of_host(kStartTimeout));
   if (loaded.status.ok()) return {};
   return fmt::format(
       "{}: install the nbdkit that this o2lab was built for, or build it again (`make runner`)",
@@ -68,7 +68,7 @@ std::string filter_problem() {
 
 NbdkitDiskPath::NbdkitDiskPath(Options options, EventLog* log) : options_(std::move(options)), log_(log) {
   if (options_.messages.empty()) options_.messages = options_.log_file.native() + ".err";
-  stem_ = (options_.sockets / fmt::format("disk{}-node{}", options_.disk, options_.node)).native();
+  socket_prefix_ = (options_.sockets / fmt::format("disk{}-node{}", options_.disk, options_.node)).native();
   remove_files();
   start();
   try {
@@ -77,8 +77,8 @@ NbdkitDiskPath::NbdkitDiskPath(Options options, EventLog* log) : options_(std::m
     end(Duration::zero());
     // If nbdkit exited by itself, a retry would fail too; if it was slow, the host is busy.
     const bool ended = error.kind() == ErrorKind::environment;
-    fail(ended ? ErrorKind::environment : ErrorKind::infra, "nbdkit for {} of node {} does not start: {}{}",
-         options_.file.native(), options_.node, error.what(), last_words());
+    fail(ended ? ErrorKind::environment : ErrorKind::infra, "nbdkit for {} of node {} failed to start: {}{}",
+         options_.file.native(), options_.node, error.what(), last_message());
   }
 }
 
@@ -89,7 +89,7 @@ NbdkitDiskPath::~NbdkitDiskPath() {
 
 void NbdkitDiskPath::end(Duration grace) {
   stop_.raise();
-  keeper_.join();
+  monitor_.join();
   process_->stop(grace);
   remove_files();
 }
@@ -100,16 +100,16 @@ void NbdkitDiskPath::end(Duration grace) {
 void NbdkitDiskPath::start() {
   std::promise<void> promise;
   std::future<void> started = promise.get_future();
-  keeper_ = std::thread([this, &promise] { keep(std::move(promise)); });
+  monitor_ = std::thread([this, &promise] { run_monitor(std::move(promise)); });
   try {
     started.get();
   } catch (const Error&) {
-    keeper_.join();
+    monitor_.join();
     throw;
   }
 }
 
-void NbdkitDiskPath::keep(std::promise<void> started) noexcept {
+void NbdkitDiskPath::run_monitor(std::promise<void> started) noexcept {
   UniqueFd ended;
   try {
     process_ = Process::start({command(), {}, options_.messages});
@@ -126,7 +126,7 @@ void NbdkitDiskPath::keep(std::promise<void> started) noexcept {
   if (stop_.raised()) return;
   const std::lock_guard lock(mutex_);
   const auto status = process_->poll();
-  event(event_type::kDiskPathDied, {{"how", status ? status->text() : ""}, {"said", last_words()}});
+  event(event_type::kDiskPathDied, {{"how", status ? status->text() : ""}, {"said", last_message()}});
 }
 
 std::vector<std::string> NbdkitDiskPath::command() const {
@@ -153,13 +153,13 @@ void NbdkitDiskPath::remove_files() const {
 }
 
 void NbdkitDiskPath::connect_control() {
-  const Deadline deadline = Deadline::of_host(kStart);
+  const Deadline deadline = Deadline::of_host(kStartTimeout);
   WaitHub hub;
   hub.wait(
       "its control socket", deadline,
       [&]() -> Seen {
         {
-          const std::lock_guard lock(mutex_);  // the keeper thread polls it too when it has died
+          const std::lock_guard lock(mutex_);  // the monitor thread also polls process_ when nbdkit dies
           if (const auto status = process_->poll()) fail(ErrorKind::environment, "{}", status->text());
         }
         try {
@@ -171,14 +171,14 @@ void NbdkitDiskPath::connect_control() {
       },
       2ms);
   // The filter answers when nbdkit listens on the NBD socket.
-  control_->ask("state", deadline);
+  control_->send_command("state", deadline);
 }
 
-std::string NbdkitDiskPath::ask(const std::string& command) {
+std::string NbdkitDiskPath::send_command(const std::string& command) {
   try {
-    return control_->ask(command, Deadline::of_host(kControl));
+    return control_->send_command(command, Deadline::of_host(kControlTimeout));
   } catch (const Error& error) {
-    fail(ErrorKind::infra, "disk path of node {}: {}{}", options_.node, error.what(), last_words());
+    fail(ErrorKind::infra, "disk path of node {}: {}{}", options_.node, error.what(), last_message());
   }
 }
 
@@ -188,18 +188,19 @@ bool NbdkitDiskPath::alive() {
 }
 
 int NbdkitDiskPath::set_rule(const DiskRule& rule) {
-  // A path that replaces another one must not take up its numbers: guards of faults outlive paths.
+  // Numbers are unique across all paths, because the guard of a fault may outlive its path and must not clear
+  // a rule of the replacement path.
   static std::atomic<int> last_number = 0;
   const int number = ++last_number;
-  ask(fmt::format("set {} {}", number, text_of(rule)));
+  send_command(fmt::format("set {} {}", number, text_of(rule)));
   rules_[number] = {rule, nullptr};
   return number;
 }
 
 void NbdkitDiskPath::clear_rule(int number) {
   try {
-    note_if_full(rules_.at(number).rule);
-    ask(fmt::format("clear {}", number));
+    log_if_queue_full(rules_.at(number).rule);
+    send_command(fmt::format("clear {}", number));
   } catch (const Error&) {
     // nbdkit 1.32 may abort when it answers a QEMU that has exited. That releases the held requests as well.
     if (!process_->wait(Deadline::of_host(1s))) throw;
@@ -224,26 +225,26 @@ void NbdkitDiskPath::clear(int number) {
   event(event_type::kDiskFaultOff, std::move(fields));
 }
 
-void NbdkitDiskPath::turn(Standing what, bool on, const DiskRule& rule, const EventType& event_on,
-                          const EventType& event_off) {
+void NbdkitDiskPath::set_toggle(Toggle what, bool on, const DiskRule& rule, const EventType& event_on,
+                                const EventType& event_off) {
   const std::lock_guard lock(mutex_);
-  const auto found = standing_.find(what);
-  if (on == (found != standing_.end())) return;
+  const auto found = toggles_.find(what);
+  if (on == (found != toggles_.end())) return;
   if (on) {
-    standing_[what] = set_rule(rule);
+    toggles_[what] = set_rule(rule);
   } else {
     clear_rule(found->second);
-    standing_.erase(found);
+    toggles_.erase(found);
   }
   event(on ? event_on : event_off);
 }
 
 void NbdkitDiskPath::hang() {
-  turn(Standing::hang, true, {}, event_type::kDiskHang, event_type::kDiskReleased);
+  set_toggle(Toggle::hang, true, {}, event_type::kDiskHang, event_type::kDiskReleased);
 }
 
 void NbdkitDiskPath::release() {
-  turn(Standing::hang, false, {}, event_type::kDiskHang, event_type::kDiskReleased);
+  set_toggle(Toggle::hang, false, {}, event_type::kDiskHang, event_type::kDiskReleased);
 }
 
 void NbdkitDiskPath::lose_writes() {
@@ -251,11 +252,11 @@ void NbdkitDiskPath::lose_writes() {
 }
 
 void NbdkitDiskPath::lose_writes(bool on) {
-  turn(Standing::lose_writes, on, {.action = DiskRule::Action::eio, .reads = false},
-       event_type::kLoseWritesOn, event_type::kLoseWritesOff);
+  set_toggle(Toggle::lose_writes, on, {.action = DiskRule::Action::eio, .reads = false},
+             event_type::kLoseWritesOn, event_type::kLoseWritesOff);
 }
 
-void NbdkitDiskPath::clear_all_but_standing() {
+void NbdkitDiskPath::clear_all_except_toggles() {
   std::vector<int> numbers;
   {
     const std::lock_guard lock(mutex_);
@@ -269,7 +270,8 @@ void NbdkitDiskPath::lift(bool on) {
   const std::lock_guard lock(mutex_);
   for (const auto& [number, rule] : rules_)
     if (row_of(rule.rule.action).effect == DiskAction::Effect::holds)
-      ask(on ? fmt::format("clear {}", number) : fmt::format("set {} {}", number, text_of(rule.rule)));
+      send_command(on ? fmt::format("clear {}", number)
+                      : fmt::format("set {} {}", number, text_of(rule.rule)));
 }
 
 void NbdkitDiskPath::heal() {
@@ -282,13 +284,13 @@ void NbdkitDiskPath::drop() {
 
 void NbdkitDiskPath::end_faults(bool lose) {
   lose_writes(lose);
-  clear_all_but_standing();
+  clear_all_except_toggles();
   release();
 }
 
 bool NbdkitDiskPath::hung() const {
   const std::lock_guard lock(mutex_);
-  return standing_.count(Standing::hang) > 0;
+  return toggles_.count(Toggle::hang) > 0;
 }
 
 bool NbdkitDiskPath::faulty() const {
@@ -296,14 +298,14 @@ bool NbdkitDiskPath::faulty() const {
   return !rules_.empty();
 }
 
-// When all of QEMU's requests are held, those that do not match the rule hang too, which the rule did not
-// intend: logs an event.
-void NbdkitDiskPath::note_if_full(const DiskRule& rule) {
-  const std::string state = ask("state");
+// Logs an event if a partial rule has held as many requests as QEMU can have in flight. Requests that do not
+// match the rule then hang too, which the rule did not intend.
+void NbdkitDiskPath::log_if_queue_full(const DiskRule& rule) {
+  const std::string state = send_command("state");
   const size_t at = state.find("most=");
-  const auto most = at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
+  const auto max_held = at == std::string::npos ? 0 : std::strtoul(state.c_str() + at + 5, nullptr, 10);
   const bool for_all = rule.length == 0 && rule.reads && rule.writes;
-  if (!for_all && most >= kQemuRequests) event(event_type::kDiskPathFull, {{"held", most}});
+  if (!for_all && max_held >= kQemuRequests) event(event_type::kDiskPathFull, {{"held", max_held}});
 }
 
 void NbdkitDiskPath::event(const EventType& type, nlohmann::json fields) {
@@ -312,19 +314,19 @@ void NbdkitDiskPath::event(const EventType& type, nlohmann::json fields) {
   log_->add(options_.node, type, std::move(fields));
 }
 
-std::string NbdkitDiskPath::last_words() const {
+std::string NbdkitDiskPath::last_message() const {
   std::string text = read_file_or_empty(options_.messages);
   while (!text.empty() && text.back() == '\n') text.pop_back();
   const size_t start = text.rfind('\n') + 1;
   return text.empty() ? "" : ": " + text.substr(start);
 }
 
-std::string FilterControl::ask(const std::string& command, Deadline deadline) {
+std::string FilterControl::send_command(const std::string& command, Deadline deadline) {
   const std::string line = command + "\n";
   if (!fd_ || ::send(fd_.get(), line.data(), line.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(line.size()))
-    fail(ErrorKind::infra, "nbdkit does not listen to '{}': {}", command, std::strerror(errno));
+    fail(ErrorKind::infra, "cannot send '{}' to nbdkit: {}", command, std::strerror(errno));
   const std::string answer = read_line(deadline);
-  if (answer.substr(0, 2) != "ok") fail(ErrorKind::infra, "nbdkit answers '{}' with '{}'", command, answer);
+  if (answer.substr(0, 2) != "ok") fail(ErrorKind::infra, "nbdkit rejected '{}': {}", command, answer);
   return answer.substr(2);
 }
 
@@ -340,7 +342,7 @@ std::string FilterControl::read_line(Deadline deadline) {
     char byte = 0;
     const ssize_t n = ::recv(fd_.get(), &byte, 1, 0);
     if (n < 0 && errno == EINTR) continue;
-    if (n != 1) fail(ErrorKind::infra, "nbdkit has gone");
+    if (n != 1) fail(ErrorKind::infra, "nbdkit closed its control connection");
     if (byte == '\n') return out;
     out += byte;
   }

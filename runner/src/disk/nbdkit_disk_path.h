@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The DiskPath implementation: one nbdkit process per node and disk, with the o2lab filter.
 #pragma once
 
 #include <future>
@@ -18,10 +19,11 @@
 
 namespace o2lab {
 
-/// Path of the o2lab nbdkit filter, which is in the folder of the program, even if that was rebuilt while it
-/// runs. Throws environment when the filter is missing.
+/// Path of the o2lab nbdkit filter, which is in the directory of the program, even if that was rebuilt while
+/// it runs. Throws environment when the filter is missing.
 fs::path filter_module();
-/// Why the installed nbdkit does not load that filter, with the remedy; empty if it does.
+/// Returns why the installed nbdkit cannot load the filter, with a remedy. Returns an empty string if the
+/// filter loads.
 std::string filter_problem();
 
 /// Client for the control socket of the filter in runner/nbdkit/ (filter.cc lists the commands). Not
@@ -34,7 +36,7 @@ class FilterControl {
   /// Sends a command and returns the answer without its "ok". Throws infra when the answer is an error or
   /// does not arrive before `deadline`. After a timeout all further calls fail, because a late answer could
   /// be taken for that of the next command.
-  std::string ask(const std::string& command, Deadline deadline);
+  std::string send_command(const std::string& command, Deadline deadline);
 
  private:
   std::string read_line(Deadline deadline);
@@ -56,7 +58,7 @@ class NbdkitDiskPath final : public DiskPath {
     int node = 0;           ///< from 1
     int disk = 0;           ///< 0 is "shared0", 1 "shared1"
     fs::path file;          ///< SharedDisk::path()
-    fs::path sockets;       ///< short folder of this lab, see make_runtime_dir()
+    fs::path sockets;       ///< short directory of this lab, see make_runtime_dir()
     fs::path log_file;      ///< log of the requests, appended to; empty: no log
     fs::path messages;      ///< nbdkit's messages, appended to; empty: `log_file` with ".err" appended
     fs::path clock_file{};  ///< file of the lab clock (base/lab_clock.h); empty: the host's clock
@@ -72,7 +74,7 @@ class NbdkitDiskPath final : public DiskPath {
   NbdkitDiskPath& operator=(const NbdkitDiskPath&) = delete;
 
   int node() const override { return options_.node; }
-  fs::path socket() const override { return stem_ + ".nbd"; }
+  fs::path socket() const override { return socket_prefix_ + ".nbd"; }
   fs::path log_file() const override { return options_.log_file; }
   bool alive() override;
   /// For the record of processes to end after a crash (base/leftovers.h).
@@ -91,44 +93,44 @@ class NbdkitDiskPath final : public DiskPath {
 
  private:
   /// Faults that are either on or off, each a rule for the whole disk.
-  enum class Standing { hang, lose_writes };
+  enum class Toggle { hang, lose_writes };
 
-  fs::path control_socket() const { return stem_ + ".control"; }
+  fs::path control_socket() const { return socket_prefix_ + ".control"; }
   std::vector<std::string> command() const;
   void start();
   void end(Duration grace);
-  void keep(std::promise<void> started) noexcept;
+  void run_monitor(std::promise<void> started) noexcept;
   void remove_files() const;
   void connect_control();
-  /// Removes all faults. `lose` first decides whether held and later writes are lost.
+  /// Removes all faults. If `lose` is true, held and later writes are discarded.
   void end_faults(bool lose);
   void lose_writes(bool on);
-  void clear_all_but_standing();
-  /// Call this and the following methods with mutex_ locked. Throws infra naming the node.
-  std::string ask(const std::string& command);
+  void clear_all_except_toggles();
+  /// Call this and the following methods with mutex_ locked. Throws an infra error that names the node.
+  std::string send_command(const std::string& command);
   int set_rule(const DiskRule& rule);
   void clear_rule(int number);
-  void turn(Standing what, bool on, const DiskRule& rule, const EventType& event_on,
-            const EventType& event_off);
-  void note_if_full(const DiskRule& rule);
+  void set_toggle(Toggle what, bool on, const DiskRule& rule, const EventType& event_on,
+                  const EventType& event_off);
+  void log_if_queue_full(const DiskRule& rule);
   void event(const EventType& type, nlohmann::json fields = nlohmann::json::object());
-  std::string last_words() const;
+  std::string last_message() const;
 
   struct Rule {
     DiskRule rule;
-    nlohmann::json fields;  ///< fields of its events; null for a Standing fault
+    nlohmann::json fields;  ///< fields of its events; null for a Toggle fault
   };
 
   Options options_;
-  std::string stem_;
+  std::string socket_prefix_;
   EventLog* log_;
   mutable std::mutex mutex_;
   std::optional<Process> process_;
   std::optional<FilterControl> control_;
   StopFd stop_;
-  std::thread keeper_;  // nbdkit ends with this thread
+  std::thread monitor_;  // the parent thread of nbdkit, which exits when this thread ends
   std::map<int, Rule> rules_;
-  std::map<Standing, int> standing_;  ///< the faults that are on, with their rule numbers
+  std::map<Toggle, int> toggles_;  ///< the faults that are on, with their rule numbers
 };
 
 }  // namespace o2lab

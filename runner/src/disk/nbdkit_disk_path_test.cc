@@ -44,7 +44,7 @@ class TwoPaths : public DiskPathTest {
 const DiskRule kReadsFail{.action = DiskRule::Action::eio, .writes = false};
 const DiskRule kWritesFail{.action = DiskRule::Action::eio, .reads = false};
 
-TEST_F(TwoPaths, WhatOneWritesTheOtherAndTheHostRead) {
+TEST_F(TwoPaths, WritesAreVisibleToOtherPathsAndTheHost) {
   const TimePoint before = Clock::now() - 1ms;
   EXPECT_TRUE(
       io(*one_, {"write -P 7 1M 512", "write -P 8 1049088 512", "write -f -P 9 4M 4k", "flush"}).status.ok());
@@ -65,15 +65,16 @@ TEST_F(TwoPaths, WhatOneWritesTheOtherAndTheHostRead) {
   EXPECT_THAT(writes(*two_), IsEmpty());
 }
 
-// FACTS trap 1: several nodes write adjacent sectors at the same time.
+// Several nodes write adjacent sectors at the same time, which loses writes if they share the raw file
+// directly.
 TEST_F(TwoPaths, NoneOfManyAdjacentSectorsIsLost) {
   std::vector<std::string> even;
   std::vector<std::string> odd;
   for (int i = 0; i < 400; ++i)
     (i % 2 == 0 ? even : odd).push_back(fmt::format("write -q -P {} {} 512", i % 250 + 1, i * 512));
-  Process behind = io_behind(*one_, even);
+  Process behind = io_in_background(*one_, even);
   EXPECT_TRUE(io(*two_, odd).status.ok());
-  const auto status = behind.wait(Deadline::in(kSoon));
+  const auto status = behind.wait(Deadline::in(kIoTimeout));
   ASSERT_TRUE(status && status->ok());
   for (int i = 0; i < 400; ++i) EXPECT_EQ(byte_at(static_cast<uint64_t>(i) * 512), i % 250 + 1) << i;
 }
@@ -81,7 +82,7 @@ TEST_F(TwoPaths, NoneOfManyAdjacentSectorsIsLost) {
 TEST_F(TwoPaths, HangHoldsOnePathOnlyAndReleaseLetsTheWriteGo) {
   one_->hang();
   one_->hang();
-  Process behind = io_behind(*one_, {"write -P 7 1M 512"});
+  Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
   wait_for_writes(*one_, 1);
   EXPECT_TRUE(io(*two_, {"write -P 5 2M 512", "read -P 0 1M 512"}).status.ok());
   EXPECT_FALSE(behind.poll());
@@ -90,7 +91,7 @@ TEST_F(TwoPaths, HangHoldsOnePathOnlyAndReleaseLetsTheWriteGo) {
   const TimePoint released = Clock::now();
   one_->release();
   one_->release();
-  EXPECT_TRUE(behind.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_EQ(byte_at(1 << 20), 7);
   ASSERT_TRUE(writes(*one_)[0].done());
   EXPECT_GE(*writes(*one_)[0].finished + 1ms, released);
@@ -132,11 +133,11 @@ TEST_F(TwoPaths, FailedReadsGiveEioAndWritesGoOn) {
 
 TEST_F(TwoPaths, AHeldWriteCanBeLostInsteadOfComingLate) {
   one_->hang();
-  Process behind = io_behind(*one_, {"write -P 7 1M 512"});
+  Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
   wait_for_writes(*one_, 1);
   one_->set(kWritesFail, "all");
   one_->release();
-  EXPECT_TRUE(behind.wait(Deadline::in(kSoon)));
+  EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
   EXPECT_EQ(writes(*one_)[0].error, "EIO");
   EXPECT_EQ(byte_at(1 << 20), 0);
 }
@@ -145,11 +146,11 @@ TEST_F(TwoPaths, AHeldWriteCanBeLostInsteadOfComingLate) {
 TEST_F(TwoPaths, AHeldWriteIsLostThoughThePathIsHealedAtOnce) {
   for (int round = 1; round <= 20; ++round) {
     one_->hang();
-    Process behind = io_behind(*one_, {"write -P 7 1M 512"});
+    Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
     wait_for_writes(*one_, static_cast<size_t>(round));
     one_->drop();
     one_->heal();
-    EXPECT_TRUE(behind.wait(Deadline::in(kSoon)));
+    EXPECT_TRUE(behind.wait(Deadline::in(kIoTimeout)));
     EXPECT_EQ(writes(*one_).back().error, "EIO") << round;
   }
   EXPECT_EQ(byte_at(1 << 20), 0);
@@ -158,12 +159,12 @@ TEST_F(TwoPaths, AHeldWriteIsLostThoughThePathIsHealedAtOnce) {
 // A held write of a dead node: QEMU is gone, but the write still reaches the file.
 TEST_F(TwoPaths, AHeldWriteOfADeadClientArrivesLateAndTheLogSaysSo) {
   one_->hang();
-  Process behind = io_behind(*one_, {"write -P 7 1M 512"});
+  Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
   wait_for_writes(*one_, 1);
   behind.stop(Duration::zero());
   one_->release();
   WaitHub().wait(
-      "the write", Deadline::in(kSoon),
+      "the write", Deadline::in(kIoTimeout),
       [&] {
         return Seen{writes(*one_)[0].done(), "unfinished"};
       },
@@ -175,7 +176,7 @@ TEST_F(TwoPaths, HangAndReleaseAreQuickAndSafeToRepeatUnderLoad) {
   std::vector<std::string> many;
   for (int i = 0; i < 2000; ++i) many.push_back(fmt::format("write -q -P 1 {} 512", i * 512));
   one_->hang();
-  Process behind = io_behind(*one_, many);
+  Process behind = io_in_background(*one_, many);
   wait_for_writes(*one_, 1);
   std::vector<Duration> took;
   while (!behind.poll() && took.size() < 500) {
@@ -185,7 +186,7 @@ TEST_F(TwoPaths, HangAndReleaseAreQuickAndSafeToRepeatUnderLoad) {
     took.push_back((Clock::now() - start) / 2);
   }
   one_->release();
-  const auto status = behind.wait(Deadline::in(kSoon));
+  const auto status = behind.wait(Deadline::in(kIoTimeout));
   EXPECT_TRUE(status && status->ok());
   ASSERT_FALSE(took.empty());
   std::sort(took.begin(), took.end());
@@ -199,13 +200,13 @@ TEST_F(TwoPaths, AKilledNbdkitIsNoticed) {
   EXPECT_TRUE(one_->alive());
   ::kill(one_->pid(), SIGKILL);
   WaitHub().wait(
-      "its end", Deadline::in(kSoon),
+      "its end", Deadline::in(kIoTimeout),
       [&] {
         return Seen{!one_->alive(), "alive"};
       },
       5ms);
   WaitHub().wait(
-      "the event", Deadline::in(kSoon),
+      "the event", Deadline::in(kIoTimeout),
       [&] {
         return Seen{!events().empty(), "none"};
       },
@@ -224,7 +225,7 @@ TEST_F(TwoPaths, NothingIsLeftBehindEvenByAHungPathWithAHeldWrite) {
   const pid_t pid = one_->pid();
   one_->set(kReadsFail, "all");
   one_->hang();
-  Process behind = io_behind(*one_, {"write -P 7 1M 512"});
+  Process behind = io_in_background(*one_, {"write -P 7 1M 512"});
   wait_for_writes(*one_, 1);
   const TimePoint start = Clock::now();
   one_.reset();
@@ -241,14 +242,14 @@ TEST_F(TwoPaths, AnIdlePathEndsAtOnce) {
   EXPECT_LT(Clock::now() - start, 500ms);
 }
 
-TEST_F(TwoPaths, StartedFromAThreadItOutlivesTheThread) {
+TEST_F(TwoPaths, OutlivesTheThreadThatStartedIt) {
   one_.reset();
   std::thread([&] { one_ = start(1); }).join();
   EXPECT_TRUE(io(*one_, {"read 0 512"}).status.ok());
   EXPECT_TRUE(one_->alive());
 }
 
-TEST_F(TwoPaths, WithoutALogItServesAndFaultsAllTheSame) {
+TEST_F(TwoPaths, ServesRequestsAndFaultsWithoutALog) {
   NbdkitDiskPath silent({.node = 3,
                          .disk = 0,
                          .file = disk_->path(),
@@ -264,7 +265,7 @@ TEST_F(TwoPaths, WithoutALogItServesAndFaultsAllTheSame) {
   silent.heal();
 }
 
-TEST_F(TwoPaths, AFileThatIsNotThereIsSaidInNbdkitsWords) {
+TEST_F(TwoPaths, MissingFileIsReportedWithNbdkitsMessage) {
   try {
     NbdkitDiskPath path({.node = 3,
                          .disk = 0,

@@ -19,15 +19,15 @@ namespace o2lab {
 namespace {
 
 constexpr uint64_t kSector = 512;
-constexpr uint64_t kLeastRoom = 64 << 20;
+constexpr uint64_t kMinFreeBytes = 64 << 20;
 
-void check_room(const fs::path& file, uint64_t bytes) {
+void check_free_space(const fs::path& file, uint64_t bytes) {
   const fs::path folder = file.has_parent_path() ? file.parent_path() : fs::path(".");
   const uint64_t left = free_bytes(folder);
-  if (left < std::min(bytes, kLeastRoom))
+  if (left < std::min(bytes, kMinFreeBytes))
     fail(ErrorKind::environment,
-         "no room for the shared disk in {}: {} MiB left, {} MiB needed: make room or set TMPDIR",
-         folder.native(), left >> 20, (std::min(bytes, kLeastRoom) + (1 << 20) - 1) >> 20);
+         "no room for the shared disk in {}: {} MiB left, {} MiB needed: free some space or set TMPDIR",
+         folder.native(), left >> 20, (std::min(bytes, kMinFreeBytes) + (1 << 20) - 1) >> 20);
 }
 
 void copy_range(int from, int to, off_t offset, off_t end) {
@@ -36,7 +36,8 @@ void copy_range(int from, int to, off_t offset, off_t end) {
     off_t out = in;
     const auto left = static_cast<size_t>(end - in);
     ssize_t n = ::copy_file_range(from, &in, to, &out, left, 0);
-    // Refused between file systems, by some of them, and in some containers. A real error comes again.
+    // copy_file_range() fails across file systems, on some file systems and in some containers. After a real
+    // I/O error, sendfile() fails too.
     if (n < 0 && ::lseek(to, in, SEEK_SET) == in) n = ::sendfile(to, from, &in, left);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) fail_errno("copy the shared disk");
@@ -63,7 +64,7 @@ void copy_data(int from, int to, off_t size) {
 SharedDisk::SharedDisk(const fs::path& file, uint64_t bytes) : path_(file), size_(bytes) {
   if (bytes == 0 || bytes % kSector != 0 || bytes > INT64_MAX)
     fail(ErrorKind::input, "shared disk of {} bytes: must be a positive multiple of {}", bytes, kSector);
-  check_room(file, bytes);
+  check_free_space(file, bytes);
   ::unlink(WriteCache::undo_file(file).c_str());
   fd_ = UniqueFd(::open(file.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!fd_) fail_errno(fmt::format("create {}", file.native()));
@@ -99,7 +100,7 @@ void SharedDisk::fill_from(const fs::path& image) {
   const UniqueFd from(::open(image.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) fail_errno(fmt::format("open {}", image.native()));
   if (::lseek(from.get(), 0, SEEK_END) != static_cast<off_t>(size_))
-    fail(ErrorKind::infra, "{} has not the {} bytes of {}", image.native(), size_, path_.native());
+    fail(ErrorKind::infra, "{} must have {} bytes, the size of {}", image.native(), size_, path_.native());
   try {
     copy_data(from.get(), fd_.get(), static_cast<off_t>(size_));
   } catch (const Error& error) {

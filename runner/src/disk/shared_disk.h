@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The image file behind a disk that all nodes share.
 #pragma once
 
 #include <cstddef>
@@ -12,8 +13,9 @@ namespace o2lab {
 /// The raw file of one shared disk. It is sparse, without data at first, and removed by the destructor unless
 /// keep() was called.
 ///
-/// QEMU's cache=none is unsafe on this file because its first sector is a hole (FACTS, trap 1). So every node
-/// uses a DiskPath; only a case that demonstrates the trap passes path() to QEMU.
+/// QEMU's cache=none is unsafe on this file. Because the first sector is a hole, QEMU falls back to 4 KiB
+/// read-modify-write cycles, which overwrite the adjacent sectors of other nodes. So every node uses a
+/// DiskPath. Only the self-test that demonstrates the loss passes path() to QEMU.
 class SharedDisk {
  public:
   /// Replaces `file`. `bytes` is a positive multiple of 512 (else input). Throws environment when the file

@@ -61,7 +61,7 @@ TEST_F(SharedDiskFile, IsFilledFromAnotherFileSystem) {
   EXPECT_LT(allocated(disk.path()), image.size() / 2);
 }
 
-TEST_F(SharedDiskFile, IsSparseReadsAsZeroesAndGoesWithTheObject) {
+TEST_F(SharedDiskFile, IsSparseReadsAsZerosAndIsRemovedByTheDestructor) {
   {
     const SharedDisk disk(file_, 1ULL << 30);
     EXPECT_EQ(fs::file_size(file_), 1ULL << 30);
@@ -79,7 +79,7 @@ TEST_F(SharedDiskFile, StaysWhenKept) {
   EXPECT_TRUE(fs::exists(file_));
 }
 
-TEST_F(SharedDiskFile, NoRoomIsAnErrorOfTheEnvironment) {
+TEST_F(SharedDiskFile, LackOfSpaceIsAnEnvironmentError) {
   const auto [kind, text] = error_of([] { SharedDisk disk("/proc/shared0.raw", 1 << 30); });
   EXPECT_EQ(kind, ErrorKind::environment);
   EXPECT_THAT(text, HasSubstr("no room for the shared disk in /proc: 0 MiB left, 64 MiB needed"));
@@ -110,12 +110,12 @@ TEST_F(SharedDiskFile, TakesTheContentOfAnImageAndKeepsItsHoles) {
   EXPECT_LT(allocated(file_), 1U << 20);
 }
 
-TEST_F(SharedDiskFile, AnImageThatDoesNotFitIsNamed) {
+TEST_F(SharedDiskFile, ImageOfTheWrongSizeIsRejected) {
   SharedDisk disk(file_, 8192);
   const fs::path image = folder_ / "image.raw";
   EXPECT_THAT(error_of([&] { disk.fill_from(image); }).second, HasSubstr(image.native()));
   const SharedDisk shorter(image, 4096);
-  EXPECT_THAT(error_of([&] { disk.fill_from(image); }).second, HasSubstr("has not the 8192 bytes"));
+  EXPECT_THAT(error_of([&] { disk.fill_from(image); }).second, HasSubstr("must have 8192 bytes"));
 }
 
 }  // namespace shared_disk_test

@@ -21,15 +21,17 @@ namespace o2lab {
 namespace {
 
 constexpr uint64_t kSectorSize = 512;
-constexpr uint64_t kFirst = 4096;      ///< where the entries begin in the undo file, after the State
-constexpr uint64_t kPiece = 1 << 20;   ///< most bytes that one entry keeps
-constexpr uint64_t kMost = 256 << 20;  ///< bytes of entries; a disk with a full cache writes it out by itself
+constexpr uint64_t kHeaderSize = 4096;       ///< offset of the first entry in the undo file, after the State
+constexpr uint64_t kMaxEntryData = 1 << 20;  ///< maximum bytes of data in one entry
+/// Maximum total size of the entries. Beyond it the cache counts as flushed, like the full cache of a real
+/// disk.
+constexpr uint64_t kMaxUndoBytes = 256 << 20;
 
 off_t file_offset(uint64_t position) {
-  return static_cast<off_t>(kFirst + position);
+  return static_cast<off_t>(kHeaderSize + position);
 }
 
-/// Reads all of it; what is behind the end of the file reads as zeros.
+/// Reads exactly `length` bytes. Bytes past EOF read as zeros.
 bool read_at(int fd, char* to, uint64_t length, off_t offset) {
   while (length > 0) {
     const ssize_t n = ::pread(fd, to, length, offset);
@@ -66,7 +68,9 @@ bool all_zero(const char* bytes, uint64_t length) {
 class Chance {
  public:
   explicit Chance(uint64_t seed) : engine_(seed) {}
-  bool operator()(double share) { return static_cast<double>(engine_() >> 11U) * 0x1p-53 < share; }
+  bool operator()(double probability) {
+    return static_cast<double>(engine_() >> 11U) * 0x1p-53 < probability;
+  }
 
  private:
   std::mt19937_64 engine_;
@@ -74,13 +78,13 @@ class Chance {
 
 }  // namespace
 
-/// What was at `offset` before a write. The content follows if there is any.
+/// An undo record: the state of a range before a write. For Kind::content, the old data follows the record.
 struct WriteCache::Entry {
   enum class Kind : uint64_t {
-    unknown,  ///< could not be kept; reads as zeros, as nothing was written here
+    unknown,  ///< saving failed; the record is a hole in the file, so it reads as zeros
     content,
     zeros,
-    durable,  ///< the write is not lost, nor is anything older
+    durable,  ///< a FUA write: neither it nor older writes to its range can be lost
   };
   Kind kind = Kind::unknown;
   uint64_t write = 0;  ///< position of the first entry of the same write
@@ -91,13 +95,13 @@ struct WriteCache::Entry {
 };
 
 void WriteCache::Unmap::operator()(State* state) const {
-  ::munmap(state, kFirst);
+  ::munmap(state, kHeaderSize);
 }
 
 WriteCache::Lock::Lock(WriteCache& cache) : threads_(cache.mutex_), cache_(cache) {
   while (::flock(cache.undo_.get(), LOCK_EX) != 0)
     if (errno != EINTR) fail_errno("lock " + undo_file(cache.file_).native());
-  // A write whose process was killed has ended, too.
+  // With the lock held no write is in progress, even if a writer was killed before it updated `written`.
   if (cache.state_) cache.state_->written = cache.state_->end.load();
 }
 
@@ -105,7 +109,7 @@ WriteCache::Lock::~Lock() {
   ::flock(cache_.undo_.get(), LOCK_UN);
 }
 
-WriteCache::WriteCache(const fs::path& disk) : file_(disk), buffer_(kPiece) {
+WriteCache::WriteCache(const fs::path& disk) : file_(disk), buffer_(kMaxEntryData) {
   disk_ = UniqueFd(::open(disk.c_str(), O_RDWR | O_CLOEXEC));
   if (!disk_) fail_errno("open " + disk.native());
   const std::string name = undo_file(disk).native();
@@ -113,33 +117,34 @@ WriteCache::WriteCache(const fs::path& disk) : file_(disk), buffer_(kPiece) {
   if (!undo_) fail_errno("open " + name);
   const Lock lock(*this);
   struct stat status {};
-  constexpr std::array<char, kFirst> kZeros{};
-  // Written, not only made larger: memory mapped to a hole is a SIGBUS once the host's disk is full.
-  if (::fstat(undo_.get(), &status) != 0 ||
-      (status.st_size < static_cast<off_t>(kFirst) && !write_at(undo_.get(), kZeros.data(), kFirst, 0)))
+  constexpr std::array<char, kHeaderSize> kZeros{};
+  // Write the header instead of extending the file: access to a mapped hole raises SIGBUS if the host's disk
+  // is full.
+  if (::fstat(undo_.get(), &status) != 0 || (status.st_size < static_cast<off_t>(kHeaderSize) &&
+                                             !write_at(undo_.get(), kZeros.data(), kHeaderSize, 0)))
     fail_errno("write " + name);
-  void* const mapped = ::mmap(nullptr, kFirst, PROT_READ | PROT_WRITE, MAP_SHARED, undo_.get(), 0);
+  void* const mapped = ::mmap(nullptr, kHeaderSize, PROT_READ | PROT_WRITE, MAP_SHARED, undo_.get(), 0);
   if (mapped == MAP_FAILED) fail_errno("map " + name);
   state_.reset(static_cast<State*>(mapped));
 }
 
 WriteCache::Write::Write(WriteCache& cache, uint64_t offset, uint64_t length, bool durable)
     : lock_(cache), state_(*cache.state_) {
-  cache.keep({offset, length}, durable);
+  cache.save_old_data({offset, length}, durable);
 }
 
 WriteCache::Write::~Write() {
   state_.written = state_.end.load();
 }
 
-void WriteCache::keep(Range range, bool durable) {
+void WriteCache::save_old_data(Range range, bool durable) {
   uint64_t at = state_->end;
-  if (at - state_->begin > kMost) {
+  if (at - state_->begin > kMaxUndoBytes) {
     state_->begin = at;
     if (::ftruncate(undo_.get(), file_offset(0)) != 0) fail_errno("truncate the undo file");
   }
-  if (!keep_all(at, range, durable)) {
-    // The write goes on: only a power loss before the next flush needs what is missing.
+  if (!write_undo_entries(at, range, durable)) {
+    // Let the write proceed. The missing undo data matters only if power is lost before the next flush.
     state_->error = errno;
     if (::ftruncate(undo_.get(), file_offset(at)) != 0) fail_errno("truncate the undo file");
     at += Entry{}.size();
@@ -147,7 +152,7 @@ void WriteCache::keep(Range range, bool durable) {
   state_->end = at;
 }
 
-bool WriteCache::keep_all(uint64_t& at, Range range, bool durable) {
+bool WriteCache::write_undo_entries(uint64_t& at, Range range, bool durable) {
   const uint64_t write = at;
   while (range.length > 0) {
     Entry entry{Entry::Kind::durable, write, range.offset, range.length};
@@ -156,7 +161,7 @@ bool WriteCache::keep_all(uint64_t& at, Range range, bool durable) {
       if (data < 0 && errno != ENXIO) return false;
       const uint64_t hole = data < 0 ? range.length : static_cast<uint64_t>(data) - range.offset;
       entry.kind = Entry::Kind::zeros;
-      entry.length = std::min(range.length, hole > 0 ? hole : kPiece);
+      entry.length = std::min(range.length, hole > 0 ? hole : kMaxEntryData);
       if (hole == 0) {
         if (!read_at(disk_.get(), buffer_.data(), entry.length, static_cast<off_t>(range.offset)))
           return false;
@@ -192,15 +197,16 @@ std::vector<std::pair<uint64_t, WriteCache::Entry>> WriteCache::entries() const 
     Entry entry;
     std::memcpy(&entry, bytes.data(), bytes.size());
     if (entry.kind == Entry::Kind::unknown)
-      fail(ErrorKind::environment,
-           "{} cannot lose power: the host could not keep what was overwritten: {}: make room or set TMPDIR",
-           file_.native(), std::strerror(state_->error));
+      fail(
+          ErrorKind::environment,
+          "{} cannot lose power: the host could not save the overwritten data: {}: free some space or set TMPDIR",
+          file_.native(), std::strerror(state_->error));
     out.emplace_back(at, entry);
   }
   return out;
 }
 
-void WriteCache::put_back(Range range, uint64_t at, const Entry& entry) {
+void WriteCache::restore(Range range, uint64_t at, const Entry& entry) {
   const bool zeros = entry.kind == Entry::Kind::zeros;
   const auto fallocate_mode = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
   if (zeros && ::fallocate(disk_.get(), fallocate_mode, static_cast<off_t>(range.offset),
@@ -208,54 +214,53 @@ void WriteCache::put_back(Range range, uint64_t at, const Entry& entry) {
     return;
   const uint64_t skipped = range.offset - entry.offset;
   for (uint64_t done = 0; done < range.length;) {
-    const uint64_t size = std::min(range.length - done, kPiece);
+    const uint64_t size = std::min(range.length - done, kMaxEntryData);
     if (zeros) std::fill_n(buffer_.begin(), size, '\0');
     if ((!zeros &&
          !read_at(undo_.get(), buffer_.data(), size, file_offset(at + sizeof entry + skipped + done))) ||
         !write_at(disk_.get(), buffer_.data(), size, static_cast<off_t>(range.offset + done)))
-      fail_errno("put back what was at " + std::to_string(range.offset) + " of " + file_.native());
+      fail_errno("restore the old data at offset " + std::to_string(range.offset) + " of " + file_.native());
     done += size;
   }
 }
 
-WriteCache::Loss WriteCache::lose(double share, uint64_t seed) {
-  constexpr double kTorn = 0.25;
+WriteCache::Loss WriteCache::lose(double probability, uint64_t seed) {
+  constexpr double kTornProbability = 0.25;
   const Lock lock(*this);
   Loss loss;
   Chance chance(seed);
-  std::vector<bool> settled;  // by sector: what it has now stays
+  std::vector<bool> settled;  // by sector: the current content is final
   bool lost = false;
   bool torn = false;
   uint64_t write = UINT64_MAX;
   const std::vector<std::pair<uint64_t, Entry>> all = entries();
-  // The newest first: a sector gets what was there before the oldest of the lost writes after the last kept
-  // one.
+  // Undo the writes from newest to oldest. A sector ends up with the data of its newest surviving write.
   for (auto one = all.rbegin(); one != all.rend(); ++one) {
     const auto& [at, entry] = *one;
     if (entry.write != std::exchange(write, entry.write) && entry.kind != Entry::Kind::durable) {
-      torn = share > 0 && share < 1 && entry.length > kSectorSize && chance(kTorn);
-      lost = !torn && chance(share);
+      torn = probability > 0 && probability < 1 && entry.length > kSectorSize && chance(kTornProbability);
+      lost = !torn && chance(probability);
       ++loss.writes;
       loss.lost += lost ? 1 : 0;
       loss.torn += torn ? 1 : 0;
     }
     const uint64_t end = entry.offset + entry.length;
     settled.resize(std::max(settled.size(), end / kSectorSize + 1));
-    Range back{entry.offset, 0};
+    Range to_restore{entry.offset, 0};
     for (uint64_t from = entry.offset; from < end;) {
       const uint64_t to = std::min(end, (from / kSectorSize + 1) * kSectorSize);
-      const bool keeps =
-          settled[from / kSectorSize] || entry.kind == Entry::Kind::durable || !(torn ? chance(share) : lost);
+      const bool keeps = settled[from / kSectorSize] || entry.kind == Entry::Kind::durable ||
+                         !(torn ? chance(probability) : lost);
       if (keeps) {
         settled[from / kSectorSize] = true;
-        if (back.length > 0) put_back(back, at, entry);
-        back = {to, 0};
+        if (to_restore.length > 0) restore(to_restore, at, entry);
+        to_restore = {to, 0};
       } else {
-        back.length += to - from;
+        to_restore.length += to - from;
       }
       from = to;
     }
-    if (back.length > 0) put_back(back, at, entry);
+    if (to_restore.length > 0) restore(to_restore, at, entry);
   }
   state_->begin = state_->end.load();
   if (::ftruncate(undo_.get(), file_offset(0)) != 0) fail_errno("truncate the undo file");

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Simulates the volatile write cache of a shared disk, so that a power loss can discard unflushed writes.
 #pragma once
 
 #include <atomic>
@@ -12,53 +13,53 @@
 
 namespace o2lab {
 
-/// The write cache of a shared disk. It belongs to the disk, not to a node: the flush of any node covers what
-/// all nodes have written, and the death of a node changes nothing. When the disk loses power, writes that no
-/// flush has covered may be lost.
+/// The write cache of a shared disk. The cache belongs to the disk, not to a node: a flush from any node
+/// covers the writes of all nodes, and the death of a node loses nothing. When the disk loses power,
+/// unflushed writes may be lost.
 ///
-/// The disk's file always has the newest data. What a write replaces is kept in undo_file() until a flush
-/// covers the write. Every process that changes the disk has an object of its own; they share that file, and
-/// any of them may be killed at any time. Thread-safe.
+/// The disk's file always has the newest data. The data that a write replaces is saved in undo_file() until a
+/// flush covers the write. Every process that changes the disk has its own WriteCache object. These processes
+/// share the undo file, and any of them may be killed at any time. Thread-safe.
 class WriteCache {
  public:
-  /// A write, trim or zero on its way to the disk's file; lives as long as that takes. There is one at a
-  /// time.
+  /// A guard to hold for the duration of a write, trim or zero. It saves the old data and excludes other
+  /// writes.
   class Write;
   struct Loss {
-    size_t writes = 0;  ///< that no flush had covered
+    size_t writes = 0;  ///< number of unflushed writes
     size_t lost = 0;
-    size_t torn = 0;  ///< each of their sectors was lost or kept by itself
+    size_t torn = 0;  ///< writes that were lost or kept sector by sector
   };
 
   /// Throws infra when a file cannot be opened.
   explicit WriteCache(const fs::path& disk);
   WriteCache(const WriteCache&) = delete;
   WriteCache& operator=(const WriteCache&) = delete;
-  /// Its name ends as that of a disk, which no bundle has.
+  /// The name ends in .img like that of a disk image, so bundles leave the file out.
   static fs::path undo_file(const fs::path& disk) { return fs::path(disk).replace_extension(".undo.img"); }
 
-  /// What a flush that begins now covers: all writes that have ended.
+  /// Returns the position up to which a flush that starts now covers the writes: all completed writes.
   uint64_t written() const { return state_->written; }
-  /// A flush has ended; `covered` is what written() was when it began.
+  /// Records a completed flush. `covered` is the value of written() at the start of the flush.
   void flushed(uint64_t covered);
 
-  /// The disk loses power: of the writes that no flush has covered, each is lost with the probability
-  /// `share`. Unless that is 0 or 1, some are torn. No node may use the disk. Throws environment when the
-  /// host had no room to keep what was replaced.
-  Loss lose(double share, uint64_t seed);
+  /// Simulates a power loss: each unflushed write is lost with the given probability. Unless the probability
+  /// is 0 or 1, some writes are torn. No node may use the disk meanwhile. Throws an environment error if the
+  /// host had no space to save the old data.
+  Loss lose(double probability, uint64_t seed);
 
  private:
-  /// The start of the undo file, mapped by every process. Positions count from the first entry and never go
-  /// back; what was covered has no space in the file.
+  /// The header of the undo file, which every process maps. Positions count from the first entry and only
+  /// increase. Flushed entries take no space in the file.
   struct State {
-    std::atomic<uint64_t> begin, end;  ///< of the entries
+    std::atomic<uint64_t> begin, end;  ///< positions of the first unflushed entry and after the last one
     std::atomic<uint64_t> written;     ///< `end` when the last write ended
-    std::atomic<int> error;            ///< errno of the last entry that could not be kept
+    std::atomic<int> error;            ///< errno of the last failure to save an entry
   };
   struct Unmap {
     void operator()(State* state) const;
   };
-  /// For threads and processes; the kernel releases it when its process dies.
+  /// Excludes other threads and other processes. The kernel releases the lock if its process dies.
   class Lock {
    public:
     explicit Lock(WriteCache& cache);
@@ -75,10 +76,10 @@ class WriteCache {
     uint64_t offset, length;
   };
 
-  void keep(Range range, bool durable);
-  bool keep_all(uint64_t& at, Range range, bool durable);
+  void save_old_data(Range range, bool durable);
+  bool write_undo_entries(uint64_t& at, Range range, bool durable);
   std::vector<std::pair<uint64_t, Entry>> entries() const;
-  void put_back(Range range, uint64_t at, const Entry& entry);
+  void restore(Range range, uint64_t at, const Entry& entry);
 
   const fs::path file_;
   UniqueFd disk_, undo_;
@@ -89,7 +90,7 @@ class WriteCache {
 
 class WriteCache::Write {
  public:
-  /// `durable`: it is not lost even without a flush (FUA).
+  /// `durable` marks a FUA write, which survives a power loss without a flush.
   Write(WriteCache& cache, uint64_t offset, uint64_t length, bool durable);
   ~Write();
   Write(const Write&) = delete;

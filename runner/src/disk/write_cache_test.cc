@@ -49,7 +49,7 @@ class Cache : public testing::Test {
   WriteCache cache_{disk_.path()};
 };
 
-TEST_F(Cache, ForgetsWhatNoFlushHasCovered) {
+TEST_F(Cache, LosesUnflushedWrites) {
   write(0, 4096, 'a');
   flush();
   write(512, 512, 'b');
@@ -60,7 +60,7 @@ TEST_F(Cache, ForgetsWhatNoFlushHasCovered) {
   EXPECT_EQ(loss.lost, 3U);
   EXPECT_EQ(at(0, 4096), std::string(4096, 'a'));
   EXPECT_EQ(at(32 * kMiB, 3 * kMiB), std::string(3 * kMiB, '\0'));
-  EXPECT_EQ(cache_.lose(1, 0).writes, 0U) << "lost once, it is not lost again";
+  EXPECT_EQ(cache_.lose(1, 0).writes, 0U) << "a power loss empties the cache";
 }
 
 TEST_F(Cache, AWriteThatEndsDuringAFlushIsNotCovered) {
@@ -82,7 +82,7 @@ TEST_F(Cache, KeepsADurableWriteAndLosesTheRest) {
   EXPECT_EQ(at(1024), std::string(1, '\0'));
 }
 
-TEST_F(Cache, LosesARandomPartInAnyOrder) {
+TEST_F(Cache, LosesARandomSubsetOfTheWrites) {
   std::set<std::string> seen;
   for (uint64_t seed = 0; seed < 40; ++seed) {
     for (const char what : {'a', 'b', 'c'}) write(0, 512, what);
@@ -107,7 +107,7 @@ TEST_F(Cache, LosesARandomPartInAnyOrder) {
         << one;
 }
 
-TEST_F(Cache, TheSameSeedLosesTheSame) {
+TEST_F(Cache, SameSeedLosesTheSameWrites) {
   const auto after = [&](uint64_t seed) {
     for (uint64_t i = 0; i < 64; ++i) write(i * 4096, 4096, 'x');
     cache_.lose(0.5, seed);
@@ -120,7 +120,7 @@ TEST_F(Cache, TheSameSeedLosesTheSame) {
   EXPECT_NE(after(8), first);
 }
 
-TEST_F(Cache, TakesNoSpaceForWhatWasFlushed) {
+TEST_F(Cache, FlushFreesTheUndoSpace) {
   for (int i = 0; i < 4; ++i) {
     write(0, 8 * kMiB, static_cast<char>('a' + i));
     flush();
@@ -148,7 +148,7 @@ class FullHost {
   void (*const handler_)(int) = ::signal(SIGXFSZ, SIG_IGN);
 };
 
-TEST_F(Cache, WithoutRoomOnTheHostItWorksOnButDoesNotPretendToLosePower) {
+TEST_F(Cache, FullHostDiskAllowsWritesButFailsThePowerLoss) {
   write(0, kMiB, 'a');
   flush();
   {
@@ -158,16 +158,16 @@ TEST_F(Cache, WithoutRoomOnTheHostItWorksOnButDoesNotPretendToLosePower) {
   write(0, 512, 'e');
   try {
     cache_.lose(1, 0);
-    FAIL() << "it lost what it does not know";
+    FAIL() << "lose() succeeded without the undo data";
   } catch (const Error& error) {
     EXPECT_EQ(error.kind(), ErrorKind::environment);
     EXPECT_THAT(error.what(), HasSubstr("shared0.raw cannot lose power"));
-    EXPECT_THAT(error.what(), HasSubstr("make room"));
+    EXPECT_THAT(error.what(), HasSubstr("free some space"));
   }
-  EXPECT_EQ(at(0, 513), std::string(512, 'e') + "d") << "it lost something";
+  EXPECT_EQ(at(0, 513), std::string(512, 'e') + "d") << "the failed lose() changed the disk";
   flush();
   write(0, 512, 'f');
-  EXPECT_EQ(cache_.lose(1, 0).lost, 1U) << "a flush makes what is missing unimportant";
+  EXPECT_EQ(cache_.lose(1, 0).lost, 1U) << "after a flush the missing undo data is not needed";
   EXPECT_EQ(at(0), "e");
 }
 
@@ -182,7 +182,8 @@ class SharedCache : public DiskPathTest {
     one_.reset();
     two_.reset();
   }
-  /// As a node that runs on or dies; otherwise qemu-io would flush at its end.
+  /// Writes without a final flush, like a node that keeps running or dies. By default qemu-io flushes at
+  /// exit.
   static void io(const DiskPath& path, std::vector<std::string> commands) {
     commands.emplace_back("sigraise 9");
     DiskPathTest::io(path, commands);
@@ -200,7 +201,7 @@ TEST_F(SharedCache, AFlushOfOneNodeCoversTheWritesOfAll) {
   io(*one_, {"write -P 1 1M 64k"});
   io(*two_, {"write -P 2 2M 64k", "flush", "write -P 3 2M 64k"});
   io(*one_, {"write -P 4 1M 512", "write -f -P 5 3M 512", "write -z 2M 4k", "discard 1M 64k"});
-  EXPECT_EQ(lose().writes, 4U) << "the write with FUA is none of them";
+  EXPECT_EQ(lose().writes, 4U) << "the write with FUA is not counted";
   EXPECT_EQ(byte_at(1 * kMiB), 1);
   EXPECT_EQ(byte_at(2 * kMiB), 2);
   EXPECT_EQ(byte_at(3 * kMiB), 5);
@@ -222,25 +223,25 @@ TEST_F(SharedCache, OutlivesANodeAndItsPath) {
   EXPECT_EQ(byte_at(kMiB), 0);
 }
 
-TEST_F(SharedCache, APathThatIsKilledWhileItWritesHoldsNobodyUp) {
+TEST_F(SharedCache, PathKilledDuringAWriteBlocksNoOther) {
   io(*two_, {"write -P 9 0 32M", "flush"});
   std::vector<std::string> many;
   for (int i = 0; i < 4000; ++i) many.push_back(fmt::format("aio_write -q -P {} {}M 1M", i % 8 + 1, i % 32));
   for (int round = 0; round < 5; ++round) {
-    Process behind = io_behind(*one_, many);
+    Process behind = io_in_background(*one_, many);
     wait_for_writes(*one_, 40);
     ::kill(one_->pid(), SIGKILL);
-    behind.wait(Deadline::in(kSoon));
+    behind.wait(Deadline::in(kIoTimeout));
     EXPECT_TRUE(DiskPathTest::io(*two_, {"write -P 7 40M 4k", "read -P 7 40M 4k"}).status.ok());
     one_.reset();
     fs::remove(folder_ / "disk-node1.log");
     one_ = start(1);
   }
   io(*two_, {"write -P 9 0 32M", "flush"});
-  Process behind = io_behind(*one_, many);
+  Process behind = io_in_background(*one_, many);
   wait_for_writes(*one_, 40);
   ::kill(one_->pid(), SIGKILL);
-  behind.wait(Deadline::in(kSoon));
+  behind.wait(Deadline::in(kIoTimeout));
   EXPECT_GT(lose().lost, 0U);
   for (uint64_t at = 0; at < 32 * kMiB; at += 4096) ASSERT_EQ(byte_at(at), 9) << at;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Helpers for testing the switch without QEMU.
 #pragma once
 
 #include <arpa/inet.h>
@@ -14,7 +15,7 @@
 
 namespace o2lab {
 
-/// A temporary folder whose path is short enough for sockets.
+/// A temporary directory whose path is short enough for sockets.
 struct SocketFolder {
   ~SocketFolder() {
     std::error_code ignored;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Ethernet frames, MAC addresses, and the switch's address table.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +12,7 @@ namespace o2lab {
 /// One Ethernet frame from the destination address on, without the checksum.
 using Frame = std::span<const std::byte>;
 
-/// Destination, source, type.
+/// Size of the destination address, source address and EtherType.
 constexpr size_t kEthernetHeader = 14;
 /// The largest frame that QEMU handles (NET_BUFSIZE).
 constexpr size_t kMaxFrame = 4096 + 65536;

@@ -49,15 +49,15 @@ void HeldFrames::arm() {
   armed_ = first;
   itimerspec when{};
   if (first) {
-    const int64_t nap = std::max<int64_t>(host_nap(*first - Clock::now()).count(), 1);
-    when.it_value.tv_sec = nap / 1'000'000'000;
-    when.it_value.tv_nsec = nap % 1'000'000'000;
+    const int64_t timeout_ns = std::max<int64_t>(host_nap(*first - Clock::now()).count(), 1);
+    when.it_value.tv_sec = timeout_ns / 1'000'000'000;
+    when.it_value.tv_nsec = timeout_ns % 1'000'000'000;
   }
   ::timerfd_settime(timer_.get(), 0, &when, nullptr);
 }
 
 void HeldFrames::acknowledge() {
-  armed_.reset();  // the timer may expire before the frame is due, see host_nap()
+  armed_.reset();  // the timer may expire before the frame is due, see host_sleep_time()
   uint64_t expirations = 0;
   [[maybe_unused]] const ssize_t n = ::read(timer_.get(), &expirations, sizeof expirations);
 }

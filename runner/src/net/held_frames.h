@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The queue of frames that the switch delays.
 #pragma once
 
 #include <map>
@@ -29,7 +30,7 @@ class HeldFrames {
   int fd() const { return timer_.get(); }
 
   Id add(TimePoint due, HeldFrame frame);
-  /// Changes the due time; the frame goes after those that are already due then.
+  /// Changes the due time. The frame is sent after other frames with the same due time.
   Id move(Id id, TimePoint due);
   /// Removes a frame before it is due; the frame must exist.
   HeldFrame take(Id id);

@@ -12,8 +12,9 @@ namespace o2lab {
 
 namespace {
 
-/// Limits the memory that a guest can use up by opening ever new connections; later ones pass.
-constexpr size_t kMaxOpenings = 65536;
+/// Limits the memory that a guest can use up by opening new connections. Connections beyond the limit are not
+/// affected by the policy.
+constexpr size_t kMaxSeenSyns = 65536;
 
 }  // namespace
 
@@ -41,14 +42,14 @@ std::string Fate::text() const {
 
 void Link::set(const LinkPolicy& policy, std::seed_seq& seed) {
   policy_ = policy;
-  acts_ = policy != LinkPolicy{};
+  has_faults_ = policy != LinkPolicy{};
   random_.seed(seed);
-  opened_.clear();
+  seen_syns_.clear();
   line_free_ = {};
 }
 
 /// Returns a number from 0 to 1, excluding 1. The sequence is the same with every standard library.
-double Link::draw() {
+double Link::random_fraction() {
   return static_cast<double>(random_() >> 11) * 0x1p-53;
 }
 
@@ -57,11 +58,11 @@ bool Link::matches(Frame frame) {
   const std::optional<TcpSegment> segment = tcp_segment(frame);
   if (!segment) return false;
   if (policy_.match == LinkPolicy::Match::tcp_port) return segment->uses(policy_.port);
-  if (!segment->opens() || segment->destination_port != policy_.port || opened_.size() >= kMaxOpenings)
+  if (!segment->opens() || segment->destination_port != policy_.port || seen_syns_.size() >= kMaxSeenSyns)
     return false;
-  // The sequence number tells a retransmission from a new connection that reuses the ports.
+  // The sequence number distinguishes a retransmission from a new connection that reuses the ports.
   const auto ports = static_cast<uint32_t>(segment->source_port) << 16 | segment->destination_port;
-  return opened_.emplace(segment->source_address, segment->destination_address, ports, segment->sequence)
+  return seen_syns_.emplace(segment->source_address, segment->destination_address, ports, segment->sequence)
       .second;
 }
 
@@ -90,9 +91,9 @@ std::optional<Duration> Link::transmit(size_t size, TimePoint now) {
 Fate Link::decide(Frame frame, TimePoint now, bool may_reorder) {
   Fate fate;
   if (!matches(frame)) return fate;
-  const auto drop = [&](Fate::Dropped why, uint64_t& count) {
+  const auto drop = [&](Fate::Dropped reason, uint64_t& count) {
     ++count;
-    fate.dropped = why;
+    fate.dropped = reason;
     fate.copies = 0;
     return fate;
   };
@@ -107,26 +108,26 @@ Fate Link::decide(Frame frame, TimePoint now, bool may_reorder) {
   }
   // Draw every random number for every frame, so that the fate of one frame does not affect the next.
   const bool random = policy_.random();
-  const auto drawn = [&](double share) { return random && draw() < share; };
-  const bool lost = drawn(policy_.loss);
-  const bool corrupt = drawn(policy_.corrupt);
-  const double where = random ? draw() : 0;
-  const bool duplicate = drawn(policy_.duplicate);
-  const bool reorder = drawn(policy_.reorder);
+  const auto happens = [&](double fraction) { return random && random_fraction() < fraction; };
+  const bool lost = happens(policy_.loss);
+  const bool corrupt = happens(policy_.corrupt);
+  const double where = random ? random_fraction() : 0;
+  const bool duplicate = happens(policy_.duplicate);
+  const bool reorder = happens(policy_.reorder);
   std::array<double, 2> jitter{};
   if (random)
-    for (double& share : jitter) share = 2 * draw() - 1;
+    for (double& fraction : jitter) fraction = 2 * random_fraction() - 1;
 
   if (lost) return drop(Fate::Dropped::lost, stats.lost);
   if (corrupt) flip_a_bit(fate, frame, where);
   fate.copies = 0;
-  for (const double share : jitter) {
+  for (const double fraction : jitter) {
     if (fate.copies == 1 && !duplicate) break;
     const std::optional<Duration> line = transmit(frame.size(), now);
     if (!line || held_bytes + (fate.copies + 1) * frame.size() > kMaxHeld) break;
     fate.wait[fate.copies++] =
         *line + policy_.delay +
-        Duration(static_cast<int64_t>(share * static_cast<double>(policy_.jitter.count())));
+        Duration(static_cast<int64_t>(fraction * static_cast<double>(policy_.jitter.count())));
   }
   if (fate.copies == 0) return drop(Fate::Dropped::by_queue, stats.dropped_by_queue);
   if (duplicate) ++(fate.copies == 2 ? stats.duplicated : stats.dropped_by_queue);

@@ -11,16 +11,16 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kLongest = 10min;
+constexpr Duration kMaxDelay = 10min;
 
-struct Share {
+struct Probability {
   const char* name;
   double LinkPolicy::*value;
 };
-constexpr Share kShares[] = {{"loss", &LinkPolicy::loss},
-                             {"corrupt", &LinkPolicy::corrupt},
-                             {"duplicate", &LinkPolicy::duplicate},
-                             {"reorder", &LinkPolicy::reorder}};
+constexpr Probability kProbabilities[] = {{"loss", &LinkPolicy::loss},
+                                          {"corrupt", &LinkPolicy::corrupt},
+                                          {"duplicate", &LinkPolicy::duplicate},
+                                          {"reorder", &LinkPolicy::reorder}};
 
 double ms(Duration d) {
   return std::chrono::duration<double, std::milli>(d).count();
@@ -44,24 +44,24 @@ bool LinkPolicy::random() const {
 }
 
 void check(const LinkPolicy& policy) {
-  for (const auto& [name, value] : kShares)
+  for (const auto& [name, value] : kProbabilities)
     if (!(policy.*value >= 0 && policy.*value <= 1))
-      fail(ErrorKind::input, "link policy: {} is {}, not a share of 0 to 1", name, policy.*value);
+      fail(ErrorKind::input, "link policy: {} is {}, not a probability from 0 to 1", name, policy.*value);
   if (policy.rate != 0 && !(policy.rate >= 0.01 && policy.rate <= 1e12))
-    fail(ErrorKind::input, "link policy: a rate of {} bytes a second is not within 0.01 and 1e12",
+    fail(ErrorKind::input, "link policy: a rate of {} bytes per second is not between 0.01 and 1e12",
          policy.rate);
-  if (policy.delay < 0s || policy.delay > kLongest)
-    fail(ErrorKind::input, "link policy: a delay of {} is not within 0 and {}", human(policy.delay),
-         human(kLongest));
+  if (policy.delay < 0s || policy.delay > kMaxDelay)
+    fail(ErrorKind::input, "link policy: a delay of {} is not between 0 and {}", human(policy.delay),
+         human(kMaxDelay));
   if (policy.jitter < 0s || policy.jitter > policy.delay)
-    fail(ErrorKind::input, "link policy: a jitter of {} is not within 0 and the delay of {}",
+    fail(ErrorKind::input, "link policy: a jitter of {} is not between 0 and the delay of {}",
          human(policy.jitter), human(policy.delay));
 }
 
 void to_json(nlohmann::json& out, const LinkPolicy& policy) {
   out = {{"drop", policy.drop}};
   if (policy.reset) out["reset"] = true;
-  for (const auto& [name, value] : kShares)
+  for (const auto& [name, value] : kProbabilities)
     if (policy.*value > 0) out[name] = policy.*value;
   if (policy.rate > 0) {
     out["rate"] = policy.rate;
@@ -80,7 +80,7 @@ std::string text_of(const LinkPolicy& policy) {
   const auto add = [&](const std::string& part) { out += (out.empty() ? "" : ", ") + part; };
   if (policy.drop) add("drop");
   if (policy.reset) add("reset");
-  for (const auto& [name, value] : kShares)
+  for (const auto& [name, value] : kProbabilities)
     if (policy.*value > 0) add(fmt::format("{} {:g} %", name, 100 * policy.*value));
   if (policy.rate > 0) add(fmt::format("rate {:g} B/s, queue {} B", policy.rate, policy.queue));
   if (policy.delay > 0s) add("delay " + human(policy.delay));

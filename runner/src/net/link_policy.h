@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The network faults that can be set on a link between two nodes.
 #pragma once
 
 #include <cstdint>
@@ -15,9 +16,9 @@ struct LinkPolicy {
   bool drop = false;
   bool reset = false;  ///< TCP segments arrive as resets of their connection (net/tcp_reset.h)
 
-  double loss = 0;       ///< share of frames that are lost, 0..1
-  double corrupt = 0;    ///< share in which one bit behind the Ethernet header is flipped, 0..1
-  double duplicate = 0;  ///< share that arrives twice, 0..1
+  double loss = 0;       ///< probability that a frame is lost, 0..1
+  double corrupt = 0;    ///< probability that one bit after the Ethernet header is flipped, 0..1
+  double duplicate = 0;  ///< probability that a frame arrives twice, 0..1
 
   /// Bytes per second, at least 0.01; 0: unlimited. While the line is busy, frames that do not fit into
   /// `queue` are dropped (tail drop).
@@ -29,7 +30,8 @@ struct LinkPolicy {
   /// `jitter` is at most `delay`.
   Duration delay{};
   Duration jitter{};
-  /// Share of frames that arrive after the next one, 0..1; if no next one comes, they are kReorderHold late.
+  /// Probability that a frame arrives after the next one, 0..1. If no next frame comes, the frame is delayed
+  /// by kReorderHold.
   double reorder = 0;
 
   /// The frames to which the faults apply; others pass.

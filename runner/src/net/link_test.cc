@@ -47,19 +47,19 @@ std::string fates(Link& link, int frames, const std::string& frame = std::string
 
 const LinkPolicy kBad{.loss = 0.2, .corrupt = 0.2, .duplicate = 0.2, .reorder = 0.2};
 
-TEST(Link, SameSeedSameFatesAnotherSeedOthers) {
+TEST(Link, DecisionsDependOnlyOnTheSeed) {
   Link one = link_with(kBad), same = link_with(kBad), other = link_with(kBad, 2);
   const std::string first = fates(one, 200);
   EXPECT_EQ(fates(same, 200), first);
   EXPECT_NE(fates(other, 200), first);
   std::seed_seq again{1};
   one.set(kBad, again);
-  EXPECT_EQ(fates(one, 200), first) << "a policy that is set again begins anew";
+  EXPECT_EQ(fates(one, 200), first) << "setting a policy again restarts its random sequence";
   // Runs must be repeatable, so this must be the same with every standard library.
   EXPECT_EQ(first.substr(0, 40), "L.C.L.CRCL..LR...L.R...C...L...RCD.LL...");
 }
 
-TEST(Link, SharesAreWhatWasAskedFor) {
+TEST(Link, FrequenciesMatchTheProbabilities) {
   Link link = link_with(kBad);
   constexpr int kFrames = 20'000;
   fates(link, kFrames);
@@ -70,14 +70,14 @@ TEST(Link, SharesAreWhatWasAskedFor) {
   EXPECT_NEAR(static_cast<double>(link.stats.reordered), 0.8 * 0.8 * 4000, 226);
 }
 
-TEST(Link, OneShareDoesNotShiftAnother) {
+TEST(Link, OneProbabilityDoesNotAffectAnother) {
   Link alone = link_with({.loss = 0.3});
   Link more = link_with({.loss = 0.3, .corrupt = 0.5, .duplicate = 0.5, .delay = 2s, .jitter = 1s});
   const std::string a = fates(alone, 500), b = fates(more, 500);
   for (size_t i = 0; i < a.size(); ++i) EXPECT_EQ(a[i] == 'L', b[i] == 'L') << "frame " << i;
 }
 
-TEST(Link, CorruptionFlipsOneBitBehindTheHeader) {
+TEST(Link, CorruptionFlipsOneBitAfterTheHeader) {
   Link link = link_with({.corrupt = 1});
   const std::string frame(64, '\x55');
   std::set<size_t> bits;
@@ -103,20 +103,20 @@ TEST(Link, CorruptionFlipsOneBitBehindTheHeader) {
 
 TEST(Link, JitterStaysWithinItsBoundsAndUsesThem) {
   Link link = link_with({.delay = 100ms, .jitter = 40ms});
-  Duration least = 1h, most = 0s;
+  Duration shortest = 1h, longest = 0s;
   for (int i = 0; i < 5000; ++i) {
     const Duration wait = link.decide(view(std::string(60, 'x')), kNow, true).wait[0];
-    least = std::min(least, wait);
-    most = std::max(most, wait);
+    shortest = std::min(shortest, wait);
+    longest = std::max(longest, wait);
   }
-  EXPECT_GE(least, 60ms);
-  EXPECT_LT(least, 61ms);
-  EXPECT_LE(most, 140ms);
-  EXPECT_GT(most, 139ms);
+  EXPECT_GE(shortest, 60ms);
+  EXPECT_LT(shortest, 61ms);
+  EXPECT_LE(longest, 140ms);
+  EXPECT_GT(longest, 139ms);
   EXPECT_EQ(link.stats.delayed, 5000U);
 }
 
-TEST(Link, RateSpacesFramesAndDropsWhatTheQueueDoesNotTake) {
+TEST(Link, RateLimitSpacesFramesAndDropsOnQueueOverflow) {
   // 100 bytes take 100 ms; two frames may wait behind the one on the line.
   Link link = link_with({.rate = 1000, .queue = 300});
   const std::string frame(100, 'x');
@@ -128,12 +128,14 @@ TEST(Link, RateSpacesFramesAndDropsWhatTheQueueDoesNotTake) {
   EXPECT_THAT(waits, ElementsAre(100, 200, 300, -1, -1));
   EXPECT_EQ(link.stats.dropped_by_queue, 2U);
   EXPECT_EQ(link.decide(view(frame), kNow + 150ms, true).wait[0], 250ms);
-  EXPECT_EQ(link.decide(view(frame), kNow + 10s, true).wait[0], 100ms) << "an idle line saves up nothing";
+  EXPECT_EQ(link.decide(view(frame), kNow + 10s, true).wait[0], 100ms)
+      << "an idle link earns no burst credit";
   const std::string large(1000, 'x');
-  EXPECT_EQ(link.decide(view(large), kNow + 20s, true).wait[0], 1s) << "a free line takes any frame";
+  EXPECT_EQ(link.decide(view(large), kNow + 20s, true).wait[0], 1s)
+      << "an idle link accepts a frame larger than its queue";
 }
 
-TEST(Link, ACopyWaitsForTheLineToo) {
+TEST(Link, DuplicatesAreRateLimitedToo) {
   Link link = link_with({.duplicate = 1, .rate = 1000, .queue = 1000, .delay = 1s});
   const Fate fate = link.decide(view(std::string(100, 'x')), kNow, true);
   EXPECT_EQ(fate.copies, 2U);
@@ -150,7 +152,7 @@ TEST(Link, NothingIsHeldBeyondTheLimit) {
   EXPECT_EQ(link.decide(view(std::string(100, 'x')), kNow, true).text(), "delayed 1000.000 ms");
 }
 
-TEST(Link, OnlyOneFrameWaitsForItsNext) {
+TEST(Link, OnlyOneFrameIsReorderedAtATime) {
   Link link = link_with({.reorder = 1});
   EXPECT_TRUE(link.decide(view(std::string(60, 'x')), kNow, true).reordered);
   EXPECT_FALSE(link.decide(view(std::string(60, 'x')), kNow, false).reordered);
@@ -176,7 +178,7 @@ TEST(Link, FirstSynIsTheFirstOfEachConnection) {
   Link link = link_with(policy);
   const auto passes = [&](const std::string& frame) { return link.decide(view(frame), kNow, true).copies; };
   EXPECT_EQ(passes(tcp_frame(40000, 7777, kSyn, 5)), 0U);
-  EXPECT_EQ(passes(tcp_frame(40000, 7777, kSyn, 5)), 1U) << "its repetition";
+  EXPECT_EQ(passes(tcp_frame(40000, 7777, kSyn, 5)), 1U) << "a retransmission";
   EXPECT_EQ(passes(tcp_frame(40001, 7777, kSyn, 5)), 0U) << "another connection";
   EXPECT_EQ(passes(tcp_frame(40000, 7777, kSyn, 6)), 0U) << "the same ports again";
   EXPECT_EQ(passes(tcp_frame(7777, 40000, kSyn | kAck, 7)), 1U) << "the answer";
@@ -184,10 +186,10 @@ TEST(Link, FirstSynIsTheFirstOfEachConnection) {
   EXPECT_EQ(passes(tcp_frame(40003, 22, kSyn, 5)), 1U);
   std::seed_seq seed{1};
   link.set(policy, seed);
-  EXPECT_EQ(passes(tcp_frame(40000, 7777, kSyn, 5)), 0U) << "a new policy knows nothing";
+  EXPECT_EQ(passes(tcp_frame(40000, 7777, kSyn, 5)), 0U) << "a new policy forgets earlier connections";
 }
 
-TEST(LinkPolicy, SaysWhatItIs) {
+TEST(LinkPolicy, IsDescribedAsTextAndJson) {
   const LinkPolicy policy{.loss = 0.1,
                           .rate = 2000,
                           .queue = 4000,
@@ -203,7 +205,7 @@ TEST(LinkPolicy, SaysWhatItIs) {
   EXPECT_EQ(nlohmann::json(LinkPolicy{}).dump(), R"({"drop":false})");
 }
 
-TEST(LinkPolicy, OutOfRangeIsAnInputErrorThatNamesIt) {
+TEST(LinkPolicy, OutOfRangeErrorNamesTheMember) {
   const auto error = [](const LinkPolicy& policy) -> std::string {
     try {
       check(policy);
@@ -221,7 +223,7 @@ TEST(LinkPolicy, OutOfRangeIsAnInputErrorThatNamesIt) {
   EXPECT_EQ(error({.loss = 1, .delay = 1s, .jitter = 1s}), "");
 }
 
-TEST(HeldFrames, GoInOrderOfTimeThenOfComing) {
+TEST(HeldFrames, AreOrderedByDueTimeThenByArrival) {
   HeldFrames held;
   const auto letters = [&](TimePoint now) {
     std::string out;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Writes packet captures that Wireshark and tshark can read.
 #pragma once
 
 #include <string>

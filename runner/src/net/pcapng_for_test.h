@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A minimal pcapng reader for unit tests.
 #pragma once
 
 #include <cstdint>

@@ -64,7 +64,7 @@ TEST_F(PcapngFile, TsharkReadsIt) {
   EXPECT_THAT(seen.out, testing::HasSubstr("node2\t1790000000.123456789\tdropped by policy to node1"));
 }
 
-TEST(Pcapng, AFullDiskIsAnErrorOnceAndNothingMore) {
+TEST(Pcapng, FullDiskSetsTheErrorAndStopsWriting) {
   PcapngWriter writer("/dev/full");
   writer.add_interface("node1");
   writer.flush();
@@ -74,7 +74,7 @@ TEST(Pcapng, AFullDiskIsAnErrorOnceAndNothingMore) {
   EXPECT_FALSE(writer.pending());
 }
 
-TEST(Pcapng, AFileThatCannotBeMadeIsNamed) {
+TEST(Pcapng, CreateErrorNamesTheFile) {
   try {
     PcapngWriter writer("/nowhere/x.pcapng");
     FAIL() << "was created";

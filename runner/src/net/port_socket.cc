@@ -15,8 +15,8 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kLengthBytes = sizeof(uint32_t);
-/// Room for all that one read brings, even if a policy duplicates each frame.
-constexpr size_t kMostPending = 2 * (kLengthBytes + kMaxFrame);
+/// Large enough for all frames of one read, even if a policy duplicates each frame.
+constexpr size_t kMaxPendingBytes = 2 * (kLengthBytes + kMaxFrame);
 
 }  // namespace
 
@@ -47,7 +47,7 @@ bool PortSocket::accept() {
 }
 
 void PortSocket::disconnect() {
-  // Closing is not enough while a forked child has a copy.
+  // close() does not remove the socket from the epoll set while a forked child has a copy of it.
   if (qemu_) watch(EPOLL_CTL_DEL, qemu_.get(), 0);
   qemu_.reset();
   out_.clear();
@@ -94,7 +94,7 @@ PortSocket::Sent PortSocket::send(std::span<const Frame> frames) {
 PortSocket::Sent PortSocket::queue(std::span<const Frame> frames) {
   Sent sent;
   for (const Frame frame : frames) {
-    if (out_.size() >= kMostPending) break;
+    if (out_.size() >= kMaxPendingBytes) break;
     const uint32_t length = htonl(static_cast<uint32_t>(frame.size()));
     for (const Frame part : {std::as_bytes(std::span(&length, 1)), frame})
       out_.insert(out_.end(), part.begin(), part.end());

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The socket of one switch port.
 #pragma once
 
 #include <vector>
@@ -8,8 +9,8 @@
 
 namespace o2lab {
 
-/// The unix socket that the QEMU of one node connects to, after each of its starts (`-netdev stream`). Every
-/// frame follows its length, 32 bits in network order. Never blocks; not thread-safe.
+/// The unix socket to which a node's QEMU connects at each start (`-netdev stream`). Each frame is preceded
+/// by its length, as 32 bits in network byte order. Never blocks; not thread-safe.
 class PortSocket {
  public:
   /// Listens at `path`. `epoll` outlives this object, and reports `tag` whenever serve() has work.
@@ -32,7 +33,7 @@ class PortSocket {
   void disconnect();
   void watch(int operation, int fd, uint32_t events) const;
   Sent queue(std::span<const Frame> frames);
-  /// False if QEMU is gone.
+  /// Writes pending output. Returns false if QEMU has closed the connection.
   bool flush();
   void receive();
 
@@ -41,7 +42,7 @@ class PortSocket {
   uint64_t tag_;
   UniqueFd listener_, qemu_;
   std::vector<std::byte> in_, out_;
-  size_t taken_ = 0, filled_ = 0;  ///< of in_: returned as frames, and read
+  size_t taken_ = 0, filled_ = 0;  ///< bytes of in_ already returned as frames, and bytes received
   bool waits_to_write_ = false;
   std::vector<Frame> frames_;
 };

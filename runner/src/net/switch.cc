@@ -53,7 +53,7 @@ Port Switch::add_port(int node) {
   if (node < 1) fail(ErrorKind::input, "node {}: nodes are numbered from 1", node);
   const std::lock_guard lock(mutex_);
   for (const auto& other : ports_)
-    if (other->node == node) fail(ErrorKind::input, "node {} has a switch port already", node);
+    if (other->node == node) fail(ErrorKind::input, "node {} already has a switch port", node);
   auto added = std::make_unique<PortState>(
       node, PortSocket(sockets_ / (name_of_node(node) + ".net"), epoll_.get(), ports_.size()));
   for (const auto& other : ports_) other->links.emplace_back();
@@ -223,7 +223,7 @@ void Switch::send_all(PortState& from) {
     if (out.empty()) continue;
     send(from.links[to].link, to, out);
     out.clear();
-    from.links[to].made.clear();
+    from.links[to].modified_frames.clear();
   }
 }
 
@@ -244,48 +244,49 @@ HeldFrames::Id Switch::hold(size_t in, size_t to, Frame frame, TimePoint due) {
   return held_.add(due, {in, to, {frame.begin(), frame.end()}});
 }
 
-void Switch::queue_made(size_t in, size_t to, std::vector<std::byte> bytes) {
-  std::vector<std::vector<std::byte>>& made = ports_[in]->links[to].made;
-  made.push_back(std::move(bytes));
-  ports_[to]->out.emplace_back(made.back());
+void Switch::queue_modified(size_t in, size_t to, std::vector<std::byte> bytes) {
+  std::vector<std::vector<std::byte>>& modified_frames = ports_[in]->links[to].modified_frames;
+  modified_frames.push_back(std::move(bytes));
+  ports_[to]->out.emplace_back(modified_frames.back());
 }
 
-void Switch::treat(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
+void Switch::apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
   LinkState& state = ports_[in]->links[to];
-  Fate fate = state.link.decide(frame, now, !state.overtaken);
+  Fate fate = state.link.decide(frame, now, !state.reordered);
   if (capture_)
     if (const std::string text = fate.text(); !text.empty())
       comment += fmt::format("{}{} to node{}", comment.empty() ? "" : ", ", text, ports_[to]->node);
   if (fate.copies == 0) return;
-  const bool made = !fate.bytes.empty();
+  const bool is_modified = !fate.bytes.empty();
   if (fate.reordered) {
-    state.overtaken_due = now + fate.wait[0];
-    state.overtaken = hold(in, to, made ? Frame(fate.bytes) : frame, state.overtaken_due + kReorderHold);
+    state.reordered_due = now + fate.wait[0];
+    state.reordered =
+        hold(in, to, is_modified ? Frame(fate.bytes) : frame, state.reordered_due + kReorderHold);
     return;
   }
   for (size_t i = 0; i < fate.copies; ++i) {
     if (fate.wait[i] > 0s)
-      hold(in, to, made ? Frame(fate.bytes) : frame, now + fate.wait[i]);
-    else if (made)
-      queue_made(in, to, fate.bytes);
+      hold(in, to, is_modified ? Frame(fate.bytes) : frame, now + fate.wait[i]);
+    else if (is_modified)
+      queue_modified(in, to, fate.bytes);
     else
       ports_[to]->out.push_back(frame);
   }
-  if (state.overtaken) let_overtaken_go(in, to, now, now + fate.wait[0]);
+  if (state.reordered) release_reordered(in, to, now, now + fate.wait[0]);
 }
 
-void Switch::let_overtaken_go(size_t in, size_t to, TimePoint now, TimePoint due) {
+void Switch::release_reordered(size_t in, size_t to, TimePoint now, TimePoint due) {
   LinkState& state = ports_[in]->links[to];
-  const HeldFrames::Id id = *state.overtaken;
-  state.overtaken.reset();
-  due = std::max(due, state.overtaken_due);
+  const HeldFrames::Id id = *state.reordered;
+  state.reordered.reset();
+  due = std::max(due, state.reordered_due);
   if (due > now) {
     held_.move(id, due);
     return;
   }
   HeldFrame frame = held_.take(id);
   state.link.held_bytes -= frame.bytes.size();
-  queue_made(in, to, std::move(frame.bytes));
+  queue_modified(in, to, std::move(frame.bytes));
 }
 
 void Switch::send_due() {
@@ -295,7 +296,7 @@ void Switch::send_due() {
     const auto& [id, held] = *next;
     LinkState& state = ports_[held.from]->links[held.to];
     state.link.held_bytes -= held.bytes.size();
-    if (state.overtaken == id) state.overtaken.reset();
+    if (state.reordered == id) state.reordered.reset();
     const Frame frame(held.bytes);
     send(state.link, held.to, {&frame, 1});
   }
@@ -304,7 +305,7 @@ void Switch::send_due() {
 size_t Switch::drop_held(size_t from, size_t to) {
   LinkState& state = ports_[from]->links[to];
   const size_t dropped = held_.drop(from, to);
-  state.overtaken.reset();
+  state.reordered.reset();
   state.link.held_bytes = 0;
   state.link.stats.dropped_held += dropped;
   return dropped;

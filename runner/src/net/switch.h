@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The userspace Ethernet switch that connects the nodes of a lab, injects network faults and captures
+// packets.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +37,7 @@ class TurnMutex {
   std::mutex next_;  // held only while waiting for held_
   std::mutex held_;
 };
+//ALIAS using TurnMutex = FairMutex;  ///< name in earlier releases
 
 /// Where a node connects to the switch.
 struct Port {
@@ -56,7 +59,7 @@ struct PortStats {
 /// without a port is an input error.
 class Switch {
  public:
-  /// `log` outlives the switch; may be null. `sockets`: a folder that no other switch uses meanwhile.
+  /// `log` outlives the switch; may be null. `sockets`: a directory that no other switch uses meanwhile.
   Switch(EventLog* log, fs::path sockets);
   ~Switch();
   Switch(const Switch&) = delete;
@@ -72,7 +75,7 @@ class Switch {
   void set_seed(uint64_t seed);
   /// Applies to every frame forwarded after the call returns. If anything changes, logs an event
   /// `link_policy` with the whole policy. Frames still held by the old policy are dropped, as when a queueing
-  /// discipline is replaced: no fault outlives its policy. Throws input for what check() refuses.
+  /// discipline is replaced: no fault outlives its policy. Throws input for an invalid policy.
   void set_policy(int from, int to, const LinkPolicy& policy);
   /// Removes the policies of all links.
   void clear_policies();
@@ -92,9 +95,10 @@ class Switch {
  private:
   struct LinkState {
     Link link;
-    std::optional<HeldFrames::Id> overtaken;   ///< the reordered frame that waits for the next one
-    TimePoint overtaken_due{};                 ///< when it would be due without reordering
-    std::vector<std::vector<std::byte>> made;  ///< changed frames that `out` of the other port refers to
+    std::optional<HeldFrames::Id> reordered;  ///< the reordered frame that waits for the next one
+    TimePoint reordered_due{};                ///< when it would be due without reordering
+    /// storage for modified frames that the destination port's `out` refers to
+    std::vector<std::vector<std::byte>> modified_frames;
   };
   struct PortState {
     PortState(int number, PortSocket own) : node(number), socket(std::move(own)) {}
@@ -113,16 +117,16 @@ class Switch {
   /// Queues a frame for port `to`; if the link has a policy, applies it and adds the result to `comment`.
   void offer(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment) {
     if (ports_[in]->links[to].link.acts())
-      treat(in, to, frame, now, comment);
+      apply_policy(in, to, frame, now, comment);
     else
       ports_[to]->out.push_back(frame);
   }
-  void treat(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment);
-  /// The next frame has been queued or is due at `due`: lets the reordered frame follow it.
-  void let_overtaken_go(size_t in, size_t to, TimePoint now, TimePoint due);
+  void apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment);
+  /// Releases the reordered frame behind its successor, which has been queued or is due at `due`.
+  void release_reordered(size_t in, size_t to, TimePoint now, TimePoint due);
   HeldFrames::Id hold(size_t in, size_t to, Frame frame, TimePoint due);
   /// Queues a changed frame and keeps its bytes until it is sent.
-  void queue_made(size_t in, size_t to, std::vector<std::byte> bytes);
+  void queue_modified(size_t in, size_t to, std::vector<std::byte> bytes);
   void send_due();
   void send(Link& link, size_t to, std::span<const Frame> frames);
   /// Drops the frames held between two ports, by index; returns their number.

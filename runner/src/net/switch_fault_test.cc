@@ -77,7 +77,7 @@ TEST_F(TwoNodes, AFrameThatIsDueEarlierOvertakesOneThatIsHeld) {
   EXPECT_EQ(two_.receive(), numbered(1)) << "another protocol is not held";
   switch_.set_policy(1, 2, {});
   one_.send(numbered(2));
-  EXPECT_EQ(two_.receive(), numbered(2)) << "what was held is gone with its policy";
+  EXPECT_EQ(two_.receive(), numbered(2)) << "delayed frames are dropped when the policy changes";
   EXPECT_EQ(switch_.pair_stats(1, 2).dropped_held, 1U);
   const auto changes = log_.since(0, [](const Event& e) { return e.kind == "link_policy"; });
   ASSERT_EQ(changes.size(), 2U);
@@ -106,7 +106,7 @@ TEST_F(TwoNodes, DuplicatesComeTwiceInARow) {
   EXPECT_EQ(switch_.pair_stats(1, 2).duplicated, 3U);
 }
 
-TEST_F(TwoNodes, ABatchOfDuplicatesIsMoreThanABatch) {
+TEST_F(TwoNodes, DuplicatesOfAFullBatchAllArrive) {
   switch_.set_policy(1, 2, {.duplicate = 1});
   EXPECT_EQ(send_and_receive(70).size(), 140U);
 }
@@ -116,7 +116,7 @@ TEST_F(TwoNodes, ReorderedFramesChangePlacesInPairs) {
   EXPECT_THAT(send_and_receive(6), ElementsAre(1, 0, 3, 2, 5, 4));
 }
 
-TEST_F(TwoNodes, AReorderedFrameWithoutANextOneComesAllTheSame) {
+TEST_F(TwoNodes, ReorderedFrameArrivesEvenWithoutASuccessor) {
   switch_.set_policy(1, 2, {.reorder = 1});
   const TimePoint begun = Clock::now();
   one_.send(numbered(1));
@@ -124,7 +124,7 @@ TEST_F(TwoNodes, AReorderedFrameWithoutANextOneComesAllTheSame) {
   EXPECT_GE(Clock::now() - begun, kReorderHold);
 }
 
-TEST_F(TwoNodes, AReorderedFrameThatWaitsComesBehindTheNextOne) {
+TEST_F(TwoNodes, DelayedReorderedFrameArrivesAfterItsSuccessor) {
   switch_.set_policy(1, 2, {.delay = 300ms, .reorder = 1});
   for (const int i : {1, 2}) one_.send(numbered(i));
   EXPECT_EQ(two_.receive(), numbered(2));

@@ -48,7 +48,7 @@ class ThreeNodes : public testing::Test {
   }
 };
 
-TEST_F(ThreeNodes, FloodsUntilItHasHeardAnAddressThenSendsToItsPortOnly) {
+TEST_F(ThreeNodes, FloodsUnknownAddressesAndForwardsLearnedOnes) {
   const std::string unknown = frame_of(mac_of(2), mac_of(1), "who are you");
   one_.send(unknown);
   EXPECT_EQ(two_.receive(), unknown);
@@ -85,7 +85,7 @@ TEST_F(ThreeNodes, DropsOneDirectionOnly) {
   expect_next_is_from(two_, 2, one_, 1);
 }
 
-TEST_F(ThreeNodes, TcpSegmentsArriveAsResetsOneWayAndTheRestAsItIs) {
+TEST_F(ThreeNodes, ResetPolicyAffectsOnlyTcpInOneDirection) {
   introduce();
   // An IPv4 header without options, protocol TCP, and a TCP header with ACK.
   std::string segment = mac_of(2) + mac_of(1) + std::string("\x08\0\x45", 3) + std::string(39, '\0');
@@ -105,7 +105,7 @@ TEST_F(ThreeNodes, TcpSegmentsArriveAsResetsOneWayAndTheRestAsItIs) {
   EXPECT_EQ(events("link_policy")[0].fields.dump(), R"({"drop":false,"from":1,"reset":true,"to":2})");
 }
 
-TEST_F(ThreeNodes, EachChangeOfPolicyIsAnEventAndNoChangeIsNone) {
+TEST_F(ThreeNodes, LogsAnEventOnlyWhenThePolicyChanges) {
   switch_.set_policy(1, 2, {.drop = true});
   switch_.set_policy(1, 2, {.drop = true});
   switch_.set_policy(2, 1, {});
@@ -148,7 +148,7 @@ TEST_F(ThreeNodes, AFrameMayArriveInTwoPieces) {
   expect_next_is_from(two_, 2, one_, 1);
 }
 
-TEST_F(ThreeNodes, ANodeThatDoesNotReadLosesWholeFramesAndHoldsUpNobody) {
+TEST_F(ThreeNodes, NodeThatDoesNotReadLosesWholeFramesAndBlocksNoOther) {
   introduce();
   const std::string frame = frame_of(mac_of(2), mac_of(1), std::string(50'001, 'x'));
   for (int i = 0; i < 1000; ++i) one_.send(frame);
@@ -160,7 +160,7 @@ TEST_F(ThreeNodes, ANodeThatDoesNotReadLosesWholeFramesAndHoldsUpNobody) {
   expect_next_is_from(two_, 2, one_, 1);
 }
 
-TEST_F(ThreeNodes, AQemuThatComesBackIsHeardOnTheSamePort) {
+TEST_F(ThreeNodes, RestartedQemuReconnectsToTheSamePort) {
   introduce();
   { const FakeQemu gone = std::move(three_); }
   two_.send(frame_of(mac_of(3), mac_of(2), "to nobody"));
@@ -172,7 +172,7 @@ TEST_F(ThreeNodes, AQemuThatComesBackIsHeardOnTheSamePort) {
   expect_next_is_from(one_, 1, three_, 3);
 }
 
-TEST_F(ThreeNodes, CaptureHoldsEveryFrameOnceWithWhatWasDropped) {
+TEST_F(ThreeNodes, CaptureHasEveryFrameOnceAndMarksDroppedOnes) {
   const fs::path file = fs::path(testing::TempDir()) / fmt::format("o2lab-switch-{}.pcapng", ::getpid());
   const int64_t before = to_ns(Clock::now()) + wall_offset_ns();
   switch_.start_capture(file);
@@ -265,7 +265,7 @@ TEST(Switch, PolicyIsSetAtOnceUnderFullLoadAndDestructionDoesNotWaitForTheTraffi
   std::atomic<bool> stop = false;
   std::thread sender;
   Duration longest{};
-  TimePoint asked;
+  TimePoint requested_at;
   {
     EventLog log;
     SocketFolder sockets;
@@ -289,9 +289,9 @@ TEST(Switch, PolicyIsSetAtOnceUnderFullLoadAndDestructionDoesNotWaitForTheTraffi
       ethernet.set_policy(1, 2, {.drop = i % 2 == 0});
       longest = std::max<Duration>(longest, Clock::now() - start);
     }
-    asked = Clock::now();
+    requested_at = Clock::now();
   }
-  const Duration ended = Clock::now() - asked;
+  const Duration ended = Clock::now() - requested_at;
   stop = true;
   sender.join();
   EXPECT_LT(longest, 500ms);

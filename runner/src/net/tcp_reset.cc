@@ -33,17 +33,19 @@ std::vector<std::byte> as_tcp_reset(Frame frame) {
   const std::optional<TcpSegment> segment = tcp_segment(frame);
   if (!segment) return {};
   const size_t tcp = segment->tcp;
-  const size_t ip_header = tcp - kIp;
-  const size_t end = tcp + kTcpHeader;
+  const size_t ip_header = tcp - kIpOffset;
+  const size_t end = tcp + kTcpHeaderSize;
   Bytes out(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(end));
-  put16(out, kIp + 2, static_cast<uint32_t>(ip_header + kTcpHeader));
-  put16(out, kIp + 10, 0);
-  put16(out, kIp + 10, checksum(sum(out, kIp, tcp)));
+  put16(out, kIpOffset + 2, static_cast<uint32_t>(ip_header + kTcpHeaderSize));
+  put16(out, kIpOffset + 10, 0);
+  put16(out, kIpOffset + 10, checksum(sum(out, kIpOffset, tcp)));
   out[tcp + 12] = std::byte{5 << 4};  // header length in 32-bit words: no options
   out[tcp + 13] = std::byte{0x14};    // RST, ACK
-  for (size_t i = 14; i < kTcpHeader; ++i) out[tcp + i] = std::byte{0};
+  for (size_t i = 14; i < kTcpHeaderSize; ++i) out[tcp + i] = std::byte{0};
   // The checksum also covers the addresses, the protocol and the length (pseudo header).
-  put16(out, tcp + 16, checksum(sum(out, kIp + 12, kIp + 20) + kTcp + kTcpHeader + sum(out, tcp, end)));
+  put16(out, tcp + 16,
+        checksum(sum(out, kIpOffset + 12, kIpOffset + 20) + kProtocolTcp + kTcpHeaderSize +
+                 sum(out, tcp, end)));
   return out;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Forges TCP resets, for the `reset` network fault.
 #pragma once
 
 #include <vector>

@@ -33,7 +33,7 @@ uint32_t folded(Frame frame, size_t from, size_t to, uint32_t total = 0) {
   return total;
 }
 
-TEST(TcpReset, KeepsThePlaceInTheStreamAndDropsTheData) {
+TEST(TcpReset, KeepsTheSequenceNumberAndDropsTheData) {
   const std::vector<std::byte> reset = as_tcp_reset(kSegment);
   ASSERT_EQ(reset.size(), 14U + 20U + 20U);
   const auto same = [&](size_t from, size_t to) {
@@ -50,7 +50,7 @@ TEST(TcpReset, KeepsThePlaceInTheStreamAndDropsTheData) {
   EXPECT_EQ(folded(reset, 34, 54, folded(reset, 26, 34) + 6 + 20), 0xffffU) << "TCP checksum";
 }
 
-TEST(TcpReset, OnlyTcpOverIpv4BecomesOne) {
+TEST(TcpReset, OnlyTcpOverIpv4IsConverted) {
   EXPECT_TRUE(as_tcp_reset(Frame()).empty());
   EXPECT_TRUE(as_tcp_reset(Frame(kSegment).first(14 + 20 + 19)).empty()) << "cut short";
   const auto with = [](size_t offset, int value) {
@@ -60,7 +60,7 @@ TEST(TcpReset, OnlyTcpOverIpv4BecomesOne) {
   };
   EXPECT_TRUE(with(13, 6).empty()) << "ARP";
   EXPECT_TRUE(with(14, 0x65).empty()) << "another IP version";
-  EXPECT_TRUE(with(14, 0x44).empty()) << "a header that cannot be";
+  EXPECT_TRUE(with(14, 0x44).empty()) << "an invalid header length";
   EXPECT_TRUE(with(14, 0x4f).empty()) << "a header longer than the frame";
   EXPECT_TRUE(with(21, 1).empty()) << "a later fragment";
   EXPECT_TRUE(with(23, 17).empty()) << "UDP";

@@ -16,17 +16,17 @@ uint32_t u32(Frame frame, size_t offset) {
 }  // namespace
 
 std::optional<TcpSegment> tcp_segment(Frame frame) {
-  if (frame.size() < kIp + 20) return {};
-  const bool ipv4 = u16(frame, 12) == 0x0800 && byte_at(frame, kIp) >> 4 == 4;
-  const bool first = (u16(frame, kIp + 6) & 0x1fff) == 0;
-  if (!ipv4 || !first || byte_at(frame, kIp + 9) != kTcp) return {};
-  const size_t ip_header = static_cast<size_t>(byte_at(frame, kIp) & 0x0f) * 4;
-  const size_t tcp = kIp + ip_header;
-  if (ip_header < 20 || frame.size() < tcp + kTcpHeader) return {};
+  if (frame.size() < kIpOffset + 20) return {};
+  const bool ipv4 = u16(frame, 12) == 0x0800 && byte_at(frame, kIpOffset) >> 4 == 4;
+  const bool first = (u16(frame, kIpOffset + 6) & 0x1fff) == 0;
+  if (!ipv4 || !first || byte_at(frame, kIpOffset + 9) != kProtocolTcp) return {};
+  const size_t ip_header = static_cast<size_t>(byte_at(frame, kIpOffset) & 0x0f) * 4;
+  const size_t tcp = kIpOffset + ip_header;
+  if (ip_header < 20 || frame.size() < tcp + kTcpHeaderSize) return {};
   TcpSegment segment;
   segment.tcp = tcp;
-  segment.source_address = u32(frame, kIp + 12);
-  segment.destination_address = u32(frame, kIp + 16);
+  segment.source_address = u32(frame, kIpOffset + 12);
+  segment.destination_address = u32(frame, kIpOffset + 16);
   segment.source_port = u16(frame, tcp);
   segment.destination_port = u16(frame, tcp + 2);
   segment.sequence = u32(frame, tcp + 4);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the IPv4 and TCP headers of an Ethernet frame.
 #pragma once
 
 #include <optional>
@@ -7,9 +8,9 @@
 
 namespace o2lab {
 
-inline constexpr size_t kIp = kEthernetHeader;
-inline constexpr uint32_t kTcpHeader = 20;
-inline constexpr uint8_t kTcp = 6;
+inline constexpr size_t kIpOffset = kEthernetHeader;
+inline constexpr uint32_t kTcpHeaderSize = 20;
+inline constexpr uint8_t kProtocolTcp = 6;
 
 inline uint8_t byte_at(Frame frame, size_t offset) {
   return std::to_integer<uint8_t>(frame[offset]);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Builds TCP frames for unit tests.
 #pragma once
 
 #include <cstdint>

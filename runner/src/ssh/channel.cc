@@ -33,7 +33,7 @@ void SshChannel::send(std::string_view& input) {
     input = {};
     return;
   }
-  // The rest can wait for the node's next message, which says that it accepts more.
+  // Input that does not fit into the window is sent after the server has enlarged the window.
   for (;;) {
     // Do not write more than the window allows: libssh would try to wait for a larger one.
     const uint32_t window = ssh_channel_window_size(channel_.get());
@@ -99,10 +99,10 @@ void SshChannel::on_close(ssh_session, ssh_channel, void* self) noexcept {
   static_cast<SshChannel*>(self)->closed_ = true;
 }
 
-void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t most) {
-  if (result.out.size() + result.err.size() + bytes.size() > most)
+void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes) {
+  if (result.out.size() + result.err.size() + bytes.size() > max_bytes)
     fail(ErrorKind::check, "{}: `{}` printed more than {} MiB: redirect its output", result.node,
-         shorten(result.command), most >> 20);
+         shorten(result.command), max_bytes >> 20);
   (is_error ? result.err : result.out).append(bytes);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The SSH channel of one remote command.
 #pragma once
 
 #include <libssh/callbacks.h>
@@ -29,15 +30,15 @@ class SshChannel {
   /// Sends as much of `input` as the node accepts now, and removes it from `input`.
   void send(std::string_view& input);
   void send_eof();
-  /// As SshSession::wait(), but returns at once if there is more to send and the node accepts it: the message
-  /// that said so may have been read already.
+  /// Like SshSession::wait(), but returns at once if there is more to send and the channel's window is open.
+  /// The server's window adjustment may already have been read, so poll() would not report it.
   void wait(bool more_to_send, Deadline deadline, int wake = -1) const;
   /// The server closed the channel: everything has arrived.
   bool closed() const { return closed_; }
   /// Reported by the server; -1 and empty until then.
   int exit_status() const { return exit_status_; }
   const std::string& exit_signal() const { return exit_signal_; }
-  /// Rethrows what the sink threw: the sink is called by C code, through which it cannot throw.
+  /// Rethrows any exception from the sink. The sink is called from C code, which exceptions must not cross.
   void rethrow() const;
 
   /// Sends SIGTERM to the command, closes the channel and waits at most `grace` for the server to close it
@@ -66,7 +67,7 @@ class SshChannel {
   std::unique_ptr<ssh_channel_struct, Free> channel_;
 };
 
-/// Appends output of a command to its result; throws check if that would have more than `most` bytes.
-void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t most);
+/// Appends output of a command to its result. Throws a check error if the total would exceed `max_bytes`.
+void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes);
 
 }  // namespace o2lab

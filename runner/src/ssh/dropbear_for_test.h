@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A real SSH server for unit tests.
 #pragma once
 
 #include <optional>
@@ -11,10 +12,10 @@
 namespace o2lab {
 
 /// A real Dropbear on 127.0.0.1 for component tests, with the keys of one run. It has its own mount and PID
-/// namespaces: root's home is a temporary folder there, and all processes that it started die with it.
+/// namespaces: root's home is a temporary directory there, and all processes that it started die with it.
 class DropbearForTest {
  public:
-  /// Why it cannot run here; empty when it can.
+  /// Returns why Dropbear cannot run on this host, or an empty string.
   static std::string missing();
 
   DropbearForTest();
@@ -24,7 +25,7 @@ class DropbearForTest {
   const fs::path& dir() const { return dir_; }
   /// Kills the server and all its children with SIGKILL.
   void kill();
-  /// Starts it (again) on the same port.
+  /// Starts or restarts the server on the same port.
   void start();
 
  private:

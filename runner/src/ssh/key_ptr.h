@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// An owning pointer for libssh keys.
 #pragma once
 
 #include <libssh/libssh.h>

@@ -50,7 +50,7 @@ std::string ssh_string_of(std::string_view text) {
   return u32(text.size()) + std::string(text);
 }
 
-[[noreturn]] void unusable(const char* what) {
+[[noreturn]] void fail_key_generation(const char* what) {
   fail(ErrorKind::infra, "libssh {} {}: cannot make the SSH keys of this run", ssh_version(0), what);
 }
 
@@ -64,30 +64,32 @@ struct KeyPair {
 /// (OpenSSH, PROTOCOL.key).
 std::string private_bytes_of(std::string_view pem, std::string_view public_blob) {
   constexpr std::string_view begin = "-----BEGIN OPENSSH PRIVATE KEY-----";
-  if (!pem.starts_with(begin)) unusable("exports Ed25519 keys in an unknown format");
+  if (!pem.starts_with(begin)) fail_key_generation("exports Ed25519 keys in an unknown format");
   pem.remove_prefix(begin.size());
   const std::string decoded = decode_base64(pem.substr(0, pem.find('-')));
   const std::string marker = std::string(public_blob) + u32(kPrivateBytes);
   const size_t at = decoded.find(marker);
   if (at == std::string::npos || decoded.size() < at + marker.size() + kPrivateBytes)
-    unusable("exports Ed25519 keys in an unknown shape");
+    fail_key_generation("exports Ed25519 keys in an unknown layout");
   return decoded.substr(at + marker.size(), kPrivateBytes);
 }
 
 KeyPair make_pair() {
   ssh_key raw = nullptr;
-  if (ssh_pki_generate(SSH_KEYTYPE_ED25519, 0, &raw) != SSH_OK) unusable("cannot generate an Ed25519 key");
+  if (ssh_pki_generate(SSH_KEYTYPE_ED25519, 0, &raw) != SSH_OK)
+    fail_key_generation("cannot generate an Ed25519 key");
   const KeyPtr key(raw);
   char* text = nullptr;
   if (ssh_pki_export_privkey_base64(key.get(), nullptr, nullptr, nullptr, &text) != SSH_OK)
-    unusable("cannot export a private key");
+    fail_key_generation("cannot export a private key");
   const CharPtr pem(text);
-  if (ssh_pki_export_pubkey_base64(key.get(), &text) != SSH_OK) unusable("cannot export a public key");
+  if (ssh_pki_export_pubkey_base64(key.get(), &text) != SSH_OK)
+    fail_key_generation("cannot export a public key");
   const CharPtr base64(text);
   const std::string blob = decode_base64(base64.get());
   const std::string header = ssh_string_of(kType) + u32(kPublicBytes);
   if (blob.size() != header.size() + kPublicBytes || !blob.starts_with(header))
-    unusable("exports public keys in an unknown shape");
+    fail_key_generation("exports public keys in an unknown layout");
   return {pem.get(), private_bytes_of(pem.get(), blob), fmt::format("{} {}", kType, base64.get())};
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Generates the SSH keys of a run.
 #pragma once
 
 #include <cstdint>

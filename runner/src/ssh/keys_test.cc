@@ -19,7 +19,7 @@ class KeysTest : public testing::Test {
   const RunKeys keys_ = make_run_keys();
 };
 
-TEST_F(KeysTest, EveryRunHasItsOwn) {
+TEST_F(KeysTest, EveryRunGetsNewKeys) {
   const RunKeys other = make_run_keys();
   EXPECT_NE(keys_.host_public, other.host_public);
   EXPECT_NE(keys_.authorized_keys, other.authorized_keys);
@@ -51,9 +51,9 @@ TEST_F(KeysTest, OpensshReadsTheUserKey) {
   if (find_program("ssh-keygen").empty()) GTEST_SKIP() << "ssh-keygen is not installed";
   const fs::path file = dir_ / "user_key";
   write_user_key(keys_, file);
-  const RunOutput said = run_program({"ssh-keygen", "-y", "-f", file}, Deadline::in(20s));
-  EXPECT_TRUE(said.status.ok()) << said.out;
-  EXPECT_THAT(said.out,
+  const RunOutput output = run_program({"ssh-keygen", "-y", "-f", file}, Deadline::in(20s));
+  EXPECT_TRUE(output.status.ok()) << output.out;
+  EXPECT_THAT(output.out,
               testing::StartsWith(keys_.authorized_keys.substr(0, keys_.authorized_keys.rfind(' '))));
 }
 
@@ -61,9 +61,9 @@ TEST_F(KeysTest, DropbearReadsTheHostKey) {
   if (find_program("dropbearkey").empty()) GTEST_SKIP() << "dropbearkey (dropbear-bin) is not installed";
   const fs::path file = dir_ / "host_key";
   write_file(file, keys_.host_key, 0600);
-  const RunOutput said = run_program({"dropbearkey", "-y", "-f", file}, Deadline::in(20s));
-  EXPECT_TRUE(said.status.ok()) << said.out;
-  EXPECT_THAT(said.out, testing::HasSubstr(keys_.host_public));
+  const RunOutput output = run_program({"dropbearkey", "-y", "-f", file}, Deadline::in(20s));
+  EXPECT_TRUE(output.status.ok()) << output.out;
+  EXPECT_THAT(output.out, testing::HasSubstr(keys_.host_public));
 }
 
 }  // namespace keys_test

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The interface for running commands on a node.
 #pragma once
 
 #include <functional>
@@ -37,15 +38,15 @@ class RemoteProcess {
   using LineCallback = std::function<void(const StampedLine&)>;
 
   virtual ~RemoteProcess() = default;
-  /// Queues bytes for its stdin; ignored once it has ended.
+  /// Queues bytes for the command's stdin. Ignored once the command has ended.
   virtual void write(std::string_view bytes) = 0;
-  /// Closes its stdin after all queued bytes.
+  /// Closes the command's stdin after all queued bytes.
   virtual void close_stdin() = 0;
   virtual bool running() const = 0;
-  /// Its stdout lines so far, with their time of arrival on the host.
+  /// Returns the lines of stdout so far, with their time of arrival on the host.
   virtual std::vector<StampedLine> lines() const = 0;
-  /// Waits for its end. Throws timeout (the command keeps running), node_gone, or infra for a lost
-  /// connection; rethrows what the line callback threw.
+  /// Waits until the command ends. Throws timeout (the command keeps running), node_gone, or infra for a lost
+  /// connection. Rethrows any exception from the line callback.
   virtual CommandResult wait(Deadline deadline) = 0;
   /// Sends SIGTERM to the process that the server started and closes the channel. Returns within about a
   /// second, whatever the node does. Does nothing when the command has ended.
@@ -73,7 +74,7 @@ class RemoteShell {
 
 /// Puts at most `limit` bytes of `text` on one line, for messages; "…" marks what was left out.
 std::string shorten(std::string_view text, size_t limit = 120);
-/// The same, but keeps the end, which usually says what happened.
+/// Like shorten(), but keeps the end of the text, which usually has the error message.
 std::string shorten_to_end(std::string_view text, size_t limit = 240);
 
 }  // namespace o2lab

@@ -130,7 +130,7 @@ void SshSession::wait(Deadline deadline, int wake) const {
                    {stop_signal_fd(), POLLIN, 0}};
   if ((flags & SSH_WRITE_PENDING) != 0) fds[0].events |= POLLOUT;
   {
-    const AtRest waits;
+    const IdleScope idle;
     if (::poll(fds, 4, deadline.poll_ms()) < 0 && errno != EINTR) fail_errno("poll");
   }
   if (fds[1].revents != 0) fail(ErrorKind::node_gone, "{} is gone", target_.node);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A non-blocking SSH session to a node, on top of libssh.
 #pragma once
 
 #include <libssh/libssh.h>
@@ -22,7 +23,7 @@ struct SshTarget {
   std::string user = "root";
   fs::path private_key;            ///< OpenSSH format, no passphrase
   std::string host_public_key;     ///< "ssh-ed25519 AAAA…": the only one that is accepted
-  size_t most_output = 256 << 20;  ///< bytes that are kept of a command; it fails if it prints more
+  size_t most_output = 256 << 20;  ///< maximum bytes of output; a command that prints more fails
 };
 
 /// One authenticated libssh session in non-blocking mode. Used by one thread at a time.

@@ -28,8 +28,8 @@ std::unique_ptr<SshConnection> SshConnection::connect(const SshTarget& target, D
 }
 
 CommandResult SshConnection::run(const std::string& command, Deadline deadline, std::string_view input) {
-  const AtRest waits;
-  const std::unique_lock lock = lock_by(mutex_, deadline);
+  const IdleScope idle;
+  const std::unique_lock lock = try_lock_until_deadline(mutex_, deadline);
   if (!lock)
     fail(ErrorKind::timeout, "{}: `{}` was not even started: another command held the connection",
          target_.node, shorten(command));

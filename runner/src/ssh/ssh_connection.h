@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The RemoteShell implementation that uses SSH.
 #pragma once
 
 #include <memory>

@@ -24,7 +24,7 @@ using testing::StartsWith;
 class SshConnectionTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (const std::string why = DropbearForTest::missing(); !why.empty()) GTEST_SKIP() << why;
+    if (const std::string reason = DropbearForTest::missing(); !reason.empty()) GTEST_SKIP() << reason;
     server_.emplace();
   }
   std::unique_ptr<SshConnection> connect() {
@@ -60,7 +60,7 @@ TEST_F(SshConnectionTest, ResultHoldsEverythingAboutTheCommand) {
   EXPECT_LE(result.finished, Clock::now());
 }
 
-TEST_F(SshConnectionTest, ASignalIsNamed) {
+TEST_F(SshConnectionTest, ResultNamesTheSignal) {
   const CommandResult result = connect()->run("kill -KILL $$", Deadline::in(20s));
   EXPECT_EQ(result.signal, "KILL");
   EXPECT_FALSE(result.ok());
@@ -75,7 +75,7 @@ TEST_F(SshConnectionTest, CheckNamesNodeCommandStatusAndStderr) {
               AllOf(HasSubstr("node1"), HasSubstr("false"), HasSubstr("exit 1"), HasSubstr("no such")));
 }
 
-TEST_F(SshConnectionTest, DeadlineEndsTheCommandAndTheConnectionIsStillOfUse) {
+TEST_F(SshConnectionTest, TimeoutEndsTheCommandAndKeepsTheConnectionUsable) {
   const auto ssh = connect();
   const TimePoint start = Clock::now();
   const Error error = error_of([&] { ssh->run("echo began; sleep 100", Deadline::in(300ms)); });
@@ -94,7 +94,7 @@ TEST_F(SshConnectionTest, DeadlineHoldsForACommandThatIgnoresSignals) {
   EXPECT_EQ(ssh->run("echo again", Deadline::in(20s)).out, "again\n");
 }
 
-TEST_F(SshConnectionTest, GoneEndsACommandAtOnce) {
+TEST_F(SshConnectionTest, NodeDeathEndsACommandAtOnce) {
   const auto ssh = connect();
   TimePoint raised;
   std::thread other([&] {
@@ -111,7 +111,7 @@ TEST_F(SshConnectionTest, GoneEndsACommandAtOnce) {
   EXPECT_EQ(error_of([&] { ssh->run("true", Deadline::in(60s)); }).kind(), ErrorKind::node_gone);
 }
 
-TEST_F(SshConnectionTest, GoneEndsConnectingToAServerThatSaysNothing) {
+TEST_F(SshConnectionTest, NodeDeathAbortsConnectingToASilentServer) {
   // A listener that accepts connections but sends nothing, like slirp before the guest listens.
   const UniqueFd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address{};
@@ -151,7 +151,7 @@ TEST_F(SshConnectionTest, AnotherUserKeyIsRefused) {
   EXPECT_THAT(error.what(), HasSubstr("other_key"));
 }
 
-TEST_F(SshConnectionTest, AServerThatDiesIsALostConnectionAndIsFoundAgain) {
+TEST_F(SshConnectionTest, ReconnectsAfterTheServerRestarts) {
   const auto ssh = connect();
   const auto process = ssh->start("echo up; sleep 100", {});
   WaitHub hub;
@@ -181,7 +181,8 @@ TEST_F(SshConnectionTest, FiveMegabytesBothWays) {
   EXPECT_TRUE(result.out == input) << result.out.size() << " of " << input.size() << " bytes";
 }
 
-// The silent server would let a wait block for a second, and the next, until the deadline.
+// The command prints nothing, so any unnecessary poll would block for a second, again and again until the
+// deadline.
 TEST_F(SshConnectionTest, DoesNotWaitWhileItCouldSend) {
   const Deadline deadline = Deadline::in(60s);
   SshSession session(server_->target(), deadline, gone_);
@@ -265,7 +266,7 @@ TEST_F(SshConnectionTest, ProcessLinesAreStampedAsTheyCome) {
       5ms);
   EXPECT_TRUE(process->running());
   EXPECT_EQ(error_of([&] { process->wait(Deadline::in(10ms)); }).kind(), ErrorKind::timeout);
-  const TimePoint asked = Clock::now();
+  const TimePoint requested_at = Clock::now();
   process->write("word\nmore\n");
   process->close_stdin();
   const CommandResult result = process->wait(Deadline::in(20s));
@@ -273,8 +274,8 @@ TEST_F(SshConnectionTest, ProcessLinesAreStampedAsTheyCome) {
   EXPECT_EQ(result.out, "first\ngot word\nmore\nend");
   EXPECT_FALSE(process->running());
   ASSERT_EQ(seen.size(), 4u);
-  EXPECT_LT(seen[0].at, asked);
-  EXPECT_GT(seen[1].at, asked);
+  EXPECT_LT(seen[0].at, requested_at);
+  EXPECT_GT(seen[1].at, requested_at);
   EXPECT_EQ(seen[1].text, "got word");
   EXPECT_TRUE(seen[3].partial);
   // The process does not block its shell.
@@ -304,7 +305,7 @@ TEST_F(SshConnectionTest, StopEndsAProcessOnTheNode) {
       5ms);
 }
 
-TEST_F(SshConnectionTest, GoneEndsAProcess) {
+TEST_F(SshConnectionTest, NodeDeathEndsAProcess) {
   const auto ssh = connect();
   const auto process = ssh->start("sleep 100", {});
   gone_.raise();
@@ -319,7 +320,7 @@ TEST_F(SshConnectionTest, ProcessIsDestroyedWhileItRuns) {
   EXPECT_LT(Clock::now() - start, 5s);
 }
 
-TEST_F(SshConnectionTest, WhatALineCallbackThrowsEndsTheProcess) {
+TEST_F(SshConnectionTest, ExceptionFromTheLineCallbackEndsTheProcess) {
   const auto ssh = connect();
   const auto process =
       ssh->start("echo x; sleep 100", [](const StampedLine&) { fail(ErrorKind::check, "not this line"); });
@@ -328,7 +329,7 @@ TEST_F(SshConnectionTest, WhatALineCallbackThrowsEndsTheProcess) {
   EXPECT_THAT(error.what(), StartsWith("not this line"));
 }
 
-TEST_F(SshConnectionTest, DISABLED_Times) {
+TEST_F(SshConnectionTest, DISABLED_MeasuresLatency) {
   const int rounds = 20;
   Duration connecting{};
   Duration running{};

@@ -47,7 +47,7 @@ SshProcess::SshProcess(const SshTarget& target, const std::string& command, Line
                        Deadline deadline, const StopFd& gone, EventLog* log)
     : log_(log),
       number_(target.number),
-      most_output_(target.most_output),
+      max_output_(target.most_output),
       on_line_(std::move(on_line)),
       wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       splitter_([this](const StampedLine& line) {
@@ -55,7 +55,7 @@ SshProcess::SshProcess(const SshTarget& target, const std::string& command, Line
       }),
       session_(target, deadline, gone),
       channel_(session_, command, deadline,
-               [this](std::string_view bytes, bool is_error) { take(bytes, is_error); }) {
+               [this](std::string_view bytes, bool is_error) { on_output(bytes, is_error); }) {
   if (!wake_) fail_errno("eventfd");
   result_.node = target.node;
   result_.command = command;
@@ -68,11 +68,11 @@ SshProcess::~SshProcess() {
   thread_.join();
 }
 
-void SshProcess::take(std::string_view bytes, bool is_error) {
+void SshProcess::on_output(std::string_view bytes, bool is_error) {
   const TimePoint now = Clock::now();
   {
     const std::lock_guard lock(mutex_);
-    keep_output(result_, bytes, is_error, most_output_);
+    keep_output(result_, bytes, is_error, max_output_);
     if (!is_error) arrivals_.emplace_back(bytes.size(), now);
   }
   if (!is_error) splitter_.feed(bytes, now);
@@ -195,7 +195,7 @@ std::vector<StampedLine> SshProcess::lines() const {
 }
 
 CommandResult SshProcess::wait(Deadline deadline) {
-  const AtRest waits;
+  const IdleScope idle;
   std::unique_lock lock(mutex_);
   if (!wait_until(ended_, lock, deadline.when(), [&] { return done_; }))
     fail(ErrorKind::timeout, "{}: `{}` did not end within {}; last output: {}", result_.node,

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The RemoteProcess implementation that uses SSH, and the events that record remote commands.
 #pragma once
 
 #include <condition_variable>
@@ -33,13 +34,13 @@ class SshProcess final : public RemoteProcess {
  private:
   void serve();
   void serve_channel(std::string& pending);
-  void take(std::string_view bytes, bool is_error);
+  void on_output(std::string_view bytes, bool is_error);
   void finish(std::exception_ptr error);
   void wake() const;
 
   EventLog* const log_;
   const int number_;
-  const size_t most_output_;
+  const size_t max_output_;
   const LineCallback on_line_;
   const UniqueFd wake_;
   mutable std::mutex mutex_;
@@ -60,9 +61,11 @@ class SshProcess final : public RemoteProcess {
   std::thread thread_;
 };
 
-/// Event "command" with fields command, status (number, or "signal TERM") and ms; `log` may be null.
+/// Logs the event "command" with the fields command, status (a number, or "signal TERM") and ms. `log` may be
+/// null.
 void log_command(EventLog* log, int node, const CommandResult& result);
-/// The same for a command without a result: status is the kind of error, the field error its text.
+/// Logs the same event for a command without a result. The field status is the kind of the error, and the
+/// field error is its text.
 void log_failed_command(EventLog* log, int node, const std::string& command, const Error& error,
                         Duration took);
 

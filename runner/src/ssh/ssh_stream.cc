@@ -12,7 +12,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr size_t kMostQueued = 1 << 20;
+constexpr size_t kMaxQueuedBytes = 1 << 20;
 constexpr Duration kAbandonGrace = 1s;
 
 }  // namespace
@@ -25,17 +25,17 @@ SshStream::SshStream(SshTarget target, std::string command, SshChannel::Sink sin
   if (!wake_) fail_errno("eventfd");
 }
 
-CommandResult SshStream::run(Duration to_connect, std::optional<Duration> limit, const StopFd& gone) {
-  struct Over {
-    ~Over() {
-      const std::lock_guard lock(of.mutex_);
-      of.over_ = true;
-      of.room_.notify_all();
+CommandResult SshStream::run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone) {
+  struct MarkFinished {
+    ~MarkFinished() {
+      const std::lock_guard lock(stream.mutex_);
+      stream.finished_ = true;
+      stream.queue_has_space_.notify_all();
     }
-    SshStream& of;
+    SshStream& stream;
   };
-  const Over over{*this};
-  const Deadline connected = Deadline::in(to_connect);
+  const MarkFinished mark_finished{*this};
+  const Deadline connected = Deadline::in(connect_timeout);
   SshSession session(target_, connected, gone);
   SshChannel channel(session, command_, connected, sink_);
   try {
@@ -61,7 +61,7 @@ CommandResult SshStream::serve(SshSession& session, SshChannel& channel, std::op
       queued = !input_.empty();
       last = input_ended_ && !queued;
     }
-    room_.notify_all();
+    queue_has_space_.notify_all();
     std::string_view unsent = sending;
     channel.send(unsent);
     sending.erase(0, sending.size() - unsent.size());
@@ -86,8 +86,8 @@ CommandResult SshStream::serve(SshSession& session, SshChannel& channel, std::op
 bool SshStream::feed(std::string_view bytes) {
   {
     std::unique_lock lock(mutex_);
-    room_.wait(lock, [&] { return over_ || input_.size() < kMostQueued; });
-    if (over_) return false;
+    queue_has_space_.wait(lock, [&] { return finished_ || input_.size() < kMaxQueuedBytes; });
+    if (finished_) return false;
     input_ += bytes;
   }
   wake();

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs a remote command with streamed input and output.
 #pragma once
 
 #include <condition_variable>
@@ -20,10 +21,10 @@ class SshStream {
   /// `sink` is called on the thread of run().
   SshStream(SshTarget target, std::string command, SshChannel::Sink sink);
 
-  /// Connects within `to_connect` and returns when the command has ended; `out` and `err` of the result are
-  /// empty. Throws like RemoteShell::run(), timeout when `limit` is over. On any exception the command gets
-  /// SIGTERM.
-  CommandResult run(Duration to_connect, std::optional<Duration> limit, const StopFd& gone);
+  /// Connects within `connect_timeout` and returns when the command has ended. `out` and `err` of the result
+  /// are empty. Throws like RemoteShell::run(), with a timeout error after `limit`. On any exception the
+  /// command gets SIGTERM.
+  CommandResult run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone);
 
   /// Queues bytes for stdin; waits while 1 MiB or more is queued. Returns false when run() has ended.
   bool feed(std::string_view bytes);
@@ -38,10 +39,10 @@ class SshStream {
   const SshChannel::Sink sink_;
   const UniqueFd wake_;
   std::mutex mutex_;
-  std::condition_variable room_;
-  std::string input_;  ///< not taken by serve() yet
+  std::condition_variable queue_has_space_;
+  std::string input_;  ///< queued input that serve() has not taken yet
   bool input_ended_ = false;
-  bool over_ = false;
+  bool finished_ = false;
 };
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Chooses the accelerator for the nodes: KVM if a probe shows that it works, otherwise QEMU's emulator TCG.
 #pragma once
 
 #include <sys/types.h>
@@ -31,20 +32,22 @@ struct KvmProbe {
 /// first guest after a host's boot waits for KVM to set itself up. Never throws: if the probe fails, KVM is
 /// not usable.
 KvmProbe probe_kvm(const fs::path& device = "/dev/kvm", Duration limit = 300ms);
-/// The result of a probe whose loop ended after this much CPU time.
+/// Returns the result of a probe whose loop finished after this much CPU time.
 KvmProbe judge_loop_time(Duration cpu_time);
-/// What to do about a device of this mode and group that the user may not open.
+/// Returns advice for a user who has no permission to open `device`, which has this mode and group.
 std::string remedy_for_closed(const fs::path& device, mode_t mode, gid_t owner);
 /// Calls `probe` with `limit`, and again with twice the limit if it timed out.
 KvmProbe probe_patiently(const std::function<KvmProbe(Duration limit)>& probe, Duration limit);
+//ALIAS inline constexpr auto& remedy_for_closed = permission_remedy;  ///< name in earlier releases
+//ALIAS inline constexpr auto& probe_patiently = probe_with_retry;  ///< name in earlier releases
 
 struct ResolvedAccel {
   Accel accel = Accel::tcg;
   std::string notice;  ///< message for the user when `automatic` fell back to tcg; else empty
 };
 
-/// automatic: kvm where `probe` finds it usable, else tcg with the reason. kvm: as asked, or throws
-/// environment with the reason. tcg: as asked, without a probe.
+/// Resolves `automatic` to kvm if `probe` finds KVM usable, and otherwise to tcg with a notice. Throws an
+/// environment error if kvm was requested and is not usable. Does not probe if tcg was requested.
 ResolvedAccel resolve(
     Accel wanted, const std::function<KvmProbe()>& probe = [] { return probe_kvm(); });
 

@@ -20,7 +20,7 @@ TEST(Accel, ProbeEndsInTimeAndGivesAReason) {
   RecordProperty("kvm", probe.reason);
 }
 
-TEST(Accel, ProbeThatHangsIsCutShort) {
+TEST(Accel, HangingProbeTimesOut) {
   // No KVM runs a million rounds in 1 us.
   if (::access("/dev/kvm", R_OK | W_OK) != 0) GTEST_SKIP() << "no /dev/kvm that this user may open";
   const KvmProbe probe = probe_kvm("/dev/kvm", 1us);
@@ -28,7 +28,7 @@ TEST(Accel, ProbeThatHangsIsCutShort) {
   EXPECT_THAT(probe.reason, HasSubstr("did not end within"));
 }
 
-TEST(Accel, ASlowFirstGuestIsNoReasonToDoWithoutKvm) {
+TEST(Accel, ProbeIsRetriedAfterATimeout) {
   std::vector<Duration> limits;
   const auto slow_at_first = [&](Duration limit) {
     limits.push_back(limit);
@@ -36,9 +36,9 @@ TEST(Accel, ASlowFirstGuestIsNoReasonToDoWithoutKvm) {
   };
   EXPECT_TRUE(probe_patiently(slow_at_first, 300ms).usable);
   EXPECT_THAT(limits, testing::ElementsAre(300ms, 600ms));
-  int asked = 0;
-  EXPECT_FALSE(probe_patiently([&](Duration) { return ++asked, KvmProbe{false, "none"}; }, 300ms).usable);
-  EXPECT_EQ(asked, 1) << "what is not there does not come";
+  int probes = 0;
+  EXPECT_FALSE(probe_patiently([&](Duration) { return ++probes, KvmProbe{false, "none"}; }, 300ms).usable);
+  EXPECT_EQ(probes, 1) << "a missing device is not probed again";
 }
 
 TEST(Accel, AKvmThatInterpretsIsNotUsableEvenIfItsLoopEndsInTime) {
@@ -46,9 +46,9 @@ TEST(Accel, AKvmThatInterpretsIsNotUsableEvenIfItsLoopEndsInTime) {
   EXPECT_FALSE(judge_loop_time(550ms).usable);
 }
 
-TEST(Accel, EachReasonIsItsOwn) {
+TEST(Accel, EachFailureHasItsOwnMessage) {
   EXPECT_THAT(probe_kvm("/nonexistent/kvm").reason, HasSubstr("does not exist"));
-  EXPECT_THAT(probe_kvm("/dev/null").reason, HasSubstr("does not speak KVM"));
+  EXPECT_THAT(probe_kvm("/dev/null").reason, HasSubstr("does not support the stable KVM API"));
 }
 
 TEST(Accel, JoiningTheGroupIsAdvisedOnlyWhereItHelps) {
@@ -56,7 +56,8 @@ TEST(Accel, JoiningTheGroupIsAdvisedOnlyWhereItHelps) {
   EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, kForeign), HasSubstr("adduser $USER 54321"));
   EXPECT_THAT(remedy_for_closed("/dev/kvm", 0600, kForeign), HasSubstr("mode 600"));
   EXPECT_THAT(remedy_for_closed("/dev/kvm", 0600, kForeign), HasSubstr("chmod 660 /dev/kvm"));
-  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, 0), HasSubstr("chgrp kvm")) << "nobody should join root";
+  EXPECT_THAT(remedy_for_closed("/dev/kvm", 0660, 0), HasSubstr("chgrp kvm"))
+      << "never advise joining the group root";
 }
 
 TEST(Accel, NamesRoundTripAndOthersAreRefused) {
@@ -64,24 +65,24 @@ TEST(Accel, NamesRoundTripAndOthersAreRefused) {
     EXPECT_EQ(accel_from(name_of(accel)), accel);
   try {
     accel_from("xen");
-    FAIL() << "xen was taken";
+    FAIL() << "xen was accepted";
   } catch (const Error& e) {
     EXPECT_EQ(e.kind(), ErrorKind::input);
   }
 }
 
-TEST(Accel, AutomaticTakesWhatWorksAndSaysWhyNot) {
+TEST(Accel, AutomaticFallsBackToTcgWithANotice) {
   EXPECT_EQ(resolve(Accel::automatic, [] { return KvmProbe{true, "fast"}; }).accel, Accel::kvm);
   const ResolvedAccel fallen = resolve(Accel::automatic, [] { return KvmProbe{false, "hangs"}; });
   EXPECT_EQ(fallen.accel, Accel::tcg);
   EXPECT_THAT(fallen.notice, HasSubstr("hangs"));
 }
 
-TEST(Accel, AskedForByNameItIsTakenOrAnError) {
+TEST(Accel, ExplicitAcceleratorIsUsedOrFails) {
   EXPECT_EQ(resolve(Accel::kvm, [] { return KvmProbe{true, ""}; }).accel, Accel::kvm);
   try {
     resolve(Accel::kvm, [] { return KvmProbe{false, "hangs"}; });
-    FAIL() << "an unusable KVM was taken";
+    FAIL() << "an unusable KVM was accepted";
   } catch (const Error& e) {
     EXPECT_EQ(e.kind(), ErrorKind::environment);
     EXPECT_THAT(e.what(), HasSubstr("hangs"));

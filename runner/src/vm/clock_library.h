@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Locates the library that makes QEMU use the lab clock.
 #pragma once
 
 #include "base/fd.h"
 
 namespace o2lab {
 
-/// The library that QEMU preloads to use the lab clock (runner/qemu-clock/). It is in the folder of the
-/// program. Throws environment when it is missing.
+/// Returns the path of the library that QEMU preloads (runner/qemu-clock/). Throws an environment error if
+/// the library is not in the directory of the program.
 fs::path clock_library();
 
 }  // namespace o2lab

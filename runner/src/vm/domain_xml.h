@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Generates the libvirt domain XML of a node.
 #pragma once
 
 #include <sys/types.h>

@@ -70,7 +70,7 @@ TEST_F(DomainXml, EveryEndOfTheGuestEndsTheDomain) {
     EXPECT_EQ(at(event), "destroy") << event;
 }
 
-TEST_F(DomainXml, OneVcpuThatIsTranslatedKeepsItsBarriers) {
+TEST_F(DomainXml, SingleTcgVcpuKeepsItsMemoryBarriers) {
   NodeSpec spec = full_node();
   render(spec);
   EXPECT_EQ(at("/domain/vcpu"), "2");
@@ -80,7 +80,7 @@ TEST_F(DomainXml, OneVcpuThatIsTranslatedKeepsItsBarriers) {
   EXPECT_EQ(at("/domain/vcpu"), "1");
 }
 
-TEST_F(DomainXml, ANodeOnTheClockOfItsLabIsToldOfIt) {
+TEST_F(DomainXml, LabClockIsPassedInTheEnvironment) {
   NodeSpec spec = full_node();
   render(spec);
   EXPECT_EQ(count("//qemu:env"), 0U);
@@ -103,7 +103,7 @@ TEST_F(DomainXml, AKvmNodeOnAFastClockHasNoKvmclock) {
   EXPECT_THROW(domain_xml(spec), Error);
 }
 
-TEST_F(DomainXml, KvmTakesTheHostsCpu) {
+TEST_F(DomainXml, KvmUsesTheHostCpuModel) {
   NodeSpec spec = full_node();
   spec.accel = Accel::kvm;
   render(spec);
@@ -154,7 +154,7 @@ TEST_F(DomainXml, QemuConnectsToTheRunnersSockets) {
   EXPECT_EQ(count("//controller[@type='virtio-serial']"), 1U);
 }
 
-TEST_F(DomainXml, NoDeviceThatNobodyAskedFor) {
+TEST_F(DomainXml, HasNoDefaultDevices) {
   NodeSpec bare;
   bare.name = "n";
   bare.kernel = "/k";
@@ -175,7 +175,7 @@ TEST_F(DomainXml, PciSlotsAreDistinctAndOnTheRootBus) {
   EXPECT_EQ(count("//address[@type='pci'][@slot=../preceding-sibling::*/address/@slot]"), 0U);
 }
 
-TEST_F(DomainXml, MemoryInAFileIsWrittenWhereItIsSavedAndLeftAloneWhereItIsRestored) {
+TEST_F(DomainXml, MemoryFileIsSharedForSavingAndPrivateForRestoring) {
   NodeSpec spec = full_node();
   spec.cluster_socket.clear();
   spec.memory_file = "/c/with,comma/node2.memory";
@@ -190,7 +190,7 @@ TEST_F(DomainXml, MemoryInAFileIsWrittenWhereItIsSavedAndLeftAloneWhereItIsResto
   EXPECT_EQ(count("//qemu:arg[@value='-incoming']"), 1U);
 }
 
-TEST_F(DomainXml, OnlyKvmNodesHandRequestsToAnotherThread) {
+TEST_F(DomainXml, OnlyKvmNodesUseIoeventfd) {
   NodeSpec spec = full_node();
   render(spec);
   EXPECT_EQ(count("//qemu:arg[contains(@value, '.ioeventfd=off')]"), 4U);
@@ -213,7 +213,7 @@ TEST_F(DomainXml, SpecialCharactersSurvive) {
   EXPECT_EQ(at("//sysinfo/entry/@name"), "opt/org.o2lab/hosts");
 }
 
-TEST(DomainXmlRefuses, SpecsThatContradictThemselves) {
+TEST(DomainXmlRefuses, RejectsInconsistentSpecs) {
   const auto kind_of = [](auto change) {
     NodeSpec spec = full_node();
     change(spec);

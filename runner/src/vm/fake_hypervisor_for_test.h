@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A fake Hypervisor for unit tests.
 #pragma once
 
 #include <functional>
@@ -12,8 +13,8 @@
 
 namespace o2lab {
 
-/// A hypervisor without VMs, for tests of later stages: records calls, and fails or sends events on request.
-/// Its domains may outlive it.
+/// A hypervisor without VMs. It records calls, and fails or sends events on request. Its domains may outlive
+/// it.
 class FakeHypervisor : public Hypervisor {
  public:
   FakeHypervisor();
@@ -37,7 +38,7 @@ class FakeHypervisor : public Hypervisor {
   bool end(const std::string& domain, DomainEvent::Reason reason);
   /// Sets the pid that all domains report for QEMU. The default is 0, which is never signalled.
   void set_pid(pid_t pid);
-  /// As if the daemon were restarted.
+  /// Simulates a restart of the libvirt daemon.
   void disconnect() { disconnected_ = true; }
   /// Sends any other event.
   void fire(DomainEvent::What what, const std::string& domain, const std::string& detail = {});

@@ -32,7 +32,7 @@ TEST(FakeHypervisor, RecordsCallsAndSendsWhatLibvirtSends) {
                                   "domain_stopped destroyed"));
 }
 
-TEST(FakeHypervisor, FailsWhenToldTo) {
+TEST(FakeHypervisor, FailsOnRequest) {
   FakeHypervisor fake;
   const std::unique_ptr<Domain> domain = fake.create(node("a"));
   fake.fail_next("a", "suspend");

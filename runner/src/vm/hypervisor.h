@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The interface for starting and controlling the virtual machines of nodes. A "domain" is libvirt's term for
+// a virtual machine.
 #pragma once
 
 #include <sys/types.h>
@@ -43,8 +45,9 @@ struct DomainEvent {
 const char* name_of(DomainEvent::What what);
 const char* name_of(DomainEvent::Reason reason);
 
-/// One power-on of one node. The destructor ends its QEMU. Calls throw node_gone when the domain has ended,
-/// and infra with libvirt's message and the domain's name for any other error. Thread-safe.
+/// The virtual machine of one node, from one power-on to its end. The destructor ends its QEMU. Calls throw
+/// node_gone if the domain has ended, and an infra error with libvirt's message and the domain's name for any
+/// other failure. Thread-safe.
 class Domain {
  public:
   Domain() = default;
@@ -59,6 +62,7 @@ class Domain {
   virtual void suspend() = 0;
   /// Whether the vCPUs have stopped. suspend() may return later, as it also waits for pending disk requests.
   virtual bool stands_still() = 0;
+  //ALIAS bool stands_still() { return is_paused(); }  ///< name in earlier releases
   virtual void resume() = 0;
   /// Sends an NMI to every vCPU. With unknown_nmi_panic on its command line, the guest panics.
   virtual void inject_nmi() = 0;

@@ -11,6 +11,8 @@
 #include <mutex>
 #include <pugixml.hpp>
 
+#include "base/strings.h"
+
 namespace o2lab {
 
 LibvirtEventLoop::LibvirtEventLoop() {
@@ -38,7 +40,7 @@ void quiet_libvirt(const fs::path& log_file) {
 
 namespace {
 
-std::string conf_of_root() {
+std::string qemu_conf_for_root() {
   // libvirt looks up its compiled-in user before it reads qemu.conf, which names another.
   if (::getpwnam("libvirt-qemu") == nullptr)
     fail(
@@ -61,7 +63,7 @@ void prepare_embed_root(const fs::path& root, const fs::path& shared_cache) {
     fail(ErrorKind::environment, "{}: cannot be prepared for libvirt: {}", root.native(), error.message());
   // The default handler is virtlogd, a daemon that libvirt would start and that outlives the run.
   std::string conf = "stdio_handler = \"file\"\n";
-  if (::geteuid() == 0) conf += conf_of_root();
+  if (::geteuid() == 0) conf += qemu_conf_for_root();
   write_file(root / "etc/qemu.conf", conf);
 }
 
@@ -80,15 +82,15 @@ std::string embed_uri(const fs::path& root) {
 ConnectionHandle open_connection(const std::string& uri) {
   ConnectionHandle connection(virConnectOpen(uri.c_str()));
   if (!connection) {
-    const char* words = virGetLastErrorMessage();
-    fail(ErrorKind::environment, "{}: cannot connect: {}", uri, words);
+    const char* message = virGetLastErrorMessage();
+    fail(ErrorKind::environment, "{}: cannot connect: {}", uri, message);
   }
   return connection;
 }
 
 namespace {
 
-bool is_of_the_host(int number) {
+bool is_host_resource_errno(int number) {
   switch (number) {
     case EACCES:
     case EPERM:
@@ -115,7 +117,7 @@ bool is_gone(virDomainPtr domain) {
 QemuUser qemu_user(virConnectPtr connection) {
   QemuUser out{{}, ::geteuid(), ::getegid()};
   const std::unique_ptr<char, decltype(&std::free)> text(virConnectGetCapabilities(connection), &std::free);
-  if (!text) fail_libvirt("libvirt", "tell its capabilities");
+  if (!text) fail_libvirt("libvirt", "query its capabilities");
   pugi::xml_document capabilities;
   capabilities.load_string(text.get());
   for (const auto& found : capabilities.select_nodes("/capabilities/host/secmodel/model"))
@@ -128,7 +130,7 @@ ErrorKind kind_of_libvirt_error(int code, int number, const std::string& message
     case VIR_ERR_NO_DOMAIN:
       return ErrorKind::node_gone;
     case VIR_ERR_SYSTEM_ERROR:
-      return is_of_the_host(number) ? ErrorKind::environment : ErrorKind::infra;
+      return is_host_resource_errno(number) ? ErrorKind::environment : ErrorKind::infra;
     case VIR_ERR_NO_MEMORY:
     case VIR_ERR_CONFIG_UNSUPPORTED:  // by the installed QEMU
     case VIR_ERR_ACCESS_DENIED:
@@ -139,25 +141,26 @@ ErrorKind kind_of_libvirt_error(int code, int number, const std::string& message
     default:
       break;
   }
-  for (const char* words : {"Could not set up host forwarding rule", "Address already in use",
-                            "Cannot allocate memory", "cannot set up guest memory", "No space left on device",
-                            "Permission denied", "the clock of the lab: "})  // of runner/qemu-clock/
-    if (message.find(words) != std::string::npos) return ErrorKind::environment;
+  for (const char* text :
+       {"Could not set up host forwarding rule", "Address already in use", "Cannot allocate memory",
+        "cannot set up guest memory", "No space left on device", "Permission denied",
+        "o2lab clock: "})  // the last is printed by runner/qemu-clock/
+    if (contains(message, text)) return ErrorKind::environment;
   return ErrorKind::infra;
 }
 
 void fail_libvirt(const std::string& who, const std::string& what, virDomainPtr domain) {
   const virErrorPtr error = virGetLastError();
-  std::string words = error != nullptr && error->message != nullptr ? error->message : "no reason given";
+  std::string message = error != nullptr && error->message != nullptr ? error->message : "no reason given";
   const int code = error != nullptr ? error->code : 0;
   const int number = error != nullptr ? error->int1 : 0;
-  for (char& c : words)
+  for (char& c : message)
     if (c == '\n') c = ' ';
-  while (!words.empty() && words.back() == ' ') words.pop_back();
+  while (!message.empty() && message.back() == ' ') message.pop_back();
   // When a domain ends during a call, libvirt reports one of many errors, mostly without a specific code.
   const ErrorKind kind = domain != nullptr && is_gone(domain) ? ErrorKind::node_gone
-                                                              : kind_of_libvirt_error(code, number, words);
-  fail(kind, "{}: cannot {}: {}", who, what, words);
+                                                              : kind_of_libvirt_error(code, number, message);
+  fail(kind, "{}: cannot {}: {}", who, what, message);
 }
 
 }  // namespace o2lab

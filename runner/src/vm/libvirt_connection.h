@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Opens connections to libvirt, runs its event loop, and converts its errors to Error.
 #pragma once
 
 #include <libvirt/libvirt.h>
@@ -41,9 +42,9 @@ using DomainHandle = std::unique_ptr<virDomain, FreeDomain>;
 /// threads, as it sets an environment variable.
 void quiet_libvirt(const fs::path& log_file);
 
-/// Prepares a new root folder for the embedded driver (libvirt.org/drvqemu.html, "embedded"): its qemu.conf,
-/// and `cache` as a link to `shared_cache`, so that QEMU's capabilities are queried once per host, not once
-/// per run. Throws environment when libvirt would refuse to start there.
+/// Prepares a new root directory for the embedded driver (libvirt.org/drvqemu.html, "embedded"): its
+/// qemu.conf, and `cache` as a link to `shared_cache`, so that QEMU's capabilities are queried once per host,
+/// not once per run. Throws environment when libvirt would refuse to start there.
 void prepare_embed_root(const fs::path& root, const fs::path& shared_cache);
 /// The URI qemu:///embed?root=… with the path escaped.
 std::string embed_uri(const fs::path& root);
@@ -51,8 +52,8 @@ std::string embed_uri(const fs::path& root);
 /// Opens `uri`; throws environment with libvirt's message.
 ConnectionHandle open_connection(const std::string& uri);
 
-/// The user for the QEMUs of a libvirt daemon: that of this process. The daemon's default user cannot access
-/// the folder of the sockets, nor most home folders.
+/// Returns the user as which a libvirt daemon must start QEMU, which is the user of this process. The
+/// daemon's default user cannot access the lab's sockets or most home directories.
 QemuUser qemu_user(virConnectPtr connection);
 
 /// Throws libvirt's last error of this thread as "<who>: cannot <what>: <libvirt's message>": environment

@@ -77,20 +77,20 @@ void on_io_error(virConnectPtr, virDomainPtr domain, const char*, const char* de
 }
 
 template <class Callback>
-int ask_for(virConnectPtr connection, int id, Callback callback, void* opaque) {
+int subscribe(virConnectPtr connection, int id, Callback callback, void* opaque) {
   const int handle = virConnectDomainEventRegisterAny(connection, nullptr, id,
                                                       VIR_DOMAIN_EVENT_CALLBACK(callback), opaque, nullptr);
-  if (handle < 0) fail_libvirt("libvirt", "ask for domain events");
+  if (handle < 0) fail_libvirt("libvirt", "subscribe to domain events");
   return handle;
 }
 
 }  // namespace
 
 LibvirtEvents::LibvirtEvents(virConnectPtr connection) : connection_(connection) {
-  callbacks_.push_back(ask_for(connection, VIR_DOMAIN_EVENT_ID_LIFECYCLE, &on_lifecycle, this));
-  callbacks_.push_back(ask_for(connection, VIR_DOMAIN_EVENT_ID_REBOOT, &on_reboot, this));
-  callbacks_.push_back(ask_for(connection, VIR_DOMAIN_EVENT_ID_WATCHDOG, &on_watchdog, this));
-  callbacks_.push_back(ask_for(connection, VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON, &on_io_error, this));
+  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_LIFECYCLE, &on_lifecycle, this));
+  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_REBOOT, &on_reboot, this));
+  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_WATCHDOG, &on_watchdog, this));
+  callbacks_.push_back(subscribe(connection, VIR_DOMAIN_EVENT_ID_IO_ERROR_REASON, &on_io_error, this));
 }
 
 LibvirtEvents::~LibvirtEvents() {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Receives libvirt's domain events.
 #pragma once
 
 #include <libvirt/libvirt.h>

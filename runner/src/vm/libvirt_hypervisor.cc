@@ -40,30 +40,33 @@ struct SchedAttributes {
   uint64_t period;
 };
 
-/// Gives the threads of `process`, and all that they start, time slices of 10 ms, and lets them not preempt
-/// others when they wake (sched_setattr(2), SCHED_BATCH; custom time slices need Linux 6.12). Ignores errors.
+/// Gives the threads of `process`, and threads that they start, time slices of 10 ms, and stops them from
+/// preempting others on wakeup (sched_setattr(2), SCHED_BATCH; custom time slices need Linux 6.12). Ignores
+/// errors.
 /// A TCG guest starts each time slice with cold caches: fifteen busy guests on two cores do 2.5 times as much
-/// work as with Linux's default slices. `but_first`: do not change the first thread. It runs QEMU's timers,
-/// and a fast clock multiplies their delays (base/lab_clock.h).
-void give_long_turns(pid_t process, bool but_first) {
+/// work as with Linux's default slices.
+/// With `skip_main_thread`, the main thread is left unchanged. That thread runs QEMU's timers, and a fast lab
+/// clock multiplies their delays.
+void set_long_time_slices(pid_t process, bool skip_main_thread) {
   std::error_code ended;
   fs::directory_iterator thread(fmt::format("/proc/{}/task", process), ended);
   for (; !ended && thread != fs::directory_iterator(); thread.increment(ended)) {
     const int id = std::atoi(thread->path().filename().c_str());
-    if (but_first && id == process) continue;
-    SchedAttributes turns{};
-    if (::syscall(SYS_sched_getattr, id, &turns, sizeof turns, 0) != 0 || turns.policy != SCHED_OTHER)
+    if (skip_main_thread && id == process) continue;
+    SchedAttributes attributes{};
+    if (::syscall(SYS_sched_getattr, id, &attributes, sizeof attributes, 0) != 0 ||
+        attributes.policy != SCHED_OTHER)
       continue;
-    turns.policy = SCHED_BATCH;
-    turns.runtime = 10'000'000;
-    ::syscall(SYS_sched_setattr, id, &turns, 0);
+    attributes.policy = SCHED_BATCH;
+    attributes.runtime = 10'000'000;
+    ::syscall(SYS_sched_setattr, id, &attributes, 0);
   }
 }
 
 // Kills QEMU before libvirt has to. libvirt sends SIGTERM and checks every 0.2 s whether QEMU has exited
 // (virProcessKillPainfullyDelay), but does not wait if QEMU is already gone and reaped. SIGKILL also matches
 // a power cut: nothing is flushed.
-void end_process(pid_t pid) {
+void kill_qemu(pid_t pid) {
   const UniqueFd process(static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (pid <= 0 || !process || ::syscall(SYS_pidfd_send_signal, process.get(), SIGKILL, nullptr, 0) != 0)
     return;
@@ -89,12 +92,12 @@ class LibvirtDomain : public Domain {
   void destroy() override {
     // A daemon that was killed leaves its QEMUs running.
     if (!local_ && virConnectIsAlive(virDomainGetConnect(handle_.get())) != 1 && process_runs(pid_, started_))
-      end_process(pid_);
+      kill_qemu(pid_);
     if (ended_) return;
     sample_cpu_time();
     events_.expect_end(name_);
     if (local_)
-      end_process(pid_);
+      kill_qemu(pid_);
     else if (pid_ > 0)
       ::kill(pid_, SIGCONT);  // libvirt sends SIGTERM first, which a stopped process does not handle
     if (virDomainDestroy(handle_.get()) < 0 && active()) fail_libvirt(name_, "destroy it");
@@ -189,9 +192,9 @@ class LibvirtHypervisor : public Hypervisor {
     if (!handle) fail_libvirt(spec.name, "start it");
     const fs::path pid_file = pid_dir_.empty() ? fs::path() : pid_dir_ / (spec.name + ".pid");
     const auto pid = static_cast<pid_t>(std::atol(read_file_or_empty(pid_file).c_str()));
-    // Set this on QEMU's threads, not on this one to be inherited: libvirt also starts threads of the runner
-    // from here, which report the end of a node.
-    if (spec.accel == Accel::tcg && pid > 0) give_long_turns(pid, !spec.clock.file.empty());
+    // Change QEMU's threads directly instead of letting them inherit the policy from this thread. libvirt
+    // also starts runner threads from this one, and those must report the end of a node promptly.
+    if (spec.accel == Accel::tcg && pid > 0) set_long_time_slices(pid, !spec.clock.file.empty());
     virDomainPtr domain = handle.get();
     // Create the object first, so that the domain is destroyed if its state cannot be loaded.
     auto created =
@@ -205,7 +208,7 @@ class LibvirtHypervisor : public Hypervisor {
     unsigned long qemu = 0;
     if (virGetVersion(&library, nullptr, nullptr) < 0 ||
         virConnectGetVersion(connected().handle.get(), &qemu) < 0)
-      fail_libvirt("libvirt", "tell versions");
+      fail_libvirt("libvirt", "query the versions");
     const auto text = [](unsigned long v) {
       return fmt::format("{}.{}.{}", v / 1'000'000, v / 1'000 % 1'000, v % 1'000);
     };
@@ -214,7 +217,7 @@ class LibvirtHypervisor : public Hypervisor {
 
   bool was_disconnected() override {
     const std::lock_guard lock(mutex_);
-    probe();
+    check_connection();
     return std::exchange(disconnected_, false);
   }
 
@@ -240,8 +243,9 @@ class LibvirtHypervisor : public Hypervisor {
     connections_.push_back({std::move(handle), std::move(events)});
   }
 
-  /// Asks the daemon: libvirt's callback for a closed connection may come later than the end of the guests.
-  void probe() {
+  /// Checks the connection with a request, because libvirt's close callback may arrive after the guests have
+  /// ended.
+  void check_connection() {
     Connection& last = connections_.back();
     if (!embedded_ && !last.ended && virConnectNumOfDomains(last.handle.get()) < 0)
       disconnected_ = last.ended = true;
@@ -249,21 +253,21 @@ class LibvirtHypervisor : public Hypervisor {
 
   const Connection& connected() {
     const std::lock_guard lock(mutex_);
-    probe();
+    check_connection();
     if (connections_.back().ended) reconnect();
     return connections_.back();
   }
 
-  /// Throws environment, which ends the run, if the daemon stays away.
+  /// Throws an environment error, which ends the run, if the daemon does not come back within 60 s.
   void reconnect() {
-    if (!patience_) patience_ = Deadline::of_host(60s);
+    if (!reconnect_deadline_) reconnect_deadline_ = Deadline::of_host(60s);
     for (pollfd stop{stop_signal_fd(), POLLIN, 0};;) {
       try {
         connect();
-        patience_.reset();
+        reconnect_deadline_.reset();
         return;
       } catch (const Error&) {
-        if (patience_->passed() || ::poll(&stop, 1, 200) > 0) throw;
+        if (reconnect_deadline_->passed() || ::poll(&stop, 1, 200) > 0) throw;
       }
     }
   }
@@ -276,7 +280,7 @@ class LibvirtHypervisor : public Hypervisor {
   Listener listener_;
   std::list<Connection> connections_;  ///< the last is in use; domains may still refer to the others
   bool disconnected_ = false;
-  std::optional<Deadline> patience_;  ///< shared by all nodes that wait for the daemon
+  std::optional<Deadline> reconnect_deadline_;  ///< shared by all nodes that wait for the daemon
   std::unique_ptr<LibvirtEventLoop>
       loop_;  // destroyed first, so that no callback runs while its target is being destroyed
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The Hypervisor implementation that uses libvirt and QEMU.
 #pragma once
 
 #include <memory>
@@ -9,11 +10,11 @@
 namespace o2lab {
 
 struct LibvirtOptions {
-  /// Empty: the embedded driver, in this process, with no daemon. Else qemu:///session, qemu:///system or a
-  /// remote URI: the same domains, but paths and loopback ports are those of that host.
+  /// The libvirt URI. If empty, the embedded driver runs in this process without a daemon. With
+  /// qemu:///session, qemu:///system or a remote URI, paths and loopback ports refer to the daemon's host.
   std::string uri;
-  /// A folder for this run only (embedded root, logs). It is below the run's runtime folder because it holds
-  /// sockets.
+  /// A directory for this run only (embedded root, logs). It is below the run's runtime directory because it
+  /// holds sockets.
   fs::path runtime_dir;
   /// libvirt's cache of QEMU's capabilities, shared by all runs of a user; empty: cache_dir()/libvirt-cache.
   fs::path shared_cache;

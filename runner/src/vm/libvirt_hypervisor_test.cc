@@ -67,7 +67,7 @@ class TinyLab {
     fs::remove_all(dir, ignored);
   }
 
-  NodeSpec spec(int number, TinyThen then = TinyThen::halt) {
+  NodeSpec spec(int number, TinyKernelAction then = TinyKernelAction::halt) {
     NodeSpec spec;
     spec.name = fmt::format("o2lab-test{}-node{}", ::getpid(), number);
     spec.number = number;
@@ -109,7 +109,7 @@ class TinyLab {
   std::map<size_t, UniqueFd> consoles_;
 };
 
-// Why the driver cannot be used here; empty where it can.
+// Returns why the embedded driver cannot be used on this host, or an empty string.
 std::string obstacle() {
 #ifdef __SANITIZE_ADDRESS__
   // libvirt allocates between fork and exec in a process with threads; GCC 12's ASan allocator has no fork
@@ -125,7 +125,7 @@ std::string obstacle() {
 // Runs a test in its own process, as the embedded driver takes one root per process, and under a supervisor,
 // as in a run.
 void in_a_process(const std::function<void()>& body, int expected = 0) {
-  if (const std::string why = obstacle(); !why.empty()) GTEST_SKIP() << why;
+  if (const std::string skip_reason = obstacle(); !skip_reason.empty()) GTEST_SKIP() << skip_reason;
   const pid_t pid = ::fork();
   if (pid == 0)
     ::_exit(run_under_supervisor([&] {
@@ -166,7 +166,7 @@ TEST(LibvirtHypervisor, RunsSuspendsResumesAndDestroysANode) {
   });
 }
 
-TEST(LibvirtHypervisor, TranslatedGuestsTakeTurnsOfTheirOwn) {
+TEST(LibvirtHypervisor, TcgGuestsGetBatchScheduling) {
   in_a_process([] {
     TinyLab lab;
     NodeSpec spec = lab.spec(1);
@@ -181,7 +181,7 @@ TEST(LibvirtHypervisor, TranslatedGuestsTakeTurnsOfTheirOwn) {
 TEST(LibvirtHypervisor, ResetOfTheGuestEndsIt) {
   in_a_process([] {
     TinyLab lab;
-    const NodeSpec spec = lab.spec(1, TinyThen::reset_on_key);
+    const NodeSpec spec = lab.spec(1, TinyKernelAction::reset_on_key);
     const std::unique_ptr<Domain> node = lab.hypervisor().create(spec);
     EXPECT_EQ(lab.console_line(0), "alive");
     lab.press_key(0);
@@ -191,10 +191,10 @@ TEST(LibvirtHypervisor, ResetOfTheGuestEndsIt) {
   });
 }
 
-TEST(LibvirtHypervisor, NodesGoOnWhereOneWasSaved) {
+TEST(LibvirtHypervisor, RestoredNodesContinueFromTheSavedState) {
   in_a_process([] {
     TinyLab lab;
-    NodeSpec first = lab.spec(1, TinyThen::reset_on_key);
+    NodeSpec first = lab.spec(1, TinyKernelAction::reset_on_key);
     first.memory_file = lab.dir / "memory";
     {
       const std::unique_ptr<Domain> node = lab.hypervisor().create(first);
@@ -208,7 +208,7 @@ TEST(LibvirtHypervisor, NodesGoOnWhereOneWasSaved) {
     std::vector<NodeSpec> specs;
     std::vector<std::unique_ptr<Domain>> nodes;
     for (int number = 2; number <= 3; ++number) {
-      specs.push_back(lab.spec(number, TinyThen::reset_on_key));
+      specs.push_back(lab.spec(number, TinyKernelAction::reset_on_key));
       specs.back().number = first.number;
       specs.back().memory_file = first.memory_file;
       specs.back().saved_devices = lab.dir / "devices";
@@ -233,7 +233,7 @@ TEST(LibvirtHypervisor, KilledQemuIsSeenAndCounted) {
     EXPECT_GT(used, Duration::zero());
     ::kill(node->pid(), SIGKILL);
     EXPECT_TRUE(lab.events.wait_for(spec.name, What::stopped, Reason::failed));
-    EXPECT_GE(node->cpu_time(), used) << "what it was at last";
+    EXPECT_GE(node->cpu_time(), used) << "the last known value is kept";
     EXPECT_FALSE(node->active());
   });
 }
@@ -286,7 +286,7 @@ TEST(LibvirtHypervisor, KillOfTheRunnerLeavesNoQemu) {
   EXPECT_EQ(start_time_of(pid), 0U);
 }
 
-TEST(LibvirtHypervisor, WhatCannotStartSaysWhy) {
+TEST(LibvirtHypervisor, StartFailureReportsTheReason) {
   in_a_process([] {
     TinyLab lab;
     const auto error_of = [&](const NodeSpec& spec) {
@@ -317,7 +317,7 @@ TEST(LibvirtHypervisor, WhatCannotStartSaysWhy) {
   });
 }
 
-TEST(LibvirtErrors, KindsFollowWhoCanHelp) {
+TEST(LibvirtErrors, ErrorKindSeparatesHostProblemsFromLabProblems) {
   EXPECT_EQ(kind_of_libvirt_error(VIR_ERR_NO_DOMAIN, 0, "Domain not found"), ErrorKind::node_gone);
   EXPECT_EQ(kind_of_libvirt_error(VIR_ERR_INTERNAL_ERROR, 0,
                                   "internal error: … Could not set up host forwarding rule 'tcp:…'"),
@@ -326,7 +326,7 @@ TEST(LibvirtErrors, KindsFollowWhoCanHelp) {
             ErrorKind::infra);
 }
 
-TEST(LibvirtErrors, KindsAreTheSameInEveryLanguage) {
+TEST(LibvirtErrors, ErrorKindDoesNotDependOnTheLocale) {
   EXPECT_EQ(kind_of_libvirt_error(VIR_ERR_NO_DOMAIN, 0, "Domain nicht gefunden"), ErrorKind::node_gone);
   EXPECT_EQ(kind_of_libvirt_error(VIR_ERR_SYSTEM_ERROR, EACCES, "…: Keine Berechtigung"),
             ErrorKind::environment);
@@ -337,7 +337,7 @@ TEST(LibvirtErrors, KindsAreTheSameInEveryLanguage) {
             ErrorKind::infra);
 }
 
-TEST(LibvirtErrors, RootsAreEscaped) {
+TEST(LibvirtErrors, EmbeddedRootIsEscapedInTheUri) {
   EXPECT_EQ(embed_uri("/tmp/a b&c"), "qemu:///embed?root=/tmp/a%20b%26c");
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Takes simultaneous memory dumps (vmcores) of several nodes.
 #pragma once
 
 #include <functional>
@@ -10,7 +11,7 @@
 
 namespace o2lab {
 
-/// "node2.vmcore"
+/// Returns the file name of a node's dump, such as "node2.vmcore".
 std::string memory_dump_name(int node);
 
 struct MemoryDumps {
@@ -19,13 +20,15 @@ struct MemoryDumps {
   Duration took{};
 };
 
-/// Dumps the memory of these domains (by node number) at one instant, each to its own file in `dir`: all are
-/// stopped before the first dump starts, and those that ran before resume after the last. A node whose QEMU
-/// does not answer within `limit` (40 s for stopping) is killed, as libvirt would wait for it for ever.
-/// `lift_disks`: QEMU finishes stopping only when all disk requests have completed. So whatever holds
-/// requests back is told to let them through (true) when all vCPUs have stopped, and to hold them back again
-/// (false) before any vCPU runs. Never throws; a node that fails does not affect the others.
+/// Dumps the memory of these domains (by node number) at one instant, each to its own file in `dir`. All
+/// domains are paused before the first dump starts, and those that were running resume after the last dump. A
+/// QEMU that does not respond within `limit` (40 s for pausing) is killed, because libvirt would wait for it
+/// for ever. Never throws; a node that fails does not affect the others.
+///
+/// QEMU finishes pausing only when all disk requests have completed. So `bypass_disk_faults` is called with
+/// true when all vCPUs have stopped, to release held requests, and with false before any vCPU runs again.
 MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& dir,
-                        const std::function<void(bool)>& lift_disks = {}, Duration limit = 120s) noexcept;
+                        const std::function<void(bool)>& bypass_disk_faults = {},
+                        Duration limit = 120s) noexcept;
 
 }  // namespace o2lab

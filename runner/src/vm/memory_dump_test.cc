@@ -37,7 +37,7 @@ class MemoryDump : public testing::Test {
   const TemporaryDir dir_{testing::TempDir()};
 };
 
-TEST_F(MemoryDump, AllStandStillBeforeTheFirstIsWritten) {
+TEST_F(MemoryDump, AllNodesArePausedBeforeTheFirstDump) {
   const MemoryDumps dumps = dump_memory(domains_, dir_.path());
   EXPECT_TRUE(dumps.missing.empty());
   size_t last_suspend = 0;
@@ -56,7 +56,7 @@ TEST_F(MemoryDump, AllStandStillBeforeTheFirstIsWritten) {
     EXPECT_EQ(read_file(dir_.path() / memory_dump_name(node)), fmt::format("memory of n{}", node));
 }
 
-TEST_F(MemoryDump, ANodeThatFailsStopsNoOther) {
+TEST_F(MemoryDump, FailingNodeDoesNotAffectTheOthers) {
   fake_.fail_next("n2", "dump_memory");
   const MemoryDumps dumps = dump_memory(domains_, dir_.path());
   ASSERT_EQ(dumps.missing.size(), 1U);
@@ -64,7 +64,7 @@ TEST_F(MemoryDump, ANodeThatFailsStopsNoOther) {
   EXPECT_TRUE(fs::exists(dir_.path() / "node1.vmcore"));
   EXPECT_FALSE(fs::exists(dir_.path() / "node2.vmcore"));
   EXPECT_TRUE(fs::exists(dir_.path() / "node3.vmcore"));
-  EXPECT_LT(position("resume n2"), fake_.calls().size()) << "a node whose dump failed was left standing";
+  EXPECT_LT(position("resume n2"), fake_.calls().size()) << "a node whose dump failed was left paused";
 }
 
 TEST_F(MemoryDump, ANodeThatCannotBeStoppedIsNotDumped) {
@@ -75,14 +75,14 @@ TEST_F(MemoryDump, ANodeThatCannotBeStoppedIsNotDumped) {
   EXPECT_EQ(position("resume n1"), fake_.calls().size());
 }
 
-TEST_F(MemoryDump, ANodeThatIsGoneHasNone) {
+TEST_F(MemoryDump, EndedNodeHasNoDump) {
   fake_.end("n3", DomainEvent::Reason::crashed);
   const MemoryDumps dumps = dump_memory(domains_, dir_.path());
   EXPECT_THAT(dumps.missing.at(3), HasSubstr("not running"));
   EXPECT_TRUE(fs::exists(dir_.path() / "node1.vmcore"));
 }
 
-TEST_F(MemoryDump, DisksAreLiftedOnceAllStandStillAndHoldOnBeforeAnyRuns) {
+TEST_F(MemoryDump, DiskFaultsAreBypassedOnlyWhileAllNodesArePaused) {
   std::atomic<bool> lifted = false;
   std::vector<size_t> calls;
   // Like QEMU: the vCPUs have stopped, but suspend() still waits for a disk.
@@ -101,7 +101,7 @@ TEST_F(MemoryDump, DisksAreLiftedOnceAllStandStillAndHoldOnBeforeAnyRuns) {
   EXPECT_FALSE(lifted);
 }
 
-TEST_F(MemoryDump, ANodeThatStoodStillBeforeIsLeftSo) {
+TEST_F(MemoryDump, AlreadyPausedNodeStaysPaused) {
   domains_.at(2)->suspend();
   const MemoryDumps dumps = dump_memory(domains_, dir_.path());
   EXPECT_TRUE(dumps.missing.empty());

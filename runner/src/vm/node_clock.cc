@@ -16,23 +16,23 @@ constexpr const char* kLibrary = "qemu-o2lab-clock.so";
 }  // namespace
 
 fs::path clock_library() {
-  fs::path library = beside_program(kLibrary);
+  fs::path library = path_in_program_dir(kLibrary);
   if (!fs::exists(library))
-    fail(ErrorKind::environment, "{} is not there: run `make runner`, or use --clock real", library.native());
+    fail(ErrorKind::environment, "{} is missing: run `make runner`, or use --clock real", library.native());
   return library;
 }
 
 namespace {
 
-/// Whether an earlier lab clock left Clock away from the host's. The timestamps of nodes on the host's clock
-/// would then not match Clock.
-bool clock_is_off() {
+/// Returns whether an earlier lab clock has left Clock different from the host's clock. The timestamps of
+/// nodes on the host's clock would then not match Clock.
+bool clock_differs_from_host() {
   return std::chrono::abs(Clock::now().time_since_epoch() - HostClock::now().time_since_epoch()) > 1ms;
 }
 
-/// Whether the host has a counter that measures time. On older processors it may stop or change its rate;
-/// Linux then keeps time by another clock. Only KVM nodes read the counter itself.
-bool has_counter(Accel accel) {
+/// Returns whether the host's TSC can measure time. On older processors the TSC may stop or change its rate,
+/// and Linux then selects another clock source. That matters only for KVM nodes, which read the TSC directly.
+bool has_stable_tsc(Accel accel) {
   const std::string used =
       read_file_or_empty("/sys/devices/system/clocksource/clocksource0/current_clocksource");
   return told_tsc_khz() != 0 && (accel != Accel::kvm || (used != "hpet\n" && used != "acpi_pm\n"));
@@ -42,21 +42,22 @@ bool has_counter(Accel accel) {
 
 std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, Pace pace, Accel accel,
                                          const std::string& connect) {
-  if (pace.real() && !clock_is_off()) return nullptr;
+  if (pace.real() && !clock_differs_from_host()) return nullptr;
   if (!connect.empty())
-    fail(ErrorKind::input,
-         "--clock {} with --connect {}: only nodes of the embedded driver go by it: use one of the two",
-         text_of(pace), connect);
-  if (!has_counter(accel))
-    fail(ErrorKind::environment, "--clock {}: this host has no steady time stamp counter: use --clock real",
+    fail(
+        ErrorKind::input,
+        "--clock {} with --connect {}: the lab clock works only with the embedded libvirt driver: omit one of the two options",
+        text_of(pace), connect);
+  if (!has_stable_tsc(accel))
+    fail(ErrorKind::environment, "--clock {}: this host has no stable time stamp counter: use --clock real",
          text_of(pace));
   clock_library();
   return std::make_unique<LabClock>(file, pace, accel == Accel::kvm ? 0 : told_tsc_khz());
 }
 
 Pace default_pace(Accel accel, const std::string& connect) {
-  const bool possible =
-      accel == Accel::tcg && connect.empty() && has_counter(accel) && fs::exists(beside_program(kLibrary));
+  const bool possible = accel == Accel::tcg && connect.empty() && has_stable_tsc(accel) &&
+                        fs::exists(path_in_program_dir(kLibrary));
   return possible ? pace_from("auto") : Pace();
 }
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Decides which clock speed the nodes can use, depending on the accelerator and the host, and creates the lab
+// clock.
 #pragma once
 
 #include <memory>
@@ -9,19 +11,19 @@
 
 namespace o2lab {
 
-/// Creates the clock of a lab whose nodes run on `accel`. Null: they use the host's clock, because it was
-/// asked for or because nothing else is possible (reported on stderr). `connect`: libvirt URI, empty for the
-/// embedded driver. Throws input or environment when nodes could not follow the clock but would still be
-/// judged by it.
+/// Creates the clock of a lab whose nodes run on `accel`. Returns null if real time was requested and the
+/// host's clock can serve. `connect` is the libvirt URI, empty for the embedded driver. Throws an input or
+/// environment error if the nodes could not follow the lab clock.
 std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, Pace pace, Accel accel,
                                          const std::string& connect);
 
-/// The pace of a lab for which none was chosen: "auto" without KVM, where nodes can go by such a clock.
+/// Returns the speed to use if the user chose none: "auto" for TCG nodes that can follow the lab clock,
+/// otherwise real time.
 Pace default_pace(Accel accel, const std::string& connect);
 
-/// KVM nodes read the host's counter, so no idle time can be skipped. With "auto" all time passes faster
-/// there, by a rate that the load of the host allows: a KVM CPU that looks eight times as slow still is as
-/// fast as an emulated one.
+/// Replaces "auto" with a constant rate for KVM nodes, which read the host's TSC and so cannot fast-forward
+/// idle time. The rate is 8, 2 or 1, depending on the host's load. A KVM CPU that appears eight times slower
+/// is still as fast as an emulated one.
 Pace fitted(Pace pace, Accel accel, double load_per_cpu);
 
 /// The clock settings for NodeSpec.

@@ -31,15 +31,15 @@ class NodeClockTest : public testing::Test {
   }
   /// Loads the library into this process as into the QEMU of node 1.
   static void* load_library(const LabClock& clock) {
-    const NodeClock told = node_clock(&clock, Accel::kvm);
-    ::setenv(O2LAB_CLOCK_FILE, told.file.c_str(), 1);
+    const NodeClock settings = node_clock(&clock, Accel::kvm);
+    ::setenv(O2LAB_CLOCK_FILE, settings.file.c_str(), 1);
     ::setenv(O2LAB_CLOCK_NODE, "1", 1);
-    return ::dlopen(told.library.c_str(), RTLD_NOW);
+    return ::dlopen(settings.library.c_str(), RTLD_NOW);
   }
   const TemporaryDir dir_{fs::temp_directory_path()};
 };
 
-TEST_F(NodeClockTest, WhoLoadsTheLibraryHasTheTimeOfTheLab) {
+TEST_F(NodeClockTest, ProcessWithTheLibrarySeesLabTime) {
   with_own_clock([&] {
     const auto clock = make({10, 10}, Accel::kvm);
     void* library = load_library(*clock);
@@ -67,7 +67,7 @@ TEST_F(NodeClockTest, SkipsNoTimeUntilTheRunnerKnowsThatANodeHasEnded) {
       message.msg_iovlen = 1;
       send(-1, &message, 0);
       const std::string page = read_file(clock->file());
-      return (reinterpret_cast<const o2lab_clock*>(page.data())->at_work >> 1 & 1) != 0;
+      return (reinterpret_cast<const o2lab_clock*>(page.data())->busy_mask >> 1 & 1) != 0;
     };
     EXPECT_FALSE(node_works(R"({"timestamp": {"seconds": 1}, "event": "STOP"})"));
     EXPECT_TRUE(node_works(R"({"timestamp": {"seconds": 1}, "event": "SHUTDOWN", "data": {"guest": true}})"));
@@ -91,12 +91,12 @@ TEST_F(NodeClockTest, MainLoopSleepsUntilItsTimeWithoutPolling) {
     rusage after{};
     ::getrusage(RUSAGE_THREAD, &before);
     {
-      std::optional<AtWork> at_work(std::in_place);
+      std::optional<AtWork> busy(std::in_place);
       const std::jthread other([&] {
         const AtWork too;
         std::this_thread::sleep_for(300ms);
       });
-      at_work.reset();
+      busy.reset();
       EXPECT_EQ(sleep(&file, 1, &limit, nullptr), 0);
     }
     ::getrusage(RUSAGE_THREAD, &after);
@@ -110,34 +110,34 @@ TEST_F(NodeClockTest, MainLoopSleepsUntilItsTimeWithoutPolling) {
   });
 }
 
-TEST_F(NodeClockTest, TheQemuOfThisHostCanBeGivenACounter) {
+TEST_F(NodeClockTest, InstalledQemuAcceptsTheTscPatch) {
   with_own_clock([&] {
     const auto clock = make({1, 32}, Accel::tcg);
-    const NodeClock told = node_clock(clock.get(), Accel::tcg);
-    const fs::path said = dir_.path() / "said";
+    const NodeClock settings = node_clock(clock.get(), Accel::tcg);
+    const fs::path qemu_output = dir_.path() / "said";
     Process qemu = Process::start(
         {{"qemu-system-x86_64", "--version"},
-         {{"LD_PRELOAD", told.library}, {O2LAB_CLOCK_FILE, told.file}, {O2LAB_CLOCK_NODE, "1"}},
-         said});
+         {{"LD_PRELOAD", settings.library}, {O2LAB_CLOCK_FILE, settings.file}, {O2LAB_CLOCK_NODE, "1"}},
+         qemu_output});
     const auto status = qemu.wait(Deadline::of_host(60s));
     ASSERT_TRUE(status);
-    EXPECT_TRUE(status->ok()) << read_file_or_empty(said);
+    EXPECT_TRUE(status->ok()) << read_file_or_empty(qemu_output);
   });
 }
 
-TEST_F(NodeClockTest, IsNotThereWhereItWouldMislead) {
+TEST_F(NodeClockTest, IsNotCreatedWhereNodesCannotFollowIt) {
   EXPECT_EQ(make({}, Accel::tcg), nullptr);
   EXPECT_THROW(make_lab_clock(dir_.path() / "clock", {4, 4}, Accel::tcg, "qemu:///system"), Error);
   EXPECT_TRUE(node_clock(nullptr, Accel::tcg).file.empty());
 }
 
-TEST(DefaultPace, SkipsIdleTimeWhereTheNodesCanGoByIt) {
+TEST(DefaultClockSpeed, DefaultsToAutoWhereNodesSupportIt) {
   EXPECT_EQ(text_of(default_pace(Accel::tcg, "")), "auto");
   EXPECT_EQ(text_of(default_pace(Accel::kvm, "")), "real");
   EXPECT_EQ(text_of(default_pace(Accel::tcg, "qemu:///system")), "real");
 }
 
-TEST(FittedPace, LetsAllTimeOfKvmNodesPassFasterAsTheHostCan) {
+TEST(SpeedForAccel, KvmRateDependsOnTheHostLoad) {
   const Pace automatic = pace_from("auto");
   EXPECT_EQ(fitted(automatic, Accel::tcg, 0), automatic);
   EXPECT_EQ(text_of(fitted(automatic, Accel::kvm, 0.5)), "8");
@@ -146,7 +146,7 @@ TEST(FittedPace, LetsAllTimeOfKvmNodesPassFasterAsTheHostCan) {
   EXPECT_EQ(text_of(fitted({4, 4}, Accel::kvm, 9)), "4") << "chosen by the user";
 }
 
-TEST_F(NodeClockTest, IsThereForRealTimeAfterAFastOne) {
+TEST_F(NodeClockTest, IsCreatedForRealTimeAfterAFastClock) {
   with_own_clock([&] {
     const TimePoint begun = Clock::now();
     {
@@ -162,7 +162,7 @@ TEST_F(NodeClockTest, IsThereForRealTimeAfterAFastOne) {
   });
 }
 
-TEST_F(NodeClockTest, KvmGuestsTakeTheHostsCounterForAFasterOne) {
+TEST_F(NodeClockTest, KvmGuestsGetTheClockRate) {
   with_own_clock([&] {
     EXPECT_EQ(node_clock(make({4, 4}, Accel::kvm).get(), Accel::kvm).rate, 4);
     EXPECT_EQ(node_clock(make({4, 4}, Accel::tcg).get(), Accel::tcg).rate, 1);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The description of a node's virtual machine: CPUs, memory, kernel, disks, sockets and clock.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +16,7 @@ namespace o2lab {
 struct Disk {
   enum class Kind {
     nbd,       ///< `path` is the unix socket of this node's own NBD server; used by every run
-    raw_file,  ///< `path` is the image, opened with cache=none: unsafe, see FACTS trap 1
+    raw_file,  ///< `path` is the image, opened with cache=none. This is unsafe: see SharedDisk.
   };
   Kind kind = Kind::nbd;
   fs::path path;
@@ -50,11 +51,12 @@ struct NodeSpec {
   fs::path trace_socket;    ///< likewise, virtio-serial port org.o2lab.trace; empty: no such port
   fs::path power_socket;    ///< likewise, virtio-serial port org.o2lab.power; empty: no such port
   uint16_t ssh_port = 0;  ///< 127.0.0.1 port that is forwarded to port 22 of the guest; 0: no management NIC
-  fs::path cluster_socket;       ///< QEMU connects the cluster NIC to it; empty: no such NIC
-  bool cluster_listens = false;  ///< QEMU listens there instead, for another QEMU
+  fs::path cluster_socket;  ///< QEMU connects the cluster NIC to it; empty: no such NIC
+  /// QEMU listens on cluster_socket instead, for a direct link to another QEMU
+  bool cluster_listens = false;
 
   std::map<std::string, fs::path> fw_cfg;  ///< by NAME; the guest sees each file as opt/org.o2lab/NAME
-  bool watchdog = false;                   ///< i6300esb that ends the node
+  bool watchdog = false;                   ///< adds an i6300esb watchdog, whose expiry ends the node
 
   fs::path memory_file;  ///< file that holds the guest memory, memory_mib long; empty: no file
   /// State written by Domain::save_devices() for a node with the same hardware. The node does not boot: it

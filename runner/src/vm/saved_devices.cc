@@ -23,40 +23,41 @@ using nlohmann::json;
 constexpr Duration kLimit = 60s;
 constexpr const char* kFdName = "o2lab-devices";
 
-/// QEMU's monitor (qemu-qmp-ref(7)). libvirt's own calls would write the memory as well.
+/// Sends commands to QEMU's monitor (qemu-qmp-ref(7)). libvirt's own save functions would also write the
+/// memory.
 class Monitor {
  public:
   Monitor(virDomainPtr domain, const std::string& who) : domain_(domain), who_(who) {}
 
-  json ask(const char* command, const json& arguments = json::object(), int fd = -1) const {
+  json execute(const char* command, const json& arguments = json::object(), int fd = -1) const {
     const std::string text = json_text(json{{"execute", command}, {"arguments", arguments}});
-    char* answer = nullptr;
-    const int result = fd < 0 ? virDomainQemuMonitorCommand(domain_, text.c_str(), &answer, 0)
+    char* reply = nullptr;
+    const int result = fd < 0 ? virDomainQemuMonitorCommand(domain_, text.c_str(), &reply, 0)
                               : virDomainQemuMonitorCommandWithFiles(domain_, text.c_str(), 1, &fd, nullptr,
-                                                                     nullptr, &answer, 0);
-    const std::unique_ptr<char, decltype(&std::free)> owned(answer, &std::free);
+                                                                     nullptr, &reply, 0);
+    const std::unique_ptr<char, decltype(&std::free)> owned(reply, &std::free);
     if (result < 0) fail_libvirt(who_, fmt::format("{} in QEMU", command), domain_);
-    const json parsed = json::parse(answer, nullptr, false);
+    const json parsed = json::parse(reply, nullptr, false);
     if (!parsed.contains("return"))
-      fail(ErrorKind::infra, "{}: QEMU refuses {}: {}", who_, command,
-           parsed.contains("error") ? parsed["error"].value("desc", answer) : answer);
+      fail(ErrorKind::infra, "{}: QEMU rejected {}: {}", who_, command,
+           parsed.contains("error") ? parsed["error"].value("desc", reply) : reply);
     return parsed["return"];
   }
 
   /// Transfers all state but the memory through `file`, open as `fd`; `command` is "migrate" or
   /// "migrate-incoming".
   void migrate(const char* command, const fs::path& file, int fd) const {
-    ask("migrate-set-capabilities",
-        {{"capabilities", {{{"capability", "x-ignore-shared"}, {"state", true}}}}});
-    // QEMU 7.2 has no "file:", and 11 takes no file for "fd:".
-    const bool by_name = ask("query-version").at("qemu").at("major").get<int>() >= 9;
-    if (!by_name) ask("getfd", {{"fdname", kFdName}}, fd);
-    ask(command, {{"uri", by_name ? "file:" + file.native() : std::string("fd:") + kFdName}});
+    execute("migrate-set-capabilities",
+            {{"capabilities", {{{"capability", "x-ignore-shared"}, {"state", true}}}}});
+    // QEMU 7.2 has no "file:" URI, and QEMU 11 does not accept a regular file for "fd:".
+    const bool by_name = execute("query-version").at("qemu").at("major").get<int>() >= 9;
+    if (!by_name) execute("getfd", {{"fdname", kFdName}}, fd);
+    execute(command, {{"uri", by_name ? "file:" + file.native() : std::string("fd:") + kFdName}});
     // Uses a separate hub, without interrupts: an interrupted run ends the domain, which ends this wait.
     WaitHub().wait(
         fmt::format("{} of {}", command, who_), Deadline::of_host(kLimit),
         [this] {
-          const json state = ask("query-migrate");
+          const json state = execute("query-migrate");
           const std::string status = state.value("status", "none");
           if (status == "failed")
             fail(ErrorKind::infra, "{}: QEMU: {}", who_, state.value("error-desc", "migration failed"));

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Saves and restores the device state of a paused node, for checkpoints.
 #pragma once
 
 #include <libvirt/libvirt.h>

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Measures the frequency of the host's time stamp counter (TSC).
 #pragma once
 
 namespace o2lab {
@@ -7,8 +8,8 @@ namespace o2lab {
 /// host has none. TCG guests read the host's counter (QEMU, cpu_get_host_ticks).
 unsigned host_tsc_khz();
 
-/// The rate that guests are told. It is rounded, because measurements differ by a kHz or two and a checkpoint
-/// is valid for one kernel command line only.
+/// Returns the TSC frequency to pass on the guests' kernel command line. The value is rounded, because
+/// measurements differ by a kHz or two and a checkpoint is valid for only one command line.
 unsigned told_tsc_khz();
 
 }  // namespace o2lab

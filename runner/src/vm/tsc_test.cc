@@ -17,10 +17,10 @@ TEST(Tsc, RateHoldsOverALongerTime) {
   const uint64_t first = __rdtsc();
   const TimePoint begun = Clock::now();
   ::poll(nullptr, 0, 200);
-  const double least = to_seconds(Clock::now() - begun);
+  const double min = to_seconds(Clock::now() - begun);
   const double counted = static_cast<double>(__rdtsc() - first) / 1000 / khz;
   // Two bounds, as the host may run something else between any two readings.
-  EXPECT_GT(counted, 0.99 * least);
+  EXPECT_GT(counted, 0.99 * min);
   EXPECT_LT(counted, 1.01 * to_seconds(Clock::now() - before));
 }
 
