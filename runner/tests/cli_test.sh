@@ -131,7 +131,7 @@ expected() {
 expected 'no day' 'expires = YYYY-MM-DD is missing' 'case = "Storage.*"\nreason = "r"\nlink = "l"\n'
 expected 'a case that is not there' 'no case is named Nope: remove the entry' \
   'case = "Nope"\nreason = "r"\nlink = "l"\nexpires = 2099-01-01\n'
-refused 'run: nothing to go on with' 2 'progress\.jsonl: not there' run --resume "$tmp"
+refused 'run: nothing to go on with' 2 'progress\.jsonl: not found' run --resume "$tmp"
 refused 'run: --resume and more' 2 'nothing beside it' run --resume "$tmp" --jobs 2
 refused 'run: no such run to go on with' 2 '--resume .*/none: No such file' run --resume "$tmp/none"
 refused 'run: a leg without a plan' 2 '--leg requires --plan' run --leg lab-all "$any"
@@ -162,7 +162,7 @@ refused 'bisect: a pattern that is none' 2 'not a valid regular expression' bise
 refused "morning: an unknown run" 2 "nope: neither a run directory nor the id of a stored run" morning --night nope
 mkdir "$tmp/part"
 echo "{}" | tee "$tmp/part/results.json" >"$tmp/part/merged.json"
-refused "morning: what was merged counts there" 2 "in the run that it is merged into" morning --night "$tmp/part"
+refused "morning: what was merged counts there" 2 "is a part of a merged run" morning --night "$tmp/part"
 refused "morning: mail and JSON" 2 "excludes" morning --mail --json
 refused "morning: against nothing" 2 "--against" morning --against 0
 refused "morning: nothing ran" 4 "nothing ran: no stored run has a case" morning --out "$tmp/morning.html"
@@ -450,7 +450,7 @@ refused 'repro: a bug that is being written' 2 'begun/bug\.toml:[0-9]+: case: Bu
 check 'repro: it hides no other' grep -qx try-one "$tmp/out"
 refused 'repro: nor keeps it from being tried' 2 '--kernel kasan: try-one shows on debian' repro try-one --kernel kasan
 rm -r "$tree/cases/bugs/begun"
-refused 'repro: unknown bug' 2 'another: no such folder in cases/bugs' repro another
+refused 'repro: unknown bug' 2 'another: no such directory in cases/bugs' repro another
 refused 'repro: a kernel on which it does not show' 2 '--kernel kasan: try-one shows on debian' repro try-one --kernel kasan
 refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one shows on debian' repro try-one --kernel stokc
 refused 'repro: --all on such a kernel' 2 '--kernel kasan: no bug of cases/bugs shows on it' repro --all --kernel kasan

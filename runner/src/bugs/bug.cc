@@ -18,7 +18,7 @@ namespace o2lab {
 
 namespace {
 
-std::vector<TomlSection> sections() {
+std::vector<TomlSection> bug_toml_sections() {
   return {{"", {"title", "source", "case", "other_cases", "kernels", "linux"}},
           {"symptom", {"console", "verdict", "fsck"}},
           {"bad", {"series_end", "without", "patches", "linux"}},
@@ -26,22 +26,23 @@ std::vector<TomlSection> sections() {
           {"expect", {"rate", "one_run"}}};
 }
 
-std::string text_at(const TomlReader& in, const char* path) {
+std::string read_nonempty_string(const TomlReader& in, const char* path) {
   std::string text = in.string(path).value_or("");
   if (in.has(path) && text.empty()) in.refuse(path, "is empty");
   return text;
 }
 
-std::string pattern_at(const TomlReader& in, const char* path) {
-  std::string pattern = text_at(in, path);
-  const std::string wrong = pattern_error(pattern);
-  if (!wrong.empty()) in.refuse(path, "{}", wrong);
+std::string read_pattern(const TomlReader& in, const char* path) {
+  std::string pattern = read_nonempty_string(in, path);
+  const std::string error = pattern_error(pattern);
+  if (!error.empty()) in.refuse(path, "{}", error);
   return pattern;
 }
 
-BugKernel kernel_at(const TomlReader& in, const std::string& table, const fs::path& dir) {
+BugKernel read_bug_kernel(const TomlReader& in, const std::string& table, const fs::path& dir) {
   const std::string end = table + ".series_end", patches = table + ".patches";
-  BugKernel out{text_at(in, end.c_str()), {}, text_at(in, (table + ".linux").c_str()), {}};
+  BugKernel out{
+      read_nonempty_string(in, end.c_str()), {}, read_nonempty_string(in, (table + ".linux").c_str()), {}};
   const std::string without = table + ".without";
   in.strings(without.c_str(), out.without);
   for (const std::string& number : out.without)
@@ -60,8 +61,8 @@ BugKernel kernel_at(const TomlReader& in, const std::string& table, const fs::pa
   return out;
 }
 
-/// A patch of kernel-config/fixes that only the good kernel names is one that the bad kernel must not get.
-void leave_out_named_fixes(Bug& bug) {
+/// Makes sure that the bad kernel is built without each patch of kernel-config/fixes that only [good] lists.
+void exclude_good_kernel_fixes(Bug& bug) {
   if (bug.bad.series_end == "none" || !bug.bad.without.empty()) return;
   for (const fs::path& patch : bug.good.patches) {
     const std::string name = patch.filename().native();
@@ -90,16 +91,16 @@ bool Bug::can_fail(const std::string& full_name) const {
 }
 
 int Bug::runs_needed() const {
-  constexpr double kMissed = 0.01;
-  constexpr int kMost = 10000;
-  constexpr int kLeast = 3;  // a rate of 100 % only means that no run has passed yet
-  if (rate > 1 - kMissed) return kLeast;
-  const double runs = std::ceil(std::log(kMissed) / std::log1p(-rate));
-  return static_cast<int>(std::clamp<double>(runs, kLeast, kMost));
+  constexpr double kMissProbability = 0.01;
+  constexpr int kMaxRuns = 10000;
+  constexpr int kMinRuns = 3;  // a rate of 100 % only means that no run has passed yet
+  if (rate > 1 - kMissProbability) return kMinRuns;
+  const double runs = std::ceil(std::log(kMissProbability) / std::log1p(-rate));
+  return static_cast<int>(std::clamp<double>(runs, kMinRuns, kMaxRuns));
 }
 
 Bug parse_bug(std::string_view text, const fs::path& file) {
-  const TomlReader in(text, file, sections(), "`o2lab new-bug`");
+  const TomlReader in(text, file, bug_toml_sections(), "`o2lab new-bug`");
   in.refuse_unknown();
   for (const char* path : {"title", "source", "case", "kernels", "bad", "expect.rate", "expect.one_run"})
     in.require(path);
@@ -107,47 +108,50 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
   Bug bug;
   bug.id = dir.filename().native();
   bug.file = file;
-  bug.title = text_at(in, "title");
+  bug.title = read_nonempty_string(in, "title");
   in.strings("source", bug.source);
-  bug.case_name = text_at(in, "case");
+  bug.case_name = read_nonempty_string(in, "case");
   in.strings("other_cases", bug.other_cases);
   in.strings("kernels", bug.kernels);
   if (bug.kernels.empty()) in.refuse("kernels", "is empty; name a flavour, e.g. \"lab\"");
-  bug.linux_version = text_at(in, "linux");
-  bug.symptom = {pattern_at(in, "symptom.console"), pattern_at(in, "symptom.verdict")};
+  bug.linux_version = read_nonempty_string(in, "linux");
+  bug.symptom = {read_pattern(in, "symptom.console"), read_pattern(in, "symptom.verdict")};
   in.strings("symptom.fsck", bug.symptom.fsck);
   if (bug.symptom.console.empty() && bug.symptom.verdict.empty())
-    in.refuse("symptom", "has neither console nor verdict: set one, to recognise the bug");
-  bug.bad = kernel_at(in, "bad", dir);
-  bug.good = kernel_at(in, "good", dir);
+    in.refuse("symptom",
+              "has neither console nor verdict: set at least one, so that the bug can be recognised");
+  bug.bad = read_bug_kernel(in, "bad", dir);
+  bug.good = read_bug_kernel(in, "good", dir);
   bug.has_good = in.has("good");
   if (std::ranges::all_of(bug.kernels, is_debian_name)) {
     constexpr const char* kRemedy = "has no effect on Debian's unpatched kernel: set kernels = [\"stock\"]";
     if (in.has("bad.series_end") && bug.bad.series_end != "none") in.refuse("bad.series_end", "{}", kRemedy);
     if (in.has("bad.without")) in.refuse("bad.without", "{}", kRemedy);
   }
-  leave_out_named_fixes(bug);
+  exclude_good_kernel_fixes(bug);
   if (bug.has_good && bug.bad == bug.good) in.refuse("good", "is the same kernel as [bad]");
   in.number("expect.rate", bug.rate, 0.0001, 1);
   in.duration("expect.one_run", bug.one_run, 1s, 3600s);
   if (find_case(bug.case_name) == nullptr)
-    in.refuse("case", "{}: there is no such case: `make runner` after adding one, `{} list` shows them",
+    in.refuse("case",
+              "{}: there is no such case: run `make runner` after adding a case; `{} list` shows all cases",
               bug.case_name, typed_program());
   for (const std::string& pattern : bug.other_cases)
     if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
           return pattern_matches(pattern, one.full_name());
         }))
-      in.refuse("other_cases", "{}: no case matches: `{} list` shows them", pattern, typed_program());
-  // The template of `o2lab new-bug` has this word.
-  if (bug.symptom.verdict == "TODO") in.refuse("symptom.verdict", "still TODO: how does the bug show?");
+      in.refuse("other_cases", "{}: no case matches: `{} list` shows all cases", pattern, typed_program());
+  // `o2lab new-bug` writes this placeholder.
+  if (bug.symptom.verdict == "TODO")
+    in.refuse("symptom.verdict", "still TODO: replace it with a pattern that matches the failure");
   return bug;
 }
 
 std::vector<std::string> bug_ids(const fs::path& repository) {
   std::vector<std::string> out;
-  std::error_code none;
+  std::error_code ignored;
   for (const fs::path& cases : case_folders(repository))
-    for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", none))
+    for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", ignored))
       if (fs::exists(entry.path() / "bug.toml")) out.push_back(entry.path().filename());
   std::sort(out.begin(), out.end());
   return out;
@@ -157,7 +161,8 @@ Bug load_bug(const fs::path& repository, const std::string& id) {
   for (const fs::path& cases : case_folders(repository))
     if (const fs::path file = cases / "bugs" / id / "bug.toml"; fs::exists(file))
       return parse_bug(read_text(file), file);
-  fail(ErrorKind::input, "{}: no such folder in cases/bugs: `{} repro` lists them", id, typed_program());
+  fail(ErrorKind::input, "{}: no such directory in cases/bugs: `{} repro` lists the bugs", id,
+       typed_program());
 }
 
 std::vector<Bug> bugs_with_a_fix(const fs::path& repository) {
@@ -167,7 +172,7 @@ std::vector<Bug> bugs_with_a_fix(const fs::path& repository) {
       Bug bug = load_bug(repository, id);
       if (!bug.bad.without.empty()) out.push_back(std::move(bug));
     } catch (const Error&) {
-      continue;  // `o2lab repro` says what is wrong with it
+      continue;  // `o2lab repro` reports the error in this bug.toml.
     }
   }
   return out;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The two kernels of a bug on the kernel that `o2lab repro` was asked for, which may be Debian's unpatched
-// one.
+// Adapts the good and the bad kernel of a bug to the --kernel option of `o2lab repro`, which may select
+// Debian's unpatched kernel.
 #pragma once
 
 #include <string>
@@ -9,15 +9,18 @@
 
 namespace o2lab {
 
-/// Whether `o2lab repro ID --kernel KERNEL` can run the bug: bug.toml names the kernel, or the kernel is
-/// Debian's unpatched one and bug.toml names one with Debian's configuration.
+/// Returns whether `o2lab repro ID --kernel KERNEL` can run the bug. That is the case if bug.toml lists the
+/// kernel, or if the kernel is Debian's unpatched one and bug.toml lists a kernel with Debian's
+/// configuration.
 bool can_run_on(const Bug& bug, const std::string& kernel);
 
-/// The bug as it runs on `kernel`. On debian or debian-VERSION, both sides have only their own `patches`. The
-/// exception is a good side that needs the fixes or the series to differ from the bad one.
+/// Returns the bug with its good and bad kernels adapted to `kernel`. For debian or debian-VERSION, both get
+/// only their own `patches`. The exception is a good kernel that needs the fixes or the membership patch
+/// series in order to differ from the bad kernel.
 Bug bug_on_kernel(Bug bug, const std::string& kernel);
 
-/// The value of KERNEL that builds `side`, which is the good or the bad kernel of a bug_on_kernel().
+/// Returns the value of the Make variable KERNEL that builds `side`. `side` is the good or the bad kernel of
+/// a result of bug_on_kernel().
 std::string build_name_of(const Bug& bug, const BugKernel& side, const std::string& kernel);
 
 }  // namespace o2lab

@@ -19,7 +19,7 @@ TEST(BugKernel, DebianMayReplaceStockButNoOtherConfiguration) {
   EXPECT_FALSE(can_run_on(bug_with({"debian"}), "stock"));
 }
 
-TEST(BugKernel, OnDebianBothSidesHaveOnlyTheirOwnPatches) {
+TEST(BugKernel, OnDebianGoodAndBadKernelGetOnlyTheirOwnPatches) {
   Bug bug = bug_with({"debian"});
   bug.good.patches = {"/bugs/x/fix.patch"};
   EXPECT_EQ(bug_on_kernel(bug, "stock").bad.what(), "the patched kernel");
@@ -29,7 +29,7 @@ TEST(BugKernel, OnDebianBothSidesHaveOnlyTheirOwnPatches) {
   EXPECT_EQ(build_name_of(bug, bug.good, "debian"), "debian");
 }
 
-TEST(BugKernel, OnDebianTheGoodSideKeepsTheFixesIfOneOfThemFixesTheBug) {
+TEST(BugKernel, OnDebianTheGoodKernelKeepsTheFixesIfOneOfThemFixesTheBug) {
   Bug bug = bug_with({"stock"});
   bug.bad.without = {"0001"};
   bug = bug_on_kernel(bug, "debian-7.3");

@@ -19,7 +19,7 @@ const bool kRegistered = [] {
   return register_case(spec, &nothing, {});
 }();
 
-constexpr const char* kWhole = R"(
+constexpr const char* kValidBugToml = R"(
 title = "a title"
 source = ["CVE-1"]
 case = "BugTest.Shows"
@@ -40,14 +40,14 @@ Bug parse(const std::string& text) {
   return parse_bug(text, "/nowhere/some-bug/bug.toml");
 }
 
-std::string refusal(const std::string& from, const std::string& to) {
-  std::string text = kWhole;
+std::string parse_error_with(const std::string& from, const std::string& to) {
+  std::string text = kValidBugToml;
   text.replace(text.find(from), from.size(), to);
   return refusal_of([&] { parse(text); });
 }
 
-TEST(Bug, IsRead) {
-  const Bug bug = parse(kWhole);
+TEST(Bug, ParsesBugToml) {
+  const Bug bug = parse(kValidBugToml);
   EXPECT_EQ(bug.id, "some-bug");
   EXPECT_EQ(bug.kernels, (std::vector<std::string>{"debug", "lab"}));
   EXPECT_EQ(bug.bad.what(), "the unpatched kernel");
@@ -57,28 +57,31 @@ TEST(Bug, IsRead) {
 
 TEST(Bug, KernelsMayDifferInOneFix) {
   const std::string end = "series_end = \"none\"";
-  std::string text = kWhole;
+  std::string text = kValidBugToml;
   text.replace(text.find(end), end.size(), "without = [\"0001\"]");
   EXPECT_EQ(parse(text).bad.what(), "the patched kernel without fix 0001");
-  EXPECT_NE(refusal(end, "without = [\"append\"]").find("bad.without: append: name a fix by its number"),
-            std::string::npos);
+  EXPECT_NE(
+      parse_error_with(end, "without = [\"append\"]").find("bad.without: append: name a fix by its number"),
+      std::string::npos);
 }
 
 TEST(Bug, ErrorsNameFileAndLine) {
   EXPECT_EQ(
-      refusal("title = ", "titel = "),
+      parse_error_with("title = ", "titel = "),
       "/nowhere/some-bug/bug.toml:2: titel: unknown table or key; valid names are title, source, case, other_cases, kernels, linux, [symptom], [bad], [good], [expect]");
-  EXPECT_EQ(refusal("rate = 0.25", "rate = 0"),
+  EXPECT_EQ(parse_error_with("rate = 0.25", "rate = 0"),
             "/nowhere/some-bug/bug.toml:13: expect.rate: 0 is out of range 0.0001..1");
-  EXPECT_NE(refusal("BugTest.Shows", "BugTest.No").find("BugTest.No: there is no such case"),
+  EXPECT_NE(parse_error_with("BugTest.Shows", "BugTest.No").find("BugTest.No: there is no such case"),
             std::string::npos);
-  EXPECT_NE(refusal("\"^BUG: \"", "\"(\"").find("symptom.console: is not a valid regular expression"),
+  EXPECT_NE(
+      parse_error_with("\"^BUG: \"", "\"(\"").find("symptom.console: is not a valid regular expression"),
+      std::string::npos);
+  EXPECT_NE(
+      parse_error_with("[good]", "[good]\nseries_end = \"none\"").find("good: is the same kernel as [bad]"),
+      std::string::npos);
+  EXPECT_NE(parse_error_with("[good]", "[good]\npatches = [\"no.patch\"]").find("no.patch: no such file"),
             std::string::npos);
-  EXPECT_NE(refusal("[good]", "[good]\nseries_end = \"none\"").find("good: is the same kernel as [bad]"),
-            std::string::npos);
-  EXPECT_NE(refusal("[good]", "[good]\npatches = [\"no.patch\"]").find("no.patch: no such file"),
-            std::string::npos);
-  EXPECT_NE(refusal("verdict = \"stuck for [0-9]+ s\"\nconsole = \"^BUG: \"", "")
+  EXPECT_NE(parse_error_with("verdict = \"stuck for [0-9]+ s\"\nconsole = \"^BUG: \"", "")
                 .find("has neither console nor verdict"),
             std::string::npos);
 }
@@ -101,8 +104,8 @@ CaseResult failed(const std::string& text) {
   return out;
 }
 
-TEST(Bug, ShowsOnlyInAFailureWithTheSymptom) {
-  const Bug bug = parse(kWhole);
+TEST(Bug, IsReproducedOnlyByAFailureWithTheSymptom) {
+  const Bug bug = parse(kValidBugToml);
   EXPECT_EQ(symptom_in(bug.symptom, failed("first\nnode2 stuck for 12 s"), "/nowhere"),
             "node2 stuck for 12 s");
   EXPECT_FALSE(symptom_in(bug.symptom, failed("something else"), "/nowhere"));
@@ -114,13 +117,13 @@ TEST(Bug, ShowsOnlyInAFailureWithTheSymptom) {
   EXPECT_EQ(symptom_in(bug.symptom, report, "/nowhere"), "BUG: a");
 }
 
-TEST(BugTrial, ShownBugPassesOnTheBadKernel) {
-  BugTrial trial(parse(kWhole), true);
+TEST(BugTrial, ReproducingTheBugOnTheBadKernelIsASuccess) {
+  BugTrial trial(parse(kValidBugToml), true);
   const CaseResult shown = trial.take(true, failed("stuck for 1 s"), "/nowhere");
   EXPECT_EQ(shown.verdict, Verdict::pass);
   EXPECT_EQ(shown.messages.front().text, "the bug shows, as expected on this kernel: stuck for 1 s");
   EXPECT_FALSE(trial.needs(true)) << "the bug has shown";
-  // At a rate of 1/4, 17 runs show it with 99 %, so 17 clean runs are needed.
+  // At a rate of 1/4, 17 runs reproduce the bug with 99 % probability, so 17 clean runs are needed.
   for (int run = 0; run < 17; ++run) {
     EXPECT_EQ(trial.answer(), BugTrial::Answer::inconclusive) << run;
     EXPECT_TRUE(trial.needs(false)) << run;
@@ -134,7 +137,7 @@ TEST(BugTrial, ShownBugPassesOnTheBadKernel) {
 }
 
 TEST(BugTrial, CountsOtherFailuresAndErrorsSeparately) {
-  BugTrial trial(parse(kWhole), false);
+  BugTrial trial(parse(kValidBugToml), false);
   EXPECT_EQ(trial.take(true, failed("another"), "/nowhere").verdict, Verdict::fail);
   CaseResult error = failed("lab broke");
   error.verdict = Verdict::error;
@@ -145,8 +148,8 @@ TEST(BugTrial, CountsOtherFailuresAndErrorsSeparately) {
             "0 of 1 runs, 0 % [0 to 79.3 %], 1 with another failure: CASE: another, 1 without a verdict");
 }
 
-TEST(BugTrial, AnotherFaultBesideTheSymptomIsAnotherFailure) {
-  const Bug bug = parse(kWhole);
+TEST(BugTrial, SymptomWithAnUnrelatedFindingCountsAsOtherFailure) {
+  const Bug bug = parse(kValidBugToml);
   const auto with = [](FindingKind kind, const std::string& text) {
     CaseResult out = failed("stuck for 1 s");
     out.messages.front().kind = FindingKind::timeout;
@@ -176,7 +179,7 @@ TEST(BugTrial, AnotherFaultBesideTheSymptomIsAnotherFailure) {
 }
 
 TEST(BugTrial, ARunThatPassedAfterTheSymptomIsNotClean) {
-  BugTrial trial(parse(kWhole), true);
+  BugTrial trial(parse(kValidBugToml), true);
   const auto stuck = [](CaseRecord& record) { record.fail(FailureClass::timeout, "stuck for 1 s"); };
   trial.take(false, passed_after("A.a", stuck), "/nowhere");
   trial.take(false, passed_after("A.a", record_hung_task), "/nowhere");
@@ -186,8 +189,8 @@ TEST(BugTrial, ARunThatPassedAfterTheSymptomIsNotClean) {
   EXPECT_NE(trial.verdict().find("a retried attempt had: stuck for 1 s"), std::string::npos);
 }
 
-TEST(BugTrial, GoodKernelMustNotShowTheBug) {
-  BugTrial trial(parse(kWhole), true);
+TEST(BugTrial, GoodKernelMustNotReproduceTheBug) {
+  BugTrial trial(parse(kValidBugToml), true);
   trial.take(true, failed("stuck for 1 s"), "/nowhere");
   EXPECT_EQ(trial.take(false, failed("stuck for 2 s"), "/nowhere").verdict, Verdict::fail);
   EXPECT_EQ(trial.exit_code(), 1);
@@ -196,7 +199,7 @@ TEST(BugTrial, GoodKernelMustNotShowTheBug) {
 }
 
 TEST(BugTrial, NotReproducedNeedsEnoughRuns) {
-  BugTrial trial(parse(kWhole), false);
+  BugTrial trial(parse(kValidBugToml), false);
   for (int run = 0; run < 16; ++run) trial.take(true, CaseResult(), "/nowhere");
   EXPECT_TRUE(trial.needs(true));
   EXPECT_EQ(trial.exit_code(), 3);
@@ -208,7 +211,7 @@ TEST(BugTrial, NotReproducedNeedsEnoughRuns) {
 }
 
 TEST(BugTrial, GivesUpAfterRunsWithoutVerdict) {
-  BugTrial trial(parse(kWhole), true);
+  BugTrial trial(parse(kValidBugToml), true);
   CaseResult error = failed("lab broke");
   error.verdict = Verdict::error;
   for (int run = 0; run < 3; ++run) {
@@ -221,20 +224,20 @@ TEST(BugTrial, GivesUpAfterRunsWithoutVerdict) {
 }
 
 TEST(BugTrial, GivesUpAfterOtherFailures) {
-  BugTrial trial(parse(kWhole), false);
+  BugTrial trial(parse(kValidBugToml), false);
   for (int run = 0; run < 3; ++run) {
     EXPECT_TRUE(trial.needs(true)) << run;
     trial.take(true, failed("another"), "/nowhere");
   }
   EXPECT_FALSE(trial.needs(true)) << "the other failure hides the bug";
   EXPECT_EQ(trial.exit_code(), 3);
-  BugTrial fixed(parse(kWhole), false, 3);
+  BugTrial fixed(parse(kValidBugToml), false, 3);
   for (int run = 0; run < 3; ++run) fixed.take(true, failed("another"), "/nowhere");
   EXPECT_EQ(fixed.exit_code(), 3);
 }
 
-TEST(BugTrial, RunsAFixedNumber) {
-  BugTrial trial(parse(kWhole), true, 2);
+TEST(BugTrial, RunsAFixedNumberOfTrials) {
+  BugTrial trial(parse(kValidBugToml), true, 2);
   for (int run = 0; run < 2; ++run) {
     EXPECT_TRUE(trial.needs(true) && trial.needs(false)) << run;
     trial.take(true, failed("stuck for 1 s"), "/nowhere");

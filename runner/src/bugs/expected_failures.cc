@@ -19,12 +19,12 @@ namespace {
 
 using Day = ExpectedFailures::Day;
 
-std::string text_of(Day day) {
+std::string format_day(Day day) {
   return fmt::format("{:04}-{:02}-{:02}", static_cast<int>(day.year()), static_cast<unsigned>(day.month()),
                      static_cast<unsigned>(day.day()));
 }
 
-std::string text_in(const toml::table& table, const char* key, const std::string& place) {
+std::string required_string(const toml::table& table, const char* key, const std::string& place) {
   const toml::node* node = table.get(key);
   const auto value = node == nullptr ? std::optional<std::string>() : node->value_exact<std::string>();
   if (!value || value->find_first_not_of(" \t\n") == std::string::npos)
@@ -32,16 +32,16 @@ std::string text_in(const toml::table& table, const char* key, const std::string
   return *value;
 }
 
-std::vector<std::string> fsck_codes_in(const toml::table& table, const std::string& place) {
+std::vector<std::string> read_fsck_codes(const toml::table& table, const std::string& place) {
   const toml::array* codes = table["fsck"].as_array();
   if (codes == nullptr || !codes->is_homogeneous<std::string>() || !table.contains("verdict"))
-    fail(ErrorKind::input, "{}: write fsck = [\"CODE\", ...] beside a verdict", place);
+    fail(ErrorKind::input, "{}: write fsck = [\"CODE\", ...] together with verdict = \"...\"", place);
   std::vector<std::string> out;
   for (const toml::node& code : *codes) out.push_back(code.value_or(std::string()));
   return out;
 }
 
-Day day_in(const toml::table& table, const char* key, const std::string& place) {
+Day required_day(const toml::table& table, const char* key, const std::string& place) {
   const auto date = table[key].value_exact<toml::date>();
   if (!date) fail(ErrorKind::input, "{}: {} = YYYY-MM-DD is missing (no quotes)", place, key);
   return Day{std::chrono::year(date->year), std::chrono::month(date->month), std::chrono::day(date->day)};
@@ -56,7 +56,7 @@ void fail_case(CaseResult& result, const std::string& text) {
   result.messages.insert(result.messages.begin(), {text, "", 0});
 }
 
-std::vector<Bug> bugs_shown(std::vector<Bug> bugs, const CaseResult& result) {
+std::vector<Bug> reproduced_bugs(std::vector<Bug> bugs, const CaseResult& result) {
   std::erase_if(bugs, [&](const Bug& bug) {
     return !bug.can_fail(result.full_name()) || !symptom_in(bug.symptom, result, {});
   });
@@ -75,7 +75,8 @@ std::string reference_to(const Bug& bug) {
 }
 
 /// Parses "ocfs2-tools < 1.8.8" into the name and the version.
-std::pair<std::string, std::string> package_condition(const std::string& text, const std::string& place) {
+std::pair<std::string, std::string> parse_package_condition(const std::string& text,
+                                                            const std::string& place) {
   static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
   const std::optional<Pattern::Match> match = condition.whole(text);
   if (!match) fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", place, one_line(text));
@@ -89,8 +90,8 @@ ExpectedFailures::Day today() {
 }
 
 ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today,
-                                   IsSince is_since, PackageVersion package_version)
-    : today_(today), is_since_(std::move(is_since)), package_version_(std::move(package_version)) {
+                                   IsVersionAtLeast is_since, PackageVersion package_version)
+    : today_(today), is_version_at_least_(std::move(is_since)), package_version_(std::move(package_version)) {
   toml::table root;
   try {
     root = toml::parse(read_text(file), file.native());
@@ -110,24 +111,26 @@ ExpectedFailures::ExpectedFailures(const fs::path& file, const std::vector<std::
     for (const auto& [key, value] : table)
       if (key != "case" && key != "kernel" && key != "since" && key != "before" && key != "package" &&
           key != "verdict" && key != "fsck" && key != "reason" && key != "link" && key != "expires")
-        fail(ErrorKind::input,
-             "{}: {}: use case, kernel, since, before, package, verdict, fsck, reason, link, expires",
-             entry.place, key.str());
-    entry.pattern = text_in(table, "case", entry.place);
-    if (table.contains("kernel")) entry.kernel = text_in(table, "kernel", entry.place);
-    if (table.contains("since")) entry.since = text_in(table, "since", entry.place);
-    if (table.contains("before")) entry.before = text_in(table, "before", entry.place);
+        fail(
+            ErrorKind::input,
+            "{}: {}: unknown key: use case, kernel, since, before, package, verdict, fsck, reason, link, expires",
+            entry.place, key.str());
+    entry.pattern = required_string(table, "case", entry.place);
+    if (table.contains("kernel")) entry.kernel = required_string(table, "kernel", entry.place);
+    if (table.contains("since")) entry.since = required_string(table, "since", entry.place);
+    if (table.contains("before")) entry.before = required_string(table, "before", entry.place);
     if (table.contains("package"))
       std::tie(entry.package, entry.package_before) =
-          package_condition(text_in(table, "package", entry.place), entry.place);
-    if (table.contains("verdict")) entry.symptom.verdict = text_in(table, "verdict", entry.place);
-    if (const std::string wrong = pattern_error(entry.symptom.verdict); !wrong.empty())
-      fail(ErrorKind::input, "{}: verdict {}", entry.place, wrong);
-    if (table.contains("fsck")) entry.symptom.fsck = fsck_codes_in(table, entry.place);
-    entry.reason = text_in(table, "reason", entry.place);
-    entry.link = text_in(table, "link", entry.place);
-    entry.expires = day_in(table, "expires", entry.place);
-    // The tests of a suite have names only when it has run.
+          parse_package_condition(required_string(table, "package", entry.place), entry.place);
+    if (table.contains("verdict")) entry.symptom.verdict = required_string(table, "verdict", entry.place);
+    if (const std::string invalid = pattern_error(entry.symptom.verdict); !invalid.empty())
+      fail(ErrorKind::input, "{}: verdict {}", entry.place, invalid);
+    if (table.contains("fsck")) entry.symptom.fsck = read_fsck_codes(table, entry.place);
+    entry.reason = required_string(table, "reason", entry.place);
+    entry.link = required_string(table, "link", entry.place);
+    entry.expires = required_day(table, "expires", entry.place);
+    // The names of the tests of an external suite are known only after the suite has run, so they cannot be
+    // checked here.
     if (!entry.pattern.starts_with("Suite.") &&
         std::none_of(cases.begin(), cases.end(),
                      [&](const std::string& name) { return pattern_matches(entry.pattern, name); }))
@@ -153,9 +156,9 @@ const ExpectedFailures::Entry* ExpectedFailures::entry_for(const std::string& fu
                                                            const std::string& flavour) const {
   const auto at = std::find_if(entries_.begin(), entries_.end(), [&](const Entry& entry) {
     return pattern_matches(entry.pattern, full_name) &&
-           (entry.kernel.empty() || names_kernel_(entry.kernel, flavour)) &&
-           (entry.since.empty() || is_since_(flavour, entry.since)) &&
-           (entry.before.empty() || !is_since_(flavour, entry.before)) &&
+           (entry.kernel.empty() || kernel_name_matches_(entry.kernel, flavour)) &&
+           (entry.since.empty() || is_version_at_least_(flavour, entry.since)) &&
+           (entry.before.empty() || !is_version_at_least_(flavour, entry.before)) &&
            (entry.package.empty() || has_older_package(entry));
   });
   return at == entries_.end() ? nullptr : &*at;
@@ -170,23 +173,24 @@ void ExpectedFailures::judge_by_entry(const Entry& entry, const std::vector<Bug>
                                       CaseResult& result) const {
   if (entry.expires < today_)
     return fail_case(result, fmt::format("{}: the expected failure expired on {}: {}", entry.place,
-                                         text_of(entry.expires), entry.why()));
+                                         format_day(entry.expires), entry.reason_with_link()));
   const bool passed = result.verdict == Verdict::pass;
   if (!passed && entry.symptom != Symptom()) {
     if (!symptom_in(entry.symptom, result, {}))
-      return fail_case(
-          result, fmt::format("{}: failed differently: {} (the known failure matches {}: {})", entry.place,
-                              one_line(main_failure_of(result)), entry.symptom.verdict, entry.why()));
+      return fail_case(result, fmt::format("{}: failed differently: {} (the known failure matches {}: {})",
+                                           entry.place, one_line(main_failure_of(result)),
+                                           entry.symptom.verdict, entry.reason_with_link()));
     std::vector<Symptom> symptoms = symptoms_of(bugs);
     symptoms.push_back(entry.symptom);
     if (const std::vector<Finding> others = unexplained_findings(symptoms, result); !others.empty())
-      return fail_case(result, fmt::format("{}: failed as known, but also by this: {} (known: {})",
-                                           entry.place, one_line(others.front().text), entry.why()));
+      return fail_case(result,
+                       fmt::format("{}: failed as known, but also by this: {} (known: {})", entry.place,
+                                   one_line(others.front().text), entry.reason_with_link()));
   }
-  result.expected = entry.why();
+  result.expected = entry.reason_with_link();
   if (passed)
     fail_case(result, fmt::format("{}: passed, though expected to fail: remove the entry: {}", entry.place,
-                                  entry.why()));
+                                  entry.reason_with_link()));
 }
 
 void ExpectedFailures::judge(CaseResult& result) const {
@@ -194,12 +198,12 @@ void ExpectedFailures::judge(CaseResult& result) const {
   const Entry* entry = entry_for(result.full_name(), result.flavour);
   const UnfixedBugs unfixed =
       unfixed_ && result.verdict == Verdict::fail ? unfixed_(result.flavour) : UnfixedBugs();
-  const std::vector<Bug> present = bugs_shown(unfixed.present, result);
+  const std::vector<Bug> present = reproduced_bugs(unfixed.present, result);
   if (is_exempt_ && is_exempt_(result)) {
     if (result.verdict == Verdict::fail && (entry != nullptr || !present.empty()))
       result.messages.push_back({fmt::format(
           "not excused as a known failure, because you named the case and the kernel is your own: {}",
-          entry != nullptr ? entry->why() : reference_to(present.front()))});
+          entry != nullptr ? entry->reason_with_link() : reference_to(present.front()))});
     return;
   }
   if (entry != nullptr) return judge_by_entry(*entry, present, result);
@@ -207,7 +211,7 @@ void ExpectedFailures::judge(CaseResult& result) const {
     result.expected = reference_to(present.front());
     return;
   }
-  for (const Bug& bug : bugs_shown(unfixed.uncertain, result))
+  for (const Bug& bug : reproduced_bugs(unfixed.uncertain, result))
     result.messages.push_back({fmt::format(
         "not excused as a known bug, because this source has its fix or the fix does not apply to it: {}",
         reference_to(bug))});

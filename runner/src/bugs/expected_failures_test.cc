@@ -35,7 +35,7 @@ ExpectedFailures read(const std::string& text) {
           [](const std::string& package) { return package == "ocfs2-tools" ? "1:1.8.7-1+b1" : ""; }};
 }
 
-std::string refused(const std::string& text) {
+std::string read_error(const std::string& text) {
   return refusal_of([&] { read(text); });
 }
 
@@ -139,7 +139,7 @@ TEST(ExpectedFailures, AnotherFailureIsUnexpected) {
   EXPECT_TRUE(judged(entry + "verdict = \"it s.id\"\n", result(Verdict::pass)).failed());
 }
 
-TEST(ExpectedFailures, KnownFailureExcusesNoOther) {
+TEST(ExpectedFailures, KnownFailureDoesNotHideOtherFindings) {
   const std::string entry = kEntry + std::string("expires = 2027-01-01\nverdict = \"it s.id\"\n");
   CaseResult one = result(Verdict::fail);
   one.messages.push_back({"a remark"});
@@ -153,7 +153,7 @@ TEST(ExpectedFailures, KnownFailureExcusesNoOther) {
   }
 }
 
-TEST(ExpectedFailures, KernelWithoutAFixMayShowItsBug) {
+TEST(ExpectedFailures, KernelWithoutAFixMayReproduceItsBug) {
   Bug bug;
   bug.id = "race";
   bug.title = "loses a race";
@@ -189,7 +189,7 @@ Bug bug_with(const std::string& case_name, const std::string& verdict) {
   return bug;
 }
 
-TEST(ExpectedFailures, ABugCoversItsOtherCasesAlsoBesideAnEntry) {
+TEST(ExpectedFailures, BugAppliesToItsOtherCasesEvenIfTheyHaveAnEntry) {
   Bug bug = bug_with("Failover.Kill", "keep their space");
   bug.other_cases = {"Fencing.H*"};
   const auto allow = [&](ExpectedFailures known) {
@@ -205,7 +205,7 @@ TEST(ExpectedFailures, ABugCoversItsOtherCasesAlsoBesideAnEntry) {
   EXPECT_TRUE(allow({}).as_expected(one));
 }
 
-TEST(ExpectedFailures, ABugThatTheSourceMayNotHaveIsNamedAndNotExcused) {
+TEST(ExpectedFailures, UncertainBugIsMentionedButTheCaseStillFails) {
   ExpectedFailures known;
   known.allow_bugs([](const std::string&) {
     return ExpectedFailures::UnfixedBugs{.uncertain = {bug_with("Fencing.Hung", "it s.id")}};
@@ -216,7 +216,7 @@ TEST(ExpectedFailures, ABugThatTheSourceMayNotHaveIsNamedAndNotExcused) {
   EXPECT_THAT(one.messages.back().text, HasSubstr("cases/bugs/orphan/bug.toml"));
 }
 
-TEST(ExpectedFailures, AnExemptCaseHasItsOwnVerdict) {
+TEST(ExpectedFailures, ExemptCaseKeepsItsVerdict) {
   ExpectedFailures known = read(kEntry + std::string("expires = 2027-01-01\n"));
   known.exempt([](const CaseResult&) { return true; });
   CaseResult failed = result(Verdict::fail), passed = result(Verdict::pass);
@@ -239,7 +239,7 @@ TEST(ExpectedFailures, PackageVersionMustMatch) {
   EXPECT_THAT(refusal_of([&] { applies("ocfs2-tools"); }), HasSubstr("write \"NAME < VERSION\""));
 }
 
-TEST(ExpectedFailures, TheResultSurvivesItsJson) {
+TEST(ExpectedFailures, ResultSurvivesAJsonRoundTrip) {
   CaseResult one = judged(kEntry + std::string("expires = 2027-01-01\n"), result(Verdict::pass));
   one.started = one.ended = from_ns(5);
   EXPECT_EQ(nlohmann::json(one).get<CaseResult>(), one);
@@ -247,22 +247,23 @@ TEST(ExpectedFailures, TheResultSurvivesItsJson) {
 
 TEST(ExpectedFailures, ErrorsNameFileAndLine) {
   const std::string all = kEntry + std::string("expires = 2027-01-01\n");
-  EXPECT_THAT(refused(kEntry), HasSubstr("_test.toml:1: expires = YYYY-MM-DD is missing"));
-  EXPECT_THAT(refused(kEntry + std::string("expires = \"2027-01-01\"\n")), HasSubstr("no quotes"));
-  EXPECT_THAT(refused("[[expected]]\ncase = \"Fencing.*\"\nlink = \"x\"\nexpires = 2027-01-01\n"),
+  EXPECT_THAT(read_error(kEntry), HasSubstr("_test.toml:1: expires = YYYY-MM-DD is missing"));
+  EXPECT_THAT(read_error(kEntry + std::string("expires = \"2027-01-01\"\n")), HasSubstr("no quotes"));
+  EXPECT_THAT(read_error("[[expected]]\ncase = \"Fencing.*\"\nlink = \"x\"\nexpires = 2027-01-01\n"),
               HasSubstr("reason = \"...\" is missing"));
-  EXPECT_THAT(refused("\n" + all + "kernels = \"lab\"\n"), HasSubstr(":2: kernels: use case, kernel"));
-  EXPECT_THAT(refused(all + "verdict = \"(\"\n"),
+  EXPECT_THAT(read_error("\n" + all + "kernels = \"lab\"\n"),
+              HasSubstr(":2: kernels: unknown key: use case, kernel"));
+  EXPECT_THAT(read_error(all + "verdict = \"(\"\n"),
               HasSubstr(":1: verdict is not a valid regular expression: "));
   EXPECT_THAT(
-      refused("[[expected]]\ncase = \"Gone.*\"\nreason = \"r\"\nlink = \"l\"\nexpires = 2027-01-01\n"),
+      read_error("[[expected]]\ncase = \"Gone.*\"\nreason = \"r\"\nlink = \"l\"\nexpires = 2027-01-01\n"),
       HasSubstr(":1: no case is named Gone.*: remove the entry"));
-  EXPECT_THAT(refused("case = \"x\"\n"), HasSubstr(":1: only [[expected]] tables are allowed"));
-  EXPECT_THAT(refused("[[expected]\n"), HasSubstr("_test.toml:1: "));
-  EXPECT_EQ(refused("# nothing yet\n"), "accepted");
+  EXPECT_THAT(read_error("case = \"x\"\n"), HasSubstr(":1: only [[expected]] tables are allowed"));
+  EXPECT_THAT(read_error("[[expected]\n"), HasSubstr("_test.toml:1: "));
+  EXPECT_EQ(read_error("# nothing yet\n"), "accepted");
 }
 
-TEST(ExpectedFailures, TakeTestsOfASuite) {
+TEST(ExpectedFailures, ApplyToTestsOfAnExternalSuite) {
   const fs::path file = fs::path(testing::TempDir()) / "expected_tests.toml";
   write_file(file,
              "[[expected]]\ncase = \"Suite.Demo/link/*\"\nverdict = \"EPERM\"\nreason = \"by design\"\n"

@@ -9,8 +9,8 @@ namespace o2lab {
 
 namespace {
 
-/// Common signature of all runs that show the symptom, whatever else they reported.
-FailureSignature shown(const Symptom& symptom) {
+/// Returns the signature that all runs with the symptom share, whatever else they reported.
+FailureSignature symptom_signature(const Symptom& symptom) {
   return {"symptom", symptom.verdict, symptom.console};
 }
 
@@ -19,8 +19,9 @@ bool has_finding(const std::vector<FailureSignature>& failures, const FindingId&
       failures, [&](const FailureSignature& one) { return std::ranges::count(one.findings, id) > 0; });
 }
 
-/// What a search could look for in this failure, the best first: each finding, and then its place alone, for
-/// findings whose text differs in every run. Findings that one of `ignored` has are left out.
+/// Returns the signatures that a bisection could search for in this failure, best first. Each finding is a
+/// candidate. The place of each finding alone is a further candidate, because some texts differ in every run.
+/// Findings that occur in `ignored` are left out.
 std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
                                             const std::vector<FailureSignature>& ignored) {
   if (failure.findings.empty()) return {failure};
@@ -42,7 +43,7 @@ std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
 }  // namespace
 
 FailureSignature signature_by(const Symptom& symptom, const CaseResult& result, const fs::path& run_dir) {
-  return symptom_in(symptom, result, run_dir) ? shown(symptom) : signature_of(result);
+  return symptom_in(symptom, result, run_dir) ? symptom_signature(symptom) : signature_of(result);
 }
 
 std::optional<bool> SoughtFailure::is_in(const FailureSignature& seen) const {
@@ -55,21 +56,22 @@ std::optional<bool> SoughtFailure::is_in(const FailureSignature& seen) const {
 std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
                                             const std::vector<FailureSignature>& bad_end,
                                             const std::vector<FailureSignature>& good_end) {
-  if (symptom != Symptom()) return SoughtFailure{shown(symptom)};
+  if (symptom != Symptom()) return SoughtFailure{symptom_signature(symptom)};
   if (bad_end.empty()) return std::nullopt;
-  const bool has_own = std::ranges::any_of(
+  const bool has_finding_only_on_bad_end = std::ranges::any_of(
       bad_end, [&](const FailureSignature& one) { return !candidates_in(one, good_end).empty(); });
-  const std::vector<FailureSignature> ignored = has_own ? good_end : std::vector<FailureSignature>();
+  const std::vector<FailureSignature> ignored =
+      has_finding_only_on_bad_end ? good_end : std::vector<FailureSignature>();
   SoughtFailure out;
-  int64_t max_times = 0;
-  for (auto at = bad_end.begin(); at != bad_end.end() && max_times < NoisyBisect::failures_before_search;
+  int64_t max_count = 0;
+  for (auto at = bad_end.begin(); at != bad_end.end() && max_count < NoisyBisect::failures_before_search;
        ++at)
     for (const FailureSignature& candidate : candidates_in(*at, ignored)) {
-      const auto times = std::count_if(bad_end.begin(), at + 1, [&](const FailureSignature& one) {
+      const auto occurrences = std::count_if(bad_end.begin(), at + 1, [&](const FailureSignature& one) {
         return shows_failure(one, candidate);
       });
-      if (times <= max_times) continue;
-      max_times = times;
+      if (occurrences <= max_count) continue;
+      max_count = occurrences;
       out.signature = candidate;
     }
   for (const FailureSignature& failure : bad_end)

@@ -19,7 +19,7 @@ FailureSignature of(const Recording& what) {
   return signature_of(recorded("A.a", what));
 }
 
-TEST(SoughtFailure, IsTheFirstFailureSeenThreeTimes) {
+TEST(TargetFailure, IsTheFirstFailureSeenThreeTimes) {
   EXPECT_FALSE(sought_failure({}, {}, {}));
   EXPECT_EQ(chosen({kOther, kBug}), kOther) << "equally frequent: the first, for now";
   EXPECT_EQ(chosen({kOther, kBug, kBug}), kBug);
@@ -27,7 +27,7 @@ TEST(SoughtFailure, IsTheFirstFailureSeenThreeTimes) {
       << "later failures change nothing";
 }
 
-TEST(SoughtFailure, IsTheFindingThatTheGoodEndDoesNotHave) {
+TEST(TargetFailure, IsTheFindingThatTheGoodEndDoesNotHave) {
   const FailureSignature old = of(record_warning), both = of([](CaseRecord&record) {
                                                      record_warning(record);
                                                      record_kasan(record);
@@ -39,7 +39,7 @@ TEST(SoughtFailure, IsTheFindingThatTheGoodEndDoesNotHave) {
   EXPECT_EQ(sought.is_in(of(record_timeout)), std::nullopt);
 }
 
-TEST(SoughtFailure, AnEarlierFailureOfTheGoodEndIsNoPass) {
+TEST(TargetFailure, UnrelatedFailureThatMayHideTheTargetIsInconclusive) {
   const auto at = [](int line, const char* seen) {
     return of([&](CaseRecord& record) { record_script_failure(record, line, seen); });
   };
@@ -50,7 +50,7 @@ TEST(SoughtFailure, AnEarlierFailureOfTheGoodEndIsNoPass) {
       << "a text that differs in every run does not count";
 }
 
-TEST(SoughtFailure, SymptomOutranksTheFirstFailure) {
+TEST(TargetFailure, SymptomTakesPrecedenceOverTheFirstFailure) {
   const Symptom symptom{"", "stuck for [0-9]+ s"};
   CaseResult result;
   result.verdict = Verdict::fail;

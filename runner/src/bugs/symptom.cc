@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <set>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 #include "console/kernel_report.h"
 #include "judge/fence_oracle.h"
 #include "judge/finding_id.h"
@@ -16,34 +16,34 @@ namespace o2lab {
 
 namespace {
 
-std::optional<std::string> first_match(const std::string& text, const std::string& pattern) {
+std::optional<std::string> first_matching_line(const std::string& text, const std::string& pattern) {
   if (pattern.empty()) return {};
   const Pattern wanted(pattern);
-  std::istringstream lines(text);
   // Skip long lines: no reported symptom is that long, and std::regex would overflow the stack.
-  constexpr size_t longest = 2000;
-  for (std::string line; std::getline(lines, line);) {
+  constexpr size_t kMaxLineLength = 2000;
+  for (std::string line : split_lines(text)) {
     if (!line.empty() && line.back() == '\r') line.pop_back();
-    if (line.size() <= longest && wanted.first(line)) return line;
+    if (line.size() <= kMaxLineLength && wanted.first(line)) return line;
   }
   return {};
 }
 
 /// Returns the line of the finding that matches `verdict`.
 std::optional<std::string> matching_line(const Finding& finding, const std::string& verdict) {
-  if (auto line = first_match(text_without_step(finding), verdict)) return line;
+  if (auto line = first_matching_line(text_without_step(finding), verdict)) return line;
   const bool is_step_itself = finding.kind == FindingKind::check || finding.kind == FindingKind::timeout ||
                               finding.kind == FindingKind::interval;
-  // A pattern that would match any finding in this step does not describe this one.
+  // A pattern that matches only the name of the step would match every finding in that step. Such a pattern
+  // does not identify this finding.
   const std::string any_finding = fmt::format(
       "node {}: ?{}", finding.nodes.empty() ? 0 : finding.nodes.front(), step_suffix(finding.step));
-  if (!is_step_itself && first_match(any_finding, verdict)) return {};
-  if (auto line = first_match(finding.text, verdict)) return line;
-  if (first_match(finding.legacy_text, verdict)) return finding.text;
+  if (!is_step_itself && first_matching_line(any_finding, verdict)) return {};
+  if (auto line = first_matching_line(finding.text, verdict)) return line;
+  if (first_matching_line(finding.legacy_text, verdict)) return finding.text;
   return {};
 }
 
-/// `part`: one of split_by_damage(finding).
+/// Returns whether the symptom explains `part`, which is an element of split_by_damage(finding).
 bool covers_part(const Symptom& symptom, const Finding& finding, const Finding& part) {
   if (symptom.fsck.empty() || finding.audit != "fsck_clean")
     return matching_line(finding, symptom.verdict).has_value();
@@ -69,31 +69,33 @@ std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& 
     if (finding.kind != FindingKind::note)
       if (auto line = matching_line(finding, symptom.verdict)) return line;
   for (const CaseKernelReport& report : result.kernel_reports)
-    if (auto line = first_match(report.text, symptom.console)) return line;
+    if (auto line = first_matching_line(report.text, symptom.console)) return line;
   for (const Artefact& file : result.artefacts)
     if (file.path.ends_with(".console"))
-      if (auto line = first_match(read_file_or_empty(run_dir / file.path), symptom.console)) return line;
+      if (auto line = first_matching_line(read_file_or_empty(run_dir / file.path), symptom.console))
+        return line;
   return {};
 }
 
 std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result) {
-  const auto any_symptom = [&](const auto& holds) { return std::ranges::any_of(symptoms, holds); };
-  std::set<int> reported;  // nodes with a kernel report that shows a symptom
+  const auto any_symptom = [&](const auto& predicate) { return std::ranges::any_of(symptoms, predicate); };
+  std::set<int> nodes_with_symptom;  // nodes with a kernel report that shows a symptom
   const auto is_known_report = [&](const Finding& finding, const std::vector<CaseKernelReport>& reports) {
     const int node = finding.nodes.empty() ? 0 : finding.nodes.front();
     bool known =
         any_symptom([&](const Symptom& one) { return matching_line(finding, one.verdict).has_value(); });
     for (const CaseKernelReport& report : reports)
       if (report.title == finding.seen && report.node == node)
-        known = known || (report.kind == name_of(ReportKind::panic) && reported.contains(node)) ||
-                any_symptom(
-                    [&](const Symptom& one) { return first_match(report.text, one.console).has_value(); });
-    if (known) reported.insert(node);
+        known = known || (report.kind == name_of(ReportKind::panic) && nodes_with_symptom.contains(node)) ||
+                any_symptom([&](const Symptom& one) {
+                  return first_matching_line(report.text, one.console).has_value();
+                });
+    if (known) nodes_with_symptom.insert(node);
     return known;
   };
   const auto is_death_by_known_panic = [&](const Finding& finding) {
     return finding.kind == FindingKind::death && finding.seen == name_of(Cause::panic) &&
-           !finding.nodes.empty() && reported.contains(finding.nodes.front());
+           !finding.nodes.empty() && nodes_with_symptom.contains(finding.nodes.front());
   };
   std::vector<Finding> out;
   for (const Finding& finding : findings_of(result)) {

@@ -11,12 +11,12 @@
 
 namespace o2lab {
 
-/// How a bug shows itself in a run; at least one of the two patterns is set.
+/// The patterns by which a bug is recognised in a run. At least one of `console` and `verdict` is set.
 struct Symptom {
   /// ECMAScript regular expression for a console line of any node; empty: consoles are not searched.
   std::string console;
-  /// The same for a line of a finding. The step during which the finding happened can identify a failed check
-  /// or wait, but never a kernel report, a death or the finding of an audit.
+  /// ECMAScript regular expression for a line of a finding. A failed check or wait can be identified by the
+  /// name of the step in which it happened. A kernel report, a node death or an audit finding cannot.
   std::string verdict;
   /// The codes of the damage that fsck.ocfs2 reports for this bug, such as "INODE_COUNT". If there are none,
   /// a line that matches `verdict` covers all damage of that volume.
@@ -24,17 +24,17 @@ struct Symptom {
   bool operator==(const Symptom&) const = default;
 };
 
-/// Returns why `pattern` is invalid ("is not a valid regular expression: …"); empty if it is valid.
+/// Returns an error message if `pattern` is not a valid regular expression, otherwise an empty string.
 std::string pattern_error(const std::string& pattern);
 
-/// Returns the line of a failed case that shows the symptom; nullopt if there is none. `run_dir`: run
-/// directory with the consoles.
+/// Returns the line of a failed case that matches the symptom, or nullopt. The console logs are read from
+/// `run_dir`.
 std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& result,
                                       const fs::path& run_dir);
 
-/// Returns the findings of a failed case that none of the symptoms covers, and such kernel reports of its
-/// retried attempts. A symptom covers the findings that match `verdict`, the kernel reports that match
-/// `console`, the damage that `fsck` lists, and the panic and death that such a report led to.
+/// Returns the findings of a failed case that none of the symptoms explains, including kernel reports from
+/// retried attempts. A symptom explains findings that match `verdict`, kernel reports that match `console`,
+/// damage that `fsck` lists, and the panic and node death that follow a matching kernel report.
 std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result);
 
 }  // namespace o2lab

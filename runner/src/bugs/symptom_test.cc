@@ -8,37 +8,37 @@
 
 namespace o2lab::symptom_test {
 
-bool excuses(const Symptom& symptom, const CaseResult& result) {
+bool explains(const Symptom& symptom, const CaseResult& result) {
   return symptom_in(symptom, result, "/nowhere") && unexplained_findings({symptom}, result).empty();
 }
 
-bool excuses_in_mkdir(const char* verdict, const Recording& what) {
-  return excuses({"", verdict}, recorded("A.a", [&](CaseRecord& record) {
-                   record.set_step("line 15: node2 mkdir /dlm/domain");
-                   what(record);
-                 }));
+bool explains_in_mkdir(const char* verdict, const Recording& what) {
+  return explains({"", verdict}, recorded("A.a", [&](CaseRecord& record) {
+                    record.set_step("line 15: node2 mkdir /dlm/domain");
+                    what(record);
+                  }));
 }
 
 TEST(Symptom, TheStepIdentifiesAFailedCheckOrWait) {
-  EXPECT_TRUE(excuses_in_mkdir("mkdir /dlm/domain", record_timeout));
-  EXPECT_TRUE(excuses_in_mkdir("while: line 15",
-                               [](CaseRecord& record) { record.fail(FailureClass::expectation, "EINVAL"); }));
+  EXPECT_TRUE(explains_in_mkdir("mkdir /dlm/domain", record_timeout));
+  EXPECT_TRUE(explains_in_mkdir(
+      "while: line 15", [](CaseRecord& record) { record.fail(FailureClass::expectation, "EINVAL"); }));
 }
 
-TEST(Symptom, TheStepExcusesNoKernelReportDeathOrAudit) {
+TEST(Symptom, StepNameDoesNotMatchKernelReportsDeathsOrAudits) {
   for (const char* verdict : {"mkdir /dlm/domain", ".*mkdir", "node 2.*mkdir", "while"}) {
-    EXPECT_FALSE(excuses_in_mkdir(verdict, record_kasan)) << verdict;
+    EXPECT_FALSE(explains_in_mkdir(verdict, record_kasan)) << verdict;
     EXPECT_FALSE(
-        excuses_in_mkdir(verdict, [](CaseRecord& record) { record_audit(record, "fsck_clean", "damage"); }));
-    EXPECT_FALSE(excuses_in_mkdir(verdict, [](CaseRecord& record) {
+        explains_in_mkdir(verdict, [](CaseRecord& record) { record_audit(record, "fsck_clean", "damage"); }));
+    EXPECT_FALSE(explains_in_mkdir(verdict, [](CaseRecord& record) {
       record.fail(FailureClass::kernel, {.text = "node 2 died", .kind = FindingKind::death, .nodes = {2}});
     }));
   }
 }
 
 TEST(Symptom, AKernelReportIsMatchedByItsTitleWithOrWithoutTheStep) {
-  EXPECT_TRUE(excuses_in_mkdir("use-after-free", record_kasan));
-  EXPECT_TRUE(excuses_in_mkdir("use-after-free.*while: line 15", record_kasan));
+  EXPECT_TRUE(explains_in_mkdir("use-after-free", record_kasan));
+  EXPECT_TRUE(explains_in_mkdir("use-after-free.*while: line 15", record_kasan));
 }
 
 TEST(Symptom, AKnownReportCoversThePanicAndDeathOfItsNode) {
@@ -50,41 +50,41 @@ TEST(Symptom, AKnownReportCoversThePanicAndDeathOfItsNode) {
                   {.text = "it died", .kind = FindingKind::death, .nodes = {node}, .seen = "panic"});
     });
   };
-  EXPECT_TRUE(excuses({"soft lockup", ""}, dies(1)));
-  EXPECT_FALSE(excuses({"soft lockup", ""}, dies(2)));
+  EXPECT_TRUE(explains({"soft lockup", ""}, dies(1)));
+  EXPECT_FALSE(explains({"soft lockup", ""}, dies(2)));
 }
 
 TEST(Symptom, TheWordingOfAnEarlierReleaseMatches) {
-  EXPECT_TRUE(excuses_in_mkdir("ended with 1", [](CaseRecord& record) {
+  EXPECT_TRUE(explains_in_mkdir("ended with 1", [](CaseRecord& record) {
     record.fail(FailureClass::expectation,
                 {.text = "new", .kind = FindingKind::check, .legacy_text = "ended with 1"});
   }));
 }
 
-TEST(Symptom, ListedFsckCodesExcuseNoOtherDamage) {
+TEST(Symptom, ListedFsckCodesDoNotExplainOtherDamage) {
   const auto fsck = [](const std::string& lines) {
     return recorded(
         "A.a", [&](CaseRecord& record) { record_audit(record, "fsck_clean", "fsck.ocfs2 -fn: " + lines); });
   };
   const Symptom listed{"", "audit fsck_clean", {"INODE_COUNT"}};
   const CaseResult more = fsck("[INODE_COUNT] Inode 5\n[DUP_CLUSTERS_CLONE] Cluster 9\n");
-  EXPECT_TRUE(excuses(listed, fsck("[INODE_COUNT] Inode 5\n")));
-  EXPECT_FALSE(excuses(listed, more));
-  EXPECT_FALSE(excuses(listed, fsck("exit 8: bad magic number")));
-  EXPECT_TRUE(excuses({"", "INODE_COUNT"}, more)) << "without a list, one line covers the volume";
+  EXPECT_TRUE(explains(listed, fsck("[INODE_COUNT] Inode 5\n")));
+  EXPECT_FALSE(explains(listed, more));
+  EXPECT_FALSE(explains(listed, fsck("exit 8: bad magic number")));
+  EXPECT_TRUE(explains({"", "INODE_COUNT"}, more)) << "without a list, one line covers the volume";
 }
 
-TEST(Symptom, AKernelReportOfARetriedAttemptIsNotExcused) {
+TEST(Symptom, KernelReportOfARetriedAttemptStaysUnexplained) {
   CaseResult result = recorded("A.a", record_timeout);
   result.retried_findings = result.messages;
-  EXPECT_TRUE(excuses({"", "to mount"}, result));
+  EXPECT_TRUE(explains({"", "to mount"}, result));
   const CaseResult first = recorded("A.a", record_hung_task);
   result.retried_findings = first.messages;
   result.retried_reports = first.kernel_reports;
-  EXPECT_TRUE(excuses({"hung task", "to mount"}, result));
+  EXPECT_TRUE(explains({"hung task", "to mount"}, result));
   EXPECT_TRUE(symptom_in({"hung task", ""}, retried_attempts_of(result).value(), "/nowhere"));
-  EXPECT_FALSE(excuses({"", "to mount"}, result));
-  EXPECT_TRUE(excuses({"", "to mount|hung task"}, result));
+  EXPECT_FALSE(explains({"", "to mount"}, result));
+  EXPECT_TRUE(explains({"", "to mount|hung task"}, result));
 }
 
 }  // namespace o2lab::symptom_test

@@ -8,7 +8,7 @@
 
 namespace o2lab {
 
-std::vector<Timing> times_taken(const CaseResult& result, const std::vector<DeathTimes>& deaths) {
+std::vector<Timing> reaction_times(const CaseResult& result, const std::vector<DeathTimes>& deaths) {
   std::vector<Timing> out;
   for (const DeathTimes& death : deaths) {
     const auto add = [&](const char* what, const std::optional<Duration>& d) {
@@ -34,13 +34,13 @@ std::vector<CaseEvents> split_events(const RunResult& run, EventIndex events) {
   const std::vector<CaseKey> keys = keys_of(run);
   for (size_t i = 0; i < run.cases.size(); ++i) {
     const CaseResult& c = run.cases[i];
-    if (is_test(c)) continue;  // they are those of the whole suite
+    if (is_test(c)) continue;  // a test of an external suite has no events of its own
     out[i].read = [index, lab = c.lab, from = c.started, to = c.ended] { return index->read(lab, from, to); };
-    // In most cases no node dies, which a small part of the events shows.
+    // In most cases no node dies. Check that on a small subset of the events before parsing all of them.
     std::vector<DeathTimes> deaths =
-        deaths_of(index->read_node_fates(c.lab, c.started, c.ended), c.started, c.ended);
+        deaths_of(index->read_lifecycle_events(c.lab, c.started, c.ended), c.started, c.ended);
     if (!deaths.empty()) deaths = deaths_of(out[i].read(), c.started, c.ended);
-    out[i].times = times_taken(c, deaths);
+    out[i].times = reaction_times(c, deaths);
     for (Timing& one : out[i].times) one.timeouts = timeouts_of(c, keys[i].topology);
   }
   return out;

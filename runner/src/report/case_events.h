@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Splits the events of a run by case, and extracts the reaction times of the cluster from them.
 #pragma once
 
 #include <functional>
@@ -14,24 +15,26 @@ namespace o2lab {
 
 /// A measured reaction time of the cluster in one case.
 struct Timing {
-  std::string what;  ///< fenced, detect, recover, resume
+  std::string what;  ///< "fenced", "detect", "recover" or "resume"
   std::string test;  ///< full name of the case
   double seconds = 0;
-  std::string timeouts = {};  ///< timeouts_of() the case; only times with equal timeouts are comparable
+  std::string timeouts = {};  ///< from timeouts_of(); only times with equal timeouts are comparable
 };
 
-/// Returns the reaction times in a case: fenced (from the fault to the end of the node), detect (from a death
-/// until the first survivor sees it down), recover (from a death to the end of the last recovery), resume
-/// (longest time in which a writer could not write).
-std::vector<Timing> times_taken(const CaseResult& result, const std::vector<DeathTimes>& deaths);
+/// Returns the reaction times in a case:
+/// - fenced: from the fault to the death of the node
+/// - detect: from a node's death until the first survivor sees it as down
+/// - recover: from a node's death to the end of the last recovery
+/// - resume: the longest time for which a writer was stalled
+std::vector<Timing> reaction_times(const CaseResult& result, const std::vector<DeathTimes>& deaths);
 
-/// Timeouts in force in a case: "threshold 4, idle 4 s". For results of older versions, the topology of the
-/// run.
+/// Returns the cluster timeouts of a case, such as "threshold 4, idle 4 s". Results of older versions do not
+/// record them; `topology` is returned then.
 std::string timeouts_of(const CaseResult& result, const std::string& topology);
 
 /// The part of the timeline that belongs to one case.
 struct CaseEvents {
-  /// Reads the events from their files: on_host_clock(), oldest first.
+  /// Reads the events from their files, converted by on_host_clock() and oldest first.
   std::function<std::vector<Event>()> read = [] { return std::vector<Event>(); };
   std::vector<Timing> times;
 };

@@ -16,12 +16,13 @@ void shift(CaseResult& result, Duration by) {
 void shift(Event& event, Duration by) {
   event.at += by;
   if (!event.is(event_type::kGuestClock) || !event.fields.contains("clock")) return;
-  // The points map guest time to host time as a difference (console/guest_clock.h), so they move as well.
+  // Each point stores the offset from guest time to host time (console/guest_clock.h), so it must be shifted
+  // too.
   for (auto& stretch : event.fields["clock"])
     for (auto& point : stretch.at("points")) point.at(1) = point.at(1).get<int64_t>() + by.count();
 }
 
-Duration file_clock(const RunResult& run, const std::string& folder) {
+Duration file_clock_offset(const RunResult& run, const std::string& folder) {
   if (!run.statistics.contains("file_clock_ns")) return {};
   return Duration(run.statistics["file_clock_ns"].value(folder, int64_t{0}));
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Converts timestamps between the monotonic clocks of different boots or hosts, for resumed and merged runs.
 #pragma once
 
 #include "base/event_log.h"
@@ -6,20 +7,20 @@
 
 namespace o2lab {
 
-/// Moves all timestamps by `by`, to convert those of another boot or host to the clock of this run. Files of
-/// the case keep their timestamps: see file_clock().
+/// Adds `by` to all timestamps, which converts those of another boot or host to the clock of this run. The
+/// files of the case keep their timestamps; see file_clock_offset().
 void shift(CaseResult& result, Duration by);
 void shift(Event& event, Duration by);
 
-/// Difference to add to timestamps of a clock with the wall offset `from` (wall_offset_ns()), to convert them
-/// to a clock with the offset `to`.
+/// Returns the value to add to a timestamp in order to convert it from one clock to another. `from` and `to`
+/// are the wall_offset_ns() of the two clocks.
 inline Duration clock_difference(int64_t from, int64_t to) {
   return Duration(from - to);
 }
 
-/// Difference to add to timestamps in the files of a case (by its folder) to get the clock of the run. Not
-/// zero only if the run combines cases from several boots or hosts.
-Duration file_clock(const RunResult& run, const std::string& folder);
+/// Returns the value to add to the timestamps in the files of a case directory in order to get the clock of
+/// the run. It is zero unless the run combines cases from several boots or hosts.
+Duration file_clock_offset(const RunResult& run, const std::string& folder);
 void set_file_clock(RunResult& run, const std::string& folder, Duration clock);
 
 }  // namespace o2lab

@@ -19,8 +19,8 @@ TEST(Shift, KeepsWallTimes) {
     EXPECT_EQ(moved.wall(moved.cases[i].started), run.wall(run.cases[i].started));
     EXPECT_EQ(moved.wall(moved.cases[i].ended), run.wall(run.cases[i].ended));
     set_file_clock(moved, run.cases[i].folder(), 5s);
-    EXPECT_EQ(file_clock(moved, run.cases[i].folder()), Duration(5s));
-    EXPECT_EQ(file_clock(run, run.cases[i].folder()), Duration::zero());
+    EXPECT_EQ(file_clock_offset(moved, run.cases[i].folder()), Duration(5s));
+    EXPECT_EQ(file_clock_offset(run, run.cases[i].folder()), Duration::zero());
     for (size_t k = 0; k < run.cases[i].kernel_reports.size(); ++k)
       EXPECT_EQ(moved.wall(moved.cases[i].kernel_reports[k].at), run.wall(run.cases[i].kernel_reports[k].at));
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A new column is a row in kColumns. Whoever measures its figure says `result.fact(KEY, VALUE)`.
+// To add a column, add a row to kColumns. The code that measures the value records it with `result.fact(KEY,
+// VALUE)`.
 #include "report/columns.h"
 
 #include <algorithm>
@@ -9,8 +10,9 @@
 namespace o2lab {
 namespace {
 
-/// Empty for a case that did not run, and for a test whose suite has not timed it.
-std::string time_taken(const CaseResult& c, Duration time) {
+/// Formats a duration. Returns an empty string for a skipped case, and for a test that its suite did not
+/// time.
+std::string format_case_time(const CaseResult& c, Duration time) {
   return c.verdict == Verdict::skip || (is_test(c) && time == Duration::zero()) ? "" : human(time);
 }
 
@@ -24,11 +26,13 @@ constexpr Column kColumns[] = {
     {"Family", "", false, [](const CaseResult& c) { return c.family; }},
     {"Nodes", "", true, [](const CaseResult& c) { return std::to_string(c.nodes); }},
     {"Lab time",
-     "by the clock of the nodes, which may skip idle time; all times on this page are lab time unless they say otherwise",
-     true, [](const CaseResult& c) { return time_taken(c, c.duration()); }},
-    {"Real time", "how long the host took, with earlier attempts", true,
-     [](const CaseResult& c) { return c.host_time == Duration::zero() ? "" : time_taken(c, c.host_time); }},
-    {"Node CPU", "CPU time of the host that the nodes used", true,
+     "measured by the clock of the nodes, which may skip idle time; all times in this report are lab time unless stated otherwise",
+     true, [](const CaseResult& c) { return format_case_time(c, c.duration()); }},
+    {"Real time", "elapsed time on the host, including earlier attempts", true,
+     [](const CaseResult& c) {
+       return c.host_time == Duration::zero() ? "" : format_case_time(c, c.host_time);
+     }},
+    {"Node CPU", "host CPU time used by the nodes", true,
      [](const CaseResult& c) { return seconds_fact(c, "node_cpu_seconds"); }},
 };
 

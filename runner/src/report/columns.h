@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The optional columns of the table of cases in the HTML report.
 #pragma once
 
 #include <string>
@@ -8,15 +9,15 @@
 
 namespace o2lab {
 
-/// A column of the page's table of cases, between the name of the case and what it guards.
+/// A column between the name of the case and its description.
 struct Column {
   const char* title;
-  const char* explains;  ///< stands below the table; empty: the title says it all
-  bool number;
+  const char* footnote;  ///< printed below the table; empty if the title needs no explanation
+  bool is_numeric;
   std::string (*text)(const CaseResult&);  ///< plain text; empty if the case has no such value
 };
 
-/// The columns for which at least one of these cases has a value.
+/// Returns the columns for which at least one of these cases has a value.
 std::vector<Column> columns_of(const std::vector<CaseResult>& cases);
 
 }  // namespace o2lab

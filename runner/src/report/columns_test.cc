@@ -18,7 +18,7 @@ std::string row_text(const std::vector<CaseResult>& cases) {
   return out;
 }
 
-TEST(Columns, OneShowsWhenACaseHasAValueForIt) {
+TEST(Columns, ColumnAppearsOnlyIfACaseHasAValue) {
   std::vector<CaseResult> cases(2);
   cases[0].nodes = 3;
   cases[0].ended += 2s;
@@ -28,7 +28,7 @@ TEST(Columns, OneShowsWhenACaseHasAValueForIt) {
   EXPECT_THAT(row_text({cases[1]}), testing::EndsWith("Node CPU=1.50 s;"));
 }
 
-TEST(Columns, AFactIsStoredAndReachesJunit) {
+TEST(Columns, MeasurementIsStoredAndAppearsInJunit) {
   RunResult run;
   CaseResult& one = run.cases.emplace_back();
   one.fact("peak_mib", 12.5);

@@ -20,20 +20,21 @@
 namespace o2lab {
 namespace {
 
-constexpr size_t slowest_shown = 3;
+constexpr size_t kSlowestShown = 3;
 
-class Printer {
+class SummaryPrinter {
  public:
-  explicit Printer(bool color) : color_(color) {}
+  explicit SummaryPrinter(bool color) : color_(color) {}
   void line(const std::string& label, const std::string& text) {
     out += fmt::format("{:<9} {}\n", label, text);
   }
-  /// Prints the label in red. Padded before colouring, because escape sequences have no width.
-  void alarm(const std::string& label, const std::string& text) {
+  /// Prints a line with a red label. The label is padded before it is coloured, because escape sequences have
+  /// no width.
+  void error_line(const std::string& label, const std::string& text) {
     const std::string padded = fmt::format("{:<9}", label);
-    out += fmt::format("{} {}\n", paint("31", padded), text);
+    out += fmt::format("{} {}\n", colorize("31", padded), text);
   }
-  std::string paint(const char* code, const std::string& text) const {
+  std::string colorize(const char* code, const std::string& text) const {
     return color_ ? fmt::format("\x1b[1;{}m{}\x1b[0m", code, text) : text;
   }
   std::string out;
@@ -42,9 +43,9 @@ class Printer {
   bool color_;
 };
 
-/// The file to open first: the kernel log of the node with the first kernel report, otherwise the folder of
-/// the case.
-std::string where_to_look(const CaseResult& c, const fs::path& run_dir) {
+/// Returns the kernel log of the node with the first kernel report, or the directory of the case if there is
+/// no kernel report.
+std::string first_path_to_inspect(const CaseResult& c, const fs::path& run_dir) {
   if (!c.kernel_reports.empty()) {
     const std::string dmesg = fmt::format("node{}.dmesg", c.kernel_reports.front().node);
     for (const Artefact& a : c.artefacts)
@@ -53,25 +54,26 @@ std::string where_to_look(const CaseResult& c, const fs::path& run_dir) {
   return (run_dir / c.folder()).native() + "/";
 }
 
-void add_slowest(Printer& out, const std::vector<CaseResult>& cases) {
+void add_slowest(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::vector<const CaseResult*> order;
   for (const CaseResult& c : cases)
     if (c.verdict != Verdict::skip && (!is_test(c) || c.waited() > Duration::zero())) order.push_back(&c);
   if (order.size() < 2) return;
   std::stable_sort(order.begin(), order.end(),
                    [](const CaseResult* a, const CaseResult* b) { return a->waited() > b->waited(); });
-  for (size_t i = 0; i < std::min(order.size(), slowest_shown); ++i)
+  for (size_t i = 0; i < std::min(order.size(), kSlowestShown); ++i)
     out.line(i == 0 ? "slowest" : "",
              fmt::format("{:>7}  {}", human(order[i]->waited()), display_name(*order[i])));
 }
 
-/// Prints the lines after the first: the values that GoogleTest compared, then the message of the case.
-void add_message_details(Printer& out, const std::string& message) {
-  constexpr size_t shown = 6;
+/// Prints the lines of a message after its first. They hold the values that GoogleTest compared and the
+/// case's own message.
+void add_message_details(SummaryPrinter& out, const std::string& message) {
+  constexpr size_t kMaxLines = 6;
   const std::vector<std::string> lines = split_lines(message);
   for (size_t i = 1; i < lines.size(); ++i) {
-    const size_t left_out = lines.size() > shown + 1 ? lines.size() - shown - 1 : 0;
-    if (left_out > 0 && i == shown / 2 + 1) {
+    const size_t left_out = lines.size() > kMaxLines + 1 ? lines.size() - kMaxLines - 1 : 0;
+    if (left_out > 0 && i == kMaxLines / 2 + 1) {
       out.line("", "...");
       i += left_out;
     }
@@ -79,29 +81,29 @@ void add_message_details(Printer& out, const std::string& message) {
   }
 }
 
-/// Prints what the kernel said, as the artefacts of a run in CI are often lost.
-void add_kernel_report(Printer& out, const CaseKernelReport& report) {
-  constexpr size_t shown = 40;
+/// Prints the start of a kernel report, because CI systems often do not keep the files of a run.
+void add_kernel_report(SummaryPrinter& out, const CaseKernelReport& report) {
+  constexpr size_t kMaxLines = 40;
   const std::vector<std::string> lines = split_lines(report.text);
-  for (size_t i = 0; i < std::min(lines.size(), shown); ++i) out.line("", "| " + one_line(lines[i], 160));
-  if (lines.size() > shown) out.line("", "...");
+  for (size_t i = 0; i < std::min(lines.size(), kMaxLines); ++i) out.line("", "| " + one_line(lines[i], 160));
+  if (lines.size() > kMaxLines) out.line("", "...");
 }
 
-void add_failures(Printer& out, const RunResult& run, const fs::path& run_dir) {
-  constexpr int shown = 3, tests_shown = 20;
+void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run_dir) {
+  constexpr int kMaxPerCase = 3, kMaxTests = 20;
   bool report_shown = false;
   std::map<std::string, int> times_shown;
   int tests = 0;
   for (const CaseResult& c : run.cases) {
     if (!c.failed()) continue;
     if (is_test(c)) {
-      if (++tests > tests_shown) continue;
-      out.alarm("failed", name_in_run(c, run));
+      if (++tests > kMaxTests) continue;
+      out.error_line("failed", name_in_run(c, run));
       out.line("", one_line(c.messages.front().text, 160));
       continue;
     }
-    if (++times_shown[name_in_run(c, run)] > shown) continue;
-    out.alarm(c.verdict == Verdict::error ? "error" : "failed", name_in_run(c, run));
+    if (++times_shown[name_in_run(c, run)] > kMaxPerCase) continue;
+    out.error_line(c.verdict == Verdict::error ? "error" : "failed", name_in_run(c, run));
     if (const std::string reason = one_line(c.reason(), 160); !reason.empty()) out.line("", reason);
     if (c.failure == FailureClass::expectation && !c.messages.empty())
       add_message_details(out, c.messages.front().text);
@@ -109,16 +111,16 @@ void add_failures(Printer& out, const RunResult& run, const fs::path& run_dir) {
       out.line("", "at " + c.messages.front().place());
     if (c.failure == FailureClass::kernel && !c.kernel_reports.empty() && !std::exchange(report_shown, true))
       add_kernel_report(out, c.kernel_reports.front());
-    out.line("", "see " + where_to_look(c, run_dir));
+    out.line("", "see " + first_path_to_inspect(c, run_dir));
   }
-  if (tests > tests_shown) out.line("", fmt::format("{} more tests have failed", tests - tests_shown));
+  if (tests > kMaxTests) out.line("", fmt::format("{} more tests have failed", tests - kMaxTests));
   for (const auto& [name, times] : times_shown)
-    if (times > shown) out.line("", fmt::format("{}: {} more failures", name, times - shown));
+    if (times > kMaxPerCase) out.line("", fmt::format("{}: {} more failures", name, times - kMaxPerCase));
 }
 
 /// Prints each warning once, however often its case was repeated. An audit that warns in many cases gets one
 /// line.
-void add_warnings(Printer& out, const std::vector<CaseResult>& cases) {
+void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::map<std::string, std::set<std::string>> cases_by_audit;
   for (const CaseResult& c : cases)
     for (const Finding& warning : c.warnings)
@@ -128,14 +130,14 @@ void add_warnings(Printer& out, const std::vector<CaseResult>& cases) {
     for (const Finding& warning : c.warnings) {
       const size_t count = cases_by_audit[warning.audit].size();
       const std::string text =
-          count > 2 ? fmt::format("audit {} lacked evidence in {} cases, which the report marks",
+          count > 2 ? fmt::format("audit {} lacked evidence in {} cases; the HTML report marks them",
                                   warning.audit, count)
                     : fmt::format("{}: {}", c.full_name(), one_line(warning.text));
       if (shown.insert(text).second) out.line("warning", text);
     }
 }
 
-void add_skips(Printer& out, const std::vector<CaseResult>& cases) {
+void add_skips(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::map<std::string, std::vector<std::string>> by_reason;
   for (const CaseResult& c : cases)
     if (c.verdict == Verdict::skip) by_reason[one_line(c.reason(), 120)].push_back(display_name(c));
@@ -149,10 +151,10 @@ void add_skips(Printer& out, const std::vector<CaseResult>& cases) {
 }  // namespace
 
 std::string console_summary(const RunResult& run, const fs::path& run_dir, bool color) {
-  Printer out(color);
+  SummaryPrinter out(color);
   const Counts n = count(run.cases);
   out.out += "\n";
-  const std::vector<std::string> answer = comparison_answer(run);
+  const std::vector<std::string> answer = comparison_summary(run);
   for (const std::string& line : answer) out.line(&line == &answer.front() ? "answer" : "", line);
   add_slowest(out, run.cases);
   add_skips(out, run.cases);
@@ -171,12 +173,12 @@ std::string console_summary(const RunResult& run, const fs::path& run_dir, bool 
   out.line("took", took(run));
   out.line("run", (run_dir / "index.html").native());
   if (n.errors > 0)
-    out.line("note", fmt::format("{} of the failed {} an error of the lab, not a verdict", n.errors,
-                                 n.errors == 1 ? "is" : "are"));
+    out.line("note", fmt::format("{} of the failures {}, not a verdict on the kernel", n.errors,
+                                 n.errors == 1 ? "is an infrastructure error" : "are infrastructure errors"));
   const std::vector<std::string> problems = run_problems(run);
-  for (const std::string& problem : problems) out.alarm("problem", one_line(problem, 400));
+  for (const std::string& problem : problems) out.error_line("problem", one_line(problem, 400));
   const char* color_code = n.failed > 0 || !problems.empty() ? "31" : n.passed > 0 ? "32" : "33";
-  out.out += out.paint(color_code, summary_line(n)) + "\n";
+  out.out += out.colorize(color_code, summary_line(n)) + "\n";
   return out.out;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The summary that a run prints to the terminal at its end.
 #pragma once
 
 #include <string>
@@ -8,9 +9,8 @@
 
 namespace o2lab {
 
-/// Returns the summary that a run prints at its end: slowest cases, skips by reason, failures with their
-/// reason and where to look, and summary_line() as the last line. `color`: use ANSI colours; only for a
-/// terminal.
+/// Returns the slowest cases, the skips grouped by reason, and each failure with its reason and the path to
+/// inspect. The last line is summary_line(). `color` enables ANSI colours, which suit only a terminal.
 std::string console_summary(const RunResult& run, const fs::path& run_dir, bool color = false);
 
 }  // namespace o2lab

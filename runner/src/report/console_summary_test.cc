@@ -66,7 +66,7 @@ TEST(ConsoleSummary, LastLineHasTheCounts) {
   EXPECT_THAT(text, Not(HasSubstr("repeat")));
 }
 
-TEST(ConsoleSummary, OfAComparisonBeginsWithItsAnswerAndNamesKernels) {
+TEST(ConsoleSummary, ComparisonStartsWithItsSummaryAndNamesTheKernels) {
   RunResult run = run_with_failure(FailureClass::kernel, "node 3 died");
   run.cases[0].flavour = "stock@none";
   run.statistics = {{"comparisons", nlohmann::json::array()},
@@ -114,7 +114,7 @@ TEST(ConsoleSummary, ShowsRealTimeAndLabTime) {
               HasSubstr("took      12.90 s real time, 47.00 s lab time (--clock auto)\n"));
 }
 
-TEST(ConsoleSummary, ColoursOnlyWhenAsked) {
+TEST(ConsoleSummary, UsesColourOnlyWhenEnabled) {
   EXPECT_THAT(console_summary(example_run(), "r"), Not(HasSubstr("\x1b")));
   EXPECT_THAT(console_summary(example_run(), "r", true),
               HasSubstr("\x1b[1;31m2 passed, 3 failed, 1 skipped\x1b[0m\n"));

@@ -13,17 +13,17 @@
 namespace o2lab {
 namespace {
 
-constexpr double spread_width = 500;
-constexpr double spread_height = 46;
+constexpr double strip_width = 500;
+constexpr double strip_height = 46;
 
-struct Row {
+struct TimingKind {
   const char* what;
   const char* title;
   const char* text;
 };
-constexpr Row kRows[] = {
-    // Older versions stored "fence" for deaths that were no fences, so the key is "fenced".
-    {"fenced", "Fence", "from a fault to the end of the node that is fenced because of it"},
+constexpr TimingKind kTimingKinds[] = {
+    // The key is "fenced" because older versions also stored other node deaths under "fence".
+    {"fenced", "Fence", "from a fault to the death of the node that is fenced because of it"},
     {"detect", "Detect", "from the death of a node until the first survivor sees it down"},
     {"recover", "Recover",
      "from the death of a node to the end of the last journal replay or lock domain recovery"},
@@ -36,15 +36,16 @@ std::vector<double> seconds_of(const std::vector<Timing>& all) {
   return out;
 }
 
-/// Times of one kind, grouped by the timeouts in force.
-std::map<std::string, std::vector<Timing>> of(const std::vector<Timing>& all, const std::string& what) {
+/// Returns the times of one kind, grouped by the cluster timeouts under which they were measured.
+std::map<std::string, std::vector<Timing>> group_by_timeouts(const std::vector<Timing>& all,
+                                                             const std::string& what) {
   std::map<std::string, std::vector<Timing>> out;
   for (const Timing& one : all)
     if (one.what == what) out[one.timeouts].push_back(one);
   return out;
 }
 
-std::string dots(const std::vector<Timing>& all, const char* kind, double y, double scale, size_t limit) {
+std::string dots_svg(const std::vector<Timing>& all, const char* kind, double y, double scale, size_t limit) {
   std::string out;
   size_t n = 0;
   for (const Timing& one : all) {
@@ -56,52 +57,58 @@ std::string dots(const std::vector<Timing>& all, const char* kind, double y, dou
   return out;
 }
 
-/// One table row: one kind of time with one set of timeouts.
-std::string spread_html(const Row& row, const std::string& timeouts, const std::vector<Timing>& now,
-                        const std::vector<Timing>& earlier) {
+/// Returns the table row for one kind of time and one set of timeouts.
+std::string distribution_row_html(const TimingKind& row, const std::string& timeouts,
+                                  const std::vector<Timing>& now, const std::vector<Timing>& earlier) {
   const std::vector<double> values = seconds_of(now), before = seconds_of(earlier);
-  double most = *std::max_element(values.begin(), values.end());
-  if (!before.empty()) most = std::max(most, *std::max_element(before.begin(), before.end()));
-  const double scale = (spread_width - 20) / std::max(most, 1e-6);
+  double max_seconds = *std::max_element(values.begin(), values.end());
+  if (!before.empty()) max_seconds = std::max(max_seconds, *std::max_element(before.begin(), before.end()));
+  const double scale = (strip_width - 20) / std::max(max_seconds, 1e-6);
   const double q1 = quantile(values, 0.25), middle = median(values), q3 = quantile(values, 0.75);
   std::string out = fmt::format(
-      "<tr><td><b>{}</b>{}<br><span class=\"soft\">{}</span></td><td><svg class=\"spread\" viewBox=\"-6 0 {} {}\" width=\"{}\" height=\"{}\" role=\"img\" aria-label=\"{}\">",
-      row.title, timeouts.empty() ? "" : " " + html(timeouts), row.text, spread_width, spread_height,
-      spread_width, spread_height, row.title);
-  out += fmt::format(R"(<rect class="rail" x="0" y="32" width="{:.0f}" height="1"/>)", spread_width - 20);
+      R"(<tr><td><b>{}</b>{}<br><span class="soft">{}</span></td><td>)"
+      R"(<svg class="spread" viewBox="-6 0 {} {}" width="{}" height="{}" role="img" aria-label="{}">)",
+      row.title, timeouts.empty() ? "" : " " + html(timeouts), row.text, strip_width, strip_height,
+      strip_width, strip_height, row.title);
+  out += fmt::format(R"(<rect class="rail" x="0" y="32" width="{:.0f}" height="1"/>)", strip_width - 20);
   out += fmt::format(R"(<rect class="box" x="{:.1f}" y="13" width="{:.1f}" height="17"/>)", q1 * scale,
                      std::max((q3 - q1) * scale, 1.0));
   out += fmt::format(R"(<rect class="middle" x="{:.1f}" y="11" width="2" height="21"/>)", middle * scale - 1);
-  out += dots(earlier, "past", 4, scale, 400);
-  out += dots(now, "now", 18, scale, 1000);
-  for (const double part : {0.0, 0.25, 0.5, 0.75, 1.0})
+  out += dots_svg(earlier, "past", 4, scale, 400);
+  out += dots_svg(now, "now", 18, scale, 1000);
+  for (const double fraction : {0.0, 0.25, 0.5, 0.75, 1.0})
     out += fmt::format(R"(<text class="tick{}" x="{:.1f}" y="44">{:.3g} s</text>)",
-                       part == 0   ? " first"
-                       : part == 1 ? " last"
-                                   : "",
-                       most * part * scale, most * part);
-  return out + fmt::format(
-                   "</svg></td><td class=\"num\" data-title=\"Times\">{}</td><td class=\"num\" "
-                   "data-title=\"Median\">{:.2f} s</td>"
-                   "<td class=\"num\" data-title=\"Middle half\">{:.2f} to {:.2f} s</td><td class=\"num "
-                   "soft\" data-title=\"Earlier median\">{}</td></tr>\n",
-                   values.size(), middle, q1, q3,
-                   before.empty() ? "" : fmt::format("{:.2f} s ({})", median(before), before.size()));
+                       fraction == 0   ? " first"
+                       : fraction == 1 ? " last"
+                                       : "",
+                       max_seconds * fraction * scale, max_seconds * fraction);
+  return out + fmt::format(R"(</svg></td><td class="num" data-title="Times">{}</td>)"
+                           R"(<td class="num" data-title="Median">{:.2f} s</td>)"
+                           R"(<td class="num" data-title="Middle half">{:.2f} to {:.2f} s</td>)"
+                           R"(<td class="num soft" data-title="Earlier median">{}</td></tr>)"
+                           "\n",
+                           values.size(), middle, q1, q3,
+                           before.empty() ? "" : fmt::format("{:.2f} s ({})", median(before), before.size()));
 }
 
 }  // namespace
 
 std::string distributions_html(const std::vector<Timing>& now, const std::vector<Timing>& earlier) {
   std::string out;
-  for (const Row& row : kRows) {
-    auto before = of(earlier, row.what);
-    for (const auto& [timeouts, times] : of(now, row.what))
-      out += spread_html(row, timeouts, times, before[timeouts]);
+  for (const TimingKind& row : kTimingKinds) {
+    auto before = group_by_timeouts(earlier, row.what);
+    for (const auto& [timeouts, times] : group_by_timeouts(now, row.what))
+      out += distribution_row_html(row, timeouts, times, before[timeouts]);
   }
   if (out.empty()) return "";
-  return "<h2>How long it took</h2><div class=\"scroll\"><table class=\"spreads\"><tr><th>What</th><th></th><th class=\"num\">Times</th><th class=\"num\">Median</th><th class=\"num\">Middle half</th><th class=\"num\">Earlier median</th></tr>\n" +
+  return R"(<h2>How long it took</h2><div class="scroll"><table class="spreads"><tr><th>What</th>)"
+         R"(<th></th><th class="num">Times</th><th class="num">Median</th>)"
+         R"(<th class="num">Middle half</th><th class="num">Earlier median</th></tr>)"
+         "\n" +
          out +
-         "</table></div><p class=\"soft\">One row for each set of timeouts, on its own scale. The allowed times are in the section of each case. Faint: the same cases in earlier runs.</p>\n";
+         "</table></div>"
+         R"(<p class="soft">Each set of timeouts has its own row and scale. The allowed times are in the section of each case. Faint dots are the same cases in earlier runs.</p>)"
+         "\n";
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Plots the distribution of the cluster's reaction times for the HTML report.
 #pragma once
 
 #include <string>
@@ -8,9 +9,9 @@
 
 namespace o2lab {
 
-/// Shows the distribution of fence, detect, recover and resume times: one row for each kind and set of
-/// timeouts, one dot for each measurement. Earlier runs are faint above; median and quartiles are those of
-/// this run. Empty if there are no measurements.
+/// Returns a table of fence, detect, recover and resume times, with one row for each kind and set of
+/// timeouts, and one dot for each measurement. Earlier runs appear as faint dots above. The median and
+/// quartiles are those of this run. Returns an empty string if there are no measurements.
 std::string distributions_html(const std::vector<Timing>& now, const std::vector<Timing>& earlier);
 
 }  // namespace o2lab

@@ -19,10 +19,10 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kEventChunk = 1 << 20;  ///< bytes that are read or written at once
-/// How long after a case a trace event may arrive and still be found to have happened during the case.
-constexpr Duration kLongestTraceDelay = 60s;
+/// A trace event that happened during a case is found only if it arrives within this time after the case.
+constexpr Duration kMaxTraceDelay = 60s;
 
-/// Returns the entries, sorted by `ns`, from `from` to `to` inclusive.
+/// Returns the entries from `from` to `to` inclusive. `all` is sorted by `ns`.
 template <class Entry>
 std::span<const Entry> entries_between(const std::vector<Entry>& all, int64_t from, int64_t to) {
   const auto first = std::ranges::lower_bound(all, from, {}, &Entry::ns);
@@ -48,7 +48,7 @@ void EventIndex::add_file(const fs::path& file, std::optional<int> lab, Duration
   if (!*fd) fail_errno(fmt::format("read {}", file.native()));
   sources_.push_back({fd, nullptr, by});
   std::string text;     // what has been read and not yet indexed
-  uint64_t offset = 0;  // of `text` in the file
+  uint64_t offset = 0;  // file offset of the start of `text`
   for (std::vector<char> chunk(kEventChunk);;) {
     const ssize_t n = ::read(fd->get(), chunk.data(), chunk.size());
     if (n < 0 && errno == EINTR) continue;
@@ -76,7 +76,7 @@ void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset,
   else if (head->source == event_source::kLab || head->source == event_source::kJudge ||
            head->source == event_source::kFault)
     type = head->source == event_source::kLab && head->kind == event_type::kPowerOn.kind ? Type::power_on
-                                                                                         : Type::fate;
+                                                                                         : Type::lifecycle;
   const Entry entry{head->ns + sources_.back().by.count(), offset,
                     static_cast<uint32_t>(line.size()),    static_cast<uint16_t>(sources_.size() - 1),
                     static_cast<uint8_t>(head->node),      type};
@@ -100,10 +100,10 @@ void EventIndex::add(const EventIndex& other, Duration by, int first_lab) {
     }
   };
   for (const auto& [lab, events] : other.labs_) {
-    LabEvents& own = labs_[lab + first_lab];
-    append(events.entries, own.entries);
-    for (const auto& [node, changes] : events.clock_changes) append(changes, own.clock_changes[node]);
-    own.sorted = own.entries.size() == events.entries.size();
+    LabEvents& target = labs_[lab + first_lab];
+    append(events.entries, target.entries);
+    for (const auto& [node, changes] : events.clock_changes) append(changes, target.clock_changes[node]);
+    target.sorted = target.entries.size() == events.entries.size();
   }
   sort();
 }
@@ -150,7 +150,7 @@ std::vector<Event> EventIndex::read(int lab, TimePoint from, TimePoint to) const
   for (const auto& [node, changes] : events->second.clock_changes) {
     const auto next = std::ranges::upper_bound(changes, to_ns(to), {}, &Entry::ns);
     if (next == changes.end() || next->type != Type::guest_clock) continue;
-    const int64_t last = std::min(next->ns, to_ns(to + kLongestTraceDelay));
+    const int64_t last = std::min(next->ns, to_ns(to + kMaxTraceDelay));
     for (const Entry& entry : entries_between(entries, to_ns(to) + 1, last))
       if (entry.type == Type::trace && entry.node == node) parse_into(out, lab, entry);
     parse_into(out, lab, *next);
@@ -160,11 +160,11 @@ std::vector<Event> EventIndex::read(int lab, TimePoint from, TimePoint to) const
   return out;
 }
 
-std::vector<Event> EventIndex::read_node_fates(int lab, TimePoint from, TimePoint to) const {
+std::vector<Event> EventIndex::read_lifecycle_events(int lab, TimePoint from, TimePoint to) const {
   std::vector<Event> out;
   if (const auto events = labs_.find(lab); events != labs_.end())
     for (const Entry& entry : entries_between(events->second.entries, to_ns(from), to_ns(to)))
-      if (entry.type == Type::fate || entry.type == Type::power_on) parse_into(out, lab, entry);
+      if (entry.type == Type::lifecycle || entry.type == Type::power_on) parse_into(out, lab, entry);
   return out;
 }
 
@@ -186,7 +186,7 @@ void EventIndex::write(const fs::path& file, int64_t wall_offset) const {
     Cursor next = cursors.top();
     cursors.pop();
     read_line(*next.at, line);
-    // The fields of guest_clock hold times too.
+    // A guest_clock event also has timestamps in its fields, so it must be parsed completely.
     if (const auto head = next.at->type == Type::guest_clock ? std::nullopt : scan_event(line)) {
       append_moved_event(text, *head, next.at->ns, next.lab);
     } else {

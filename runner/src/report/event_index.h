@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Gives access to the events of a run without loading all of them into memory.
 #pragma once
 
 #include <cstdint>
@@ -11,36 +12,37 @@
 
 namespace o2lab {
 
-/// The timeline of a run, as an index into its event files. A run can have millions of events, which take ten
-/// times their size on disk once they are parsed, so only those of one case are parsed at a time. The files
-/// stay open, and may be replaced or deleted meanwhile.
+/// An index into the event files of a run. A run can have millions of events, and a parsed event takes ten
+/// times its size on disk, so only the events of one case are parsed at a time. The index keeps the files
+/// open, so they may be replaced or deleted while it is in use.
 class EventIndex {
  public:
   EventIndex() = default;
-  /// Of events that are in no file.
-  EventIndex(const std::vector<Event>& events);  // NOLINT: a list of events is a timeline
+  /// Builds an index of events that are in memory.
+  EventIndex(const std::vector<Event>& events);  // NOLINT: the implicit conversion is intended
 
-  /// Adds the events of a file, `by` later. `lab` replaces their lab numbers. Skips an incomplete line, and a
-  /// file that does not exist.
+  /// Adds the events of a file and adds `by` to their timestamps. If `lab` is set, it replaces their lab
+  /// numbers. An incomplete line or a missing file is ignored.
   void add_file(const fs::path& file, std::optional<int> lab = {}, Duration by = {});
-  /// Adds the events of another run, `by` later and with `first_lab` added to their lab numbers.
+  /// Adds the events of another run. Adds `by` to their timestamps and `first_lab` to their lab numbers.
   void add(const EventIndex& other, Duration by, int first_lab);
 
   bool has_lab(int lab) const { return labs_.contains(lab); }
   int highest_lab() const { return labs_.empty() ? 0 : labs_.rbegin()->first; }
 
-  /// Returns the events of a lab between two times (inclusive), on_host_clock().
+  /// Returns the events of a lab between two times (inclusive), converted by on_host_clock().
   std::vector<Event> read(int lab, TimePoint from, TimePoint to) const;
-  /// Returns only the events from the sources lab, judge and fault, which tell how nodes ended.
-  std::vector<Event> read_node_fates(int lab, TimePoint from, TimePoint to) const;
+  /// Like read(), but returns only events from the sources lab, judge and fault. These are enough to detect
+  /// node deaths.
+  std::vector<Event> read_lifecycle_events(int lab, TimePoint from, TimePoint to) const;
 
-  /// Replaces `file` with all events, oldest first. `wall_offset`: wall clock minus the clock of this
-  /// timeline, in ns. Throws an infra error.
+  /// Replaces `file` with all events, oldest first. `wall_offset` is the wall clock minus the clock of these
+  /// events, in ns. Throws an infra error.
   void write(const fs::path& file, int64_t wall_offset) const;
 
  private:
-  enum class Type : uint8_t { other, trace, guest_clock, power_on, fate };
-  /// A line of a file.
+  enum class Type : uint8_t { other, trace, guest_clock, power_on, lifecycle };
+  /// The location of one event's line in a source.
   struct Entry {
     int64_t ns;
     uint64_t offset;
@@ -51,13 +53,14 @@ class EventIndex {
   };
   struct Source {
     std::shared_ptr<const UniqueFd> fd;       ///< null if the lines are in `text`
-    std::shared_ptr<const std::string> text;  ///< for events that are in no file
-    Duration by{};
+    std::shared_ptr<const std::string> text;  ///< the lines of events that were given in memory
+    Duration by{};                            ///< added to the timestamps of this source
   };
   struct LabEvents {
     std::vector<Entry> entries;  ///< oldest first
     bool sorted = true;          ///< false only while entries are added
-    /// By node, the guest_clock and power_on events, which begin and end the use of a guest's clock.
+    /// The guest_clock and power_on events of each node. They delimit the periods in which one guest clock is
+    /// valid.
     std::map<int, std::vector<Entry>> clock_changes;
   };
 

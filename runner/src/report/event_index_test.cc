@@ -50,7 +50,7 @@ TEST(EventIndex, ReadsOneLabAndPeriodInOrder) {
   index.add_file(dir.path() / "none");
   index.write(file, 0);
   EXPECT_THAT(kinds(index.read(1, at(1s), at(3s))), ElementsAre("first \"quoted\"", "second", "third"));
-  EXPECT_THAT(kinds(index.read_node_fates(1, at(1s), at(3s))), ElementsAre("third"));
+  EXPECT_THAT(kinds(index.read_lifecycle_events(1, at(1s), at(3s))), ElementsAre("third"));
   EXPECT_THAT(index.read(3, at(1s), at(3s)), IsEmpty());
   EXPECT_THAT(split_lines(read_file(file)),
               ElementsAre(HasSubstr("first"), HasSubstr("second"), HasSubstr("other lab"), HasSubstr("third"),

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// An example run that the tests of the reports share.
 #pragma once
 
 #include <vector>
@@ -8,10 +9,10 @@
 
 namespace o2lab {
 
-/// A made-up run for the tests in this folder: six cases with all verdicts, and texts that need escaping. It
-/// starts at 2026-11-22T15:50:03.123Z.
+/// Returns a made-up run of six cases, with all verdicts and with texts that need escaping. It starts at
+/// 2026-11-22T15:50:03.123Z.
 RunResult example_run();
-/// The timeline of that run.
+/// Returns the events of example_run().
 std::vector<Event> example_events();
 
 }  // namespace o2lab

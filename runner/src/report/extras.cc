@@ -13,18 +13,19 @@
 namespace o2lab {
 namespace {
 
-/// Adds the heartbeat writes that reached the disk. Reads "t_ns" in the "writes" of a node, or "asked_ns" in
-/// a flat list.
-void add_beats(const nlohmann::json& in, int node, std::map<int, std::vector<TimePoint>>& out) {
+/// Collects the times of the heartbeat writes that reached the disk. Accepts two formats: "t_ns" in the
+/// "writes" array of each node, or "asked_ns" in a flat list.
+void add_heartbeat_writes(const nlohmann::json& in, int node, std::map<int, std::vector<TimePoint>>& out) {
   if (!in.is_array()) return;
   for (const auto& one : in) {
     if (!one.is_object()) continue;
     if (one.contains("error") || (one.contains("latency_ns") && one["latency_ns"].is_null())) continue;
-    const int own = one.value("node", node);
-    if (one.contains("writes")) add_beats(one["writes"], own, out);
+    const int writer = one.value("node", node);
+    if (one.contains("writes")) add_heartbeat_writes(one["writes"], writer, out);
     for (const char* key : {"t_ns", "asked_ns"})
-      if (own > 0 && one.contains(key) && one[key].is_number_integer() && one.value("slot", own) == own)
-        out[own].push_back(from_ns(one[key].get<int64_t>()));
+      if (writer > 0 && one.contains(key) && one[key].is_number_integer() &&
+          one.value("slot", writer) == writer)
+        out[writer].push_back(from_ns(one[key].get<int64_t>()));
   }
 }
 
@@ -32,19 +33,19 @@ void add_beats(const nlohmann::json& in, int node, std::map<int, std::vector<Tim
 
 void read_case_files(const RunResult& run, const fs::path& run_dir, ReportExtras& extras) {
   for (const CaseResult& c : run.cases) {
-    if (is_test(c)) continue;  // its files are those of its suite
+    if (is_test(c)) continue;  // a test of an external suite has no files of its own
     const fs::path dir = run_dir / c.folder();
     for (int node = 1; c.failed() && node <= c.nodes; ++node)
       extras.consoles[c.folder()][node] = dir / fmt::format("node{}.console", node);
     try {
       auto& beats = extras.beats[c.folder()];
-      add_beats(try_parse_json(read_file_or_empty(dir / "heartbeat.json")), 0, beats);
+      add_heartbeat_writes(try_parse_json(read_file_or_empty(dir / "heartbeat.json")), 0, beats);
       for (auto& [node, times] : beats) {
-        for (TimePoint& at : times) at += file_clock(run, c.folder());
+        for (TimePoint& at : times) at += file_clock_offset(run, c.folder());
         std::sort(times.begin(), times.end());
       }
     } catch (const nlohmann::json::exception&) {
-      continue;  // written by another version: make the page without it
+      continue;  // another version wrote heartbeat.json; build the report without it
     }
   }
 }

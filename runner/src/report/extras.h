@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Data that the HTML report needs in addition to the results: earlier runs, heartbeat writes and console
+// logs.
 #pragma once
 
 #include <map>
@@ -14,7 +16,7 @@ namespace o2lab {
 
 /// Earlier results, for comparison in the report of a new run.
 struct Past {
-  /// Results of an earlier run, only for cases that the new run has, too.
+  /// The counts of an earlier run, restricted to cases that are also in the new run.
   struct Run {
     std::string id;
     std::string started;  ///< wall time, "2026-11-22T15:50:03.123Z"
@@ -23,17 +25,17 @@ struct Past {
     int skipped = 0;
   };
   std::vector<Run> runs;                    ///< runs with at least half of the cases, oldest first
-  std::map<CaseKey, std::string> verdicts;  ///< one letter per run, oldest first: p, f, e, s
+  std::map<CaseKey, std::string> verdicts;  ///< one letter per run, oldest first: pass, fail, error, skip
   std::vector<Timing> times;                ///< reaction times of these cases in earlier runs
 };
 
-/// Additional data for the page of a run.
+/// Additional data for the HTML report of a run.
 struct ReportExtras {
   std::string section;  ///< HTML to insert before the cases
   Past past;
-  /// Heartbeat writes of each node, by folder of the case.
+  /// The times of each node's heartbeat writes, keyed by case directory and node.
   std::map<std::string, std::map<int, std::vector<TimePoint>>> beats;
-  /// Console file of each node, by folder; only of failed cases.
+  /// The console log of each node, keyed by case directory and node. Only failed cases have an entry.
   std::map<std::string, std::map<int, fs::path>> consoles = {};
 };
 

@@ -19,15 +19,15 @@ namespace o2lab {
 
 namespace {
 
-fs::path with_parent_dir(const fs::path& file) {
+fs::path ensure_parent_dir(const fs::path& file) {
   std::error_code ignored;
   fs::create_directories(file.parent_path(), ignored);
   return file;
 }
 
-/// SQL to upgrade from each schema version to the next, starting with an empty database. Never change a
-/// released step.
-constexpr std::array kSteps = {
+/// The SQL that upgrades each schema version to the next, starting with an empty database. Never change a
+/// released migration.
+constexpr std::array kMigrations = {
     R"sql(
 CREATE TABLE runs(id TEXT PRIMARY KEY, dir TEXT, started_ns INTEGER, started TEXT, duration_ns INTEGER,
   flavour TEXT, version TEXT, kernel_hash TEXT, accel TEXT, topology TEXT, seed TEXT, command TEXT,
@@ -51,25 +51,25 @@ CREATE TABLE reports(case_id INTEGER NOT NULL REFERENCES cases(id) ON DELETE CAS
   title TEXT, frames TEXT);
 CREATE INDEX reports_by_case ON reports(case_id);
 )sql",
-    // Time on the host's clock; null in runs stored before.
+    // The duration on the host's clock. It is null in runs that were stored with an older schema.
     "ALTER TABLE cases ADD COLUMN host_time_ns INTEGER;"};
 
-constexpr auto kNewestSchema = static_cast<int64_t>(kSteps.size());
-/// Enough to read, and known to every release. Only a write goes further, as older programs refuse the file
-/// then.
-constexpr int64_t kSchemaToRead = 2;
+constexpr auto kNewestSchema = static_cast<int64_t>(kMigrations.size());
+/// This version is enough for reading, and every release understands it. The schema is upgraded further only
+/// when a write needs it, because older releases refuse a newer file.
+constexpr int64_t kMinReadableSchema = 2;
 constexpr int64_t kSchemaWithHostTime = 3;
 
-int64_t schema_of(Database& db, const std::string& name = "main") {
+int64_t schema_version(Database& db, const std::string& name = "main") {
   Statement version = db.prepare("PRAGMA " + name + ".user_version");
   version.step();
   return version.integer(0);
 }
 
-/// Call it within a transaction.
-void upgrade(Database& db, int64_t wanted) {
-  const int64_t found = schema_of(db);
-  for (int64_t step = found; step < wanted; ++step) db.run(kSteps.at(static_cast<size_t>(step)));
+/// Must be called within a transaction.
+void upgrade_schema(Database& db, int64_t wanted) {
+  const int64_t found = schema_version(db);
+  for (int64_t step = found; step < wanted; ++step) db.run(kMigrations.at(static_cast<size_t>(step)));
   if (found < wanted) db.run(fmt::format("PRAGMA user_version = {}", wanted));
 }
 
@@ -79,20 +79,20 @@ fs::path RunHistory::default_file() {
   return state_dir() / "history.db";
 }
 
-RunHistory::RunHistory(const fs::path& file) : db_(with_parent_dir(file)) {
-  const int64_t found = schema_of(db_);
+RunHistory::RunHistory(const fs::path& file) : db_(ensure_parent_dir(file)) {
+  const int64_t found = schema_version(db_);
   if (found > kNewestSchema)
-    fail(ErrorKind::input, "{}: written by a newer o2lab (schema {}, this one knows {})", file.native(),
-         found, kNewestSchema);
-  if (found >= kSchemaToRead) return;
-  Transaction one(db_);
-  upgrade(db_, kSchemaToRead);
-  one.commit();
+    fail(ErrorKind::input, "{}: written by a newer o2lab (schema {}, this version supports up to {})",
+         file.native(), found, kNewestSchema);
+  if (found >= kMinReadableSchema) return;
+  Transaction transaction(db_);
+  upgrade_schema(db_, kMinReadableSchema);
+  transaction.commit();
 }
 
 bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
                      const std::vector<std::string>& replaces) {
-  Transaction all(db_);
+  Transaction transaction(db_);
   for (const std::string& id : replaces) db_.prepare("DELETE FROM runs WHERE id = ?").bind(id).run();
   const Counts n = count(run.cases);
   db_.prepare("INSERT OR IGNORE INTO runs VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)")
@@ -117,7 +117,8 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
       .run();
   if (db_.changes() == 0) return false;
   const auto has_host_time = [](const CaseResult& c) { return c.waited() != c.duration(); };
-  if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time)) upgrade(db_, kSchemaWithHostTime);
+  if (std::any_of(run.cases.begin(), run.cases.end(), has_host_time))
+    upgrade_schema(db_, kSchemaWithHostTime);
   Statement add_case = db_.prepare(
       "INSERT OR IGNORE INTO cases(run, name, folder, flavour, verdict, class, reason, duration_ns, attempts, expected) VALUES(?,?,?,?,?,?,?,?,?,?)");
   Statement add_report = db_.prepare("INSERT INTO reports VALUES(?,?,?,?,?)");
@@ -144,12 +145,12 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
           .bind(id)
           .run();
     for (const CaseKernelReport& one : c.kernel_reports) {
-      const ReportFingerprint known = fingerprint_of(one);
+      const ReportFingerprint fingerprint = fingerprint_of(one);
       add_report.bind(id)
           .bind(one.node)
           .bind(one.kind)
-          .bind(known.title)
-          .bind(fmt::format("{}", fmt::join(known.frames, "\n")))
+          .bind(fingerprint.title)
+          .bind(fmt::format("{}", fmt::join(fingerprint.frames, "\n")))
           .run();
     }
     for (const Interval& one : c.intervals)
@@ -163,43 +164,44 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
     if (i < parts.size())
       for (const Timing& one : parts[i].times) add_time.bind(id).bind(one.what).bind(one.seconds).run();
   }
-  all.commit();
+  transaction.commit();
   return true;
 }
 
 void RunHistory::copy_runs_from(const fs::path& other, const fs::path& folder) {
+  // Opening the other database upgrades it to a readable schema.
   { const RunHistory readable(other); }
   db_.prepare("ATTACH ? AS other").bind(other.native()).run();
   {
-    Transaction all(db_);
-    const std::string below = (fs::weakly_canonical(folder) / "").native();
+    Transaction transaction(db_);
+    const std::string prefix = (fs::weakly_canonical(folder) / "").native();
     db_.prepare(
            "INSERT INTO main.runs SELECT * FROM other.runs WHERE substr(dir, 1, length(?1)) = ?1 AND NOT EXISTS (SELECT 1 FROM main.runs)")
-        .bind(below)
+        .bind(prefix)
         .run();
     if (db_.changes() > 0) {
-      upgrade(db_, schema_of(db_, "other"));
+      upgrade_schema(db_, schema_version(db_, "other"));
       db_.run("INSERT INTO main.cases SELECT * FROM other.cases WHERE run IN (SELECT id FROM main.runs)");
       for (const char* table : {"intervals", "times", "reports"})
         db_.run(fmt::format(
             "INSERT INTO main.{0} SELECT * FROM other.{0} WHERE case_id IN (SELECT id FROM main.cases)",
             table));
     }
-    all.commit();
+    transaction.commit();
   }
   db_.run("DETACH other");
 }
 
 std::map<std::string, Duration> RunHistory::durations(const std::string& flavour,
                                                       const std::string& topology) {
-  constexpr size_t most = 5;
+  constexpr size_t kMaxRuns = 5;
   Statement found = db_.prepare(fmt::format(
       "SELECT c.name, coalesce({}, c.duration_ns) FROM cases c JOIN runs r ON c.run = r.id WHERE c.verdict IN ('pass', 'fail') AND c.flavour = ? AND r.topology = ? ORDER BY r.started_ns DESC",
-      schema_of(db_) >= kSchemaWithHostTime ? "c.host_time_ns" : "NULL"));
+      schema_version(db_) >= kSchemaWithHostTime ? "c.host_time_ns" : "NULL"));
   found.bind(flavour).bind(topology);
   std::map<std::string, std::vector<double>> last;
   while (found.step())
-    if (auto& all = last[found.text(0)]; all.size() < most)
+    if (auto& all = last[found.text(0)]; all.size() < kMaxRuns)
       all.push_back(static_cast<double>(found.integer(1)));
   std::map<std::string, Duration> out;
   for (const auto& [name, all] : last) out[name] = Duration(static_cast<int64_t>(median(all)));
@@ -213,7 +215,8 @@ bool import_run(RunHistory& history, const fs::path& run_dir) {
 bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir) {
   const std::vector<CaseEvents> parts = split_events(run, read_events(run_dir));
   if (!parts_of(run).empty()) return add_merged(history, run, run_dir, parts);
-  // An unfinished run may have gone on since it was stored, and older versions stored it as finished.
+  // An unfinished run may have been resumed since it was stored. Older versions also stored unfinished runs
+  // as finished.
   std::vector<std::string> outdated;
   for (const StoredRun& stored : history.stored_runs())
     if (stored.id == run.id &&

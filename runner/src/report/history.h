@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The history database, which stores the results of all runs for `history`, `compare`, `morning` and the HTML
+// report.
 #pragma once
 
 #include <map>
@@ -13,35 +15,35 @@
 
 namespace o2lab {
 
-/// Database of all runs, in an SQLite file that several processes may write to at once. Each user has one,
-/// and so has each other folder used with --results (report/stored_runs.h).
+/// An SQLite file that several processes may write to at once. Each user has one database. A directory given
+/// with --results has its own (report/stored_runs.h).
 class RunHistory {
  public:
-  /// $XDG_STATE_HOME/o2lab/history.db.
+  /// Returns $XDG_STATE_HOME/o2lab/history.db.
   static fs::path default_file();
-  /// Opens or creates the file; throws an input error if a newer version of o2lab
-  /// made it.
+  /// Opens or creates the file. Throws an input error if a newer version of o2lab wrote it.
   explicit RunHistory(const fs::path& file = default_file());
 
-  /// Stores a run with the measured times of its cases (`parts`: from split_events()). If the run is there
-  /// already, returns false and changes nothing. Deletes the runs `replaces` in the same transaction, so that
-  /// no case counts twice; for a resumed run, these include the run itself.
+  /// Stores a run with the reaction times of its cases. `parts` comes from split_events(). If the run is
+  /// already stored, returns false and changes nothing. Deletes the runs in `replaces` in the same
+  /// transaction, so that no case counts twice. For a resumed run, `replaces` includes the run itself.
   bool add(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
            const std::vector<std::string>& replaces = {});
 
   /// Copies the runs below `folder` from the database `other`, unless this database already has runs.
   void copy_runs_from(const fs::path& other, const fs::path& folder);
 
-  /// Returns the earlier results of the cases of `run`, each on the same kernel flavour and topology. Goes
-  /// back until `most` runs had at least half of the cases. Legs of a merged run count as one run.
-  Past before(const RunResult& run, int most = 30);
+  /// Returns the earlier results of the cases of `run`, each on the same kernel flavour and topology. Reads
+  /// backwards until it has found `max_runs` runs with at least half of the cases. The legs of a merged run
+  /// count as one run.
+  Past before(const RunResult& run, int max_runs = 30);
   /// Results of the cases whose name matches an SQLite GLOB pattern (*, ?, [...]), oldest first.
   std::vector<StoredCase> cases(const std::string& name_pattern, const std::string& run_pattern = "*");
-  /// Results of each case, by kernel flavour and topology, from the last `most_runs` runs that had it and
-  /// began before `before_ns`; oldest first.
-  std::vector<StoredCase> earlier_cases(int64_t before_ns, int most_runs);
-  /// Expected duration of each case on a kernel flavour in runs with that topology (RunResult::topology): the
-  /// median of its last five runs with a verdict.
+  /// Returns the results of each case, kernel flavour and topology from its last `max_runs` runs that began
+  /// before `before_ns`, oldest first.
+  std::vector<StoredCase> earlier_cases(int64_t before_ns, int max_runs);
+  /// Returns the expected duration of each case on this kernel flavour and topology (RunResult::topology).
+  /// The estimate is the median of its last five runs with a verdict.
   std::map<std::string, Duration> durations(const std::string& flavour, const std::string& topology);
   /// Ids of the runs that match an SQLite GLOB pattern, oldest first.
   std::vector<std::string> runs(const std::string& pattern);
@@ -55,10 +57,10 @@ class RunHistory {
   Database db_;
 };
 
-/// Stores the run in a run directory. Returns false if it was there already; throws an input error if the
+/// Stores the run that is in `run_dir`. Returns false if it was already stored. Throws an input error if the
 /// directory holds no run.
 bool import_run(RunHistory& history, const fs::path& run_dir);
-/// The same for a run that has been read. Legs of a merged run are stored as separate runs "ID-LEG".
+/// Stores a run that has already been read. The legs of a merged run are stored as separate runs "ID-LEG".
 bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir);
 
 }  // namespace o2lab

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Queries of RunHistory.
+// The read-only queries of RunHistory.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,62 +16,63 @@ namespace {
 constexpr const char* kCaseColumns =
     "c.id, r.id, r.started, r.started_ns, r.version, c.flavour, r.kernel_hash, r.topology, r.accel, c.name, c.folder, c.verdict, c.class, c.reason, c.expected, c.duration_ns";
 
-/// The cases of one earlier run that the new run has, too.
+/// The results of one earlier run, restricted to cases that are also in the new run.
 struct EarlierRun {
   std::string dir;
   int64_t started_ns = 0;
-  Past::Run shown;
+  Past::Run counts;
   std::map<CaseKey, std::string> verdicts;
   std::vector<Timing> times;
 
   void add(const CaseKey& key, const std::string& verdict, bool expected) {
     verdicts[key] += verdict.substr(0, 1);
-    if (verdict == "pass") ++shown.passed;
-    if (verdict == "skip") ++shown.skipped;
-    if (verdict == "error" || (verdict == "fail" && !expected)) ++shown.failed;
+    if (verdict == "pass") ++counts.passed;
+    if (verdict == "skip") ++counts.skipped;
+    if (verdict == "error" || (verdict == "fail" && !expected)) ++counts.failed;
   }
-  /// Adds this run to `out`, which already has the later ones. A run with less than half of the cases gets no
-  /// bar, because it would look as if the others had not passed.
-  void into(Past& out, size_t wanted) const {
-    constexpr size_t most_letters = 10;
+  /// Adds this run to `out`, which already has the later runs. A run with less than half of the `wanted`
+  /// cases gets no bar in the chart, because the missing cases would look as if they had not passed.
+  void add_to(Past& out, size_t wanted) const {
+    constexpr size_t kMaxVerdicts = 10;
     for (const auto& [key, letters] : verdicts) {
       std::string& all = out.verdicts[key];
       all.insert(0, letters);
-      if (all.size() > most_letters) all.erase(0, all.size() - most_letters);
+      if (all.size() > kMaxVerdicts) all.erase(0, all.size() - kMaxVerdicts);
     }
     out.times.insert(out.times.end(), times.begin(), times.end());
-    if (!verdicts.empty() && 2 * verdicts.size() >= wanted) out.runs.push_back(shown);
+    if (!verdicts.empty() && 2 * verdicts.size() >= wanted) out.runs.push_back(counts);
   }
 };
 
 }  // namespace
 
-Past RunHistory::before(const RunResult& run, int most) {
+Past RunHistory::before(const RunResult& run, int max_runs) {
   const std::vector<CaseKey> keys = keys_of(run);
-  std::map<CaseKey, std::string> own;  // with the timeouts in force
-  for (size_t i = 0; i < keys.size(); ++i) own.emplace(keys[i], timeouts_of(run.cases[i], keys[i].topology));
+  std::map<CaseKey, std::string> timeouts_by_case;
+  for (size_t i = 0; i < keys.size(); ++i)
+    timeouts_by_case.emplace(keys[i], timeouts_of(run.cases[i], keys[i].topology));
   Past out;
-  Statement runs = db_.prepare(
-      "SELECT id, dir, started_ns, started, topology FROM runs WHERE started_ns < ? AND id != ? ORDER BY started_ns DESC, dir, id");
+  Statement runs = db_.prepare(R"sql(SELECT id, dir, started_ns, started, topology FROM runs
+      WHERE started_ns < ? AND id != ? ORDER BY started_ns DESC, dir, id)sql");
   Statement cases =
       db_.prepare("SELECT id, name, flavour, verdict, expected FROM cases WHERE run = ? ORDER BY id");
   Statement times = db_.prepare("SELECT what, seconds FROM times WHERE case_id = ?");
   EarlierRun one;
-  const auto enough = [&] { return out.runs.size() >= static_cast<size_t>(most); };
+  const auto has_enough_runs = [&] { return out.runs.size() >= static_cast<size_t>(max_runs); };
   runs.bind(to_ns(run.started) + run.wall_offset).bind(run.id);
-  while (!enough() && runs.step()) {
-    // Legs of a merged run are consecutive rows with the same folder and start.
+  while (!has_enough_runs() && runs.step()) {
+    // The legs of a merged run are consecutive rows with the same directory and start time.
     if (one.dir != runs.text(1) || one.started_ns != runs.integer(2)) {
-      one.into(out, own.size());
+      one.add_to(out, timeouts_by_case.size());
       one = {runs.text(1), runs.integer(2), {runs.text(0), runs.text(3)}, {}, {}};
-    } else if (one.shown.id != runs.text(0)) {
-      one.shown.id = fs::path(one.dir).filename().native();
+    } else if (one.counts.id != runs.text(0)) {
+      one.counts.id = fs::path(one.dir).filename().native();
     }
     cases.bind(runs.text(0));
     while (cases.step()) {
       const CaseKey key{cases.text(1), cases.text(2), runs.text(4)};
-      const auto known = own.find(key);
-      if (known == own.end()) continue;
+      const auto known = timeouts_by_case.find(key);
+      if (known == timeouts_by_case.end()) continue;
       one.add(key, cases.text(3), !cases.text(4).empty());
       times.bind(cases.integer(0));
       while (times.step()) one.times.push_back({times.text(0), key.name, times.real(1), known->second});
@@ -79,7 +80,7 @@ Past RunHistory::before(const RunResult& run, int most) {
     }
     cases.run();
   }
-  if (!enough()) one.into(out, own.size());
+  if (!has_enough_runs()) one.add_to(out, timeouts_by_case.size());
   std::reverse(out.runs.begin(), out.runs.end());
   return out;
 }
@@ -94,8 +95,9 @@ std::vector<std::string> RunHistory::runs(const std::string& pattern) {
 
 std::vector<StoredRun> RunHistory::stored_runs() {
   std::vector<StoredRun> out;
-  Statement found = db_.prepare(
-      "SELECT id, dir, started_ns, started_ns + duration_ns, started, flavour, version, kernel_hash, accel, topology, host, command, passed, failed, skipped, coalesce(whole, 1) FROM runs ORDER BY started_ns, id");
+  Statement found = db_.prepare(R"sql(SELECT id, dir, started_ns, started_ns + duration_ns, started, flavour,
+      version, kernel_hash, accel, topology, host, command, passed, failed, skipped, coalesce(whole, 1)
+      FROM runs ORDER BY started_ns, id)sql");
   while (found.step()) {
     StoredRun one;
     one.id = found.text(0);
@@ -167,22 +169,26 @@ std::vector<StoredCase> RunHistory::cases(const std::string& name_pattern, const
   return read_cases(found);
 }
 
-std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int most_runs) {
+std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int max_runs) {
   Statement found = db_.prepare(fmt::format(
-      "SELECT {} FROM (SELECT n.id AS id, DENSE_RANK() OVER (PARTITION BY n.name, n.flavour, m.topology "
-      "ORDER BY m.started_ns DESC, m.id) AS back FROM cases n JOIN runs m ON n.run = m.id "
-      "WHERE m.started_ns < ?) near JOIN cases c ON c.id = near.id JOIN runs r ON c.run = r.id "
-      "WHERE near.back <= ? ORDER BY r.started_ns, c.id",
+      R"sql(SELECT {}
+      FROM (SELECT n.id AS id,
+                   DENSE_RANK() OVER (PARTITION BY n.name, n.flavour, m.topology
+                                      ORDER BY m.started_ns DESC, m.id) AS back
+            FROM cases n JOIN runs m ON n.run = m.id WHERE m.started_ns < ?) near
+      JOIN cases c ON c.id = near.id JOIN runs r ON c.run = r.id
+      WHERE near.back <= ? ORDER BY r.started_ns, c.id)sql",
       kCaseColumns));
-  found.bind(before_ns).bind(most_runs);
+  found.bind(before_ns).bind(max_runs);
   return read_cases(found);
 }
 
 std::vector<SeenReport> RunHistory::reports_before(int64_t before_ns) {
   std::vector<SeenReport> out;
   // SQLite takes the other columns from the row with the minimum.
-  Statement found = db_.prepare(
-      "SELECT p.title, p.frames, r.id, r.started, min(r.started_ns) FROM reports p JOIN cases c ON p.case_id = c.id JOIN runs r ON c.run = r.id WHERE r.started_ns < ? GROUP BY p.title, p.frames ORDER BY min(r.started_ns)");
+  Statement found = db_.prepare(R"sql(SELECT p.title, p.frames, r.id, r.started, min(r.started_ns)
+      FROM reports p JOIN cases c ON p.case_id = c.id JOIN runs r ON c.run = r.id
+      WHERE r.started_ns < ? GROUP BY p.title, p.frames ORDER BY min(r.started_ns))sql");
   found.bind(before_ns);
   while (found.step())
     out.push_back({{found.text(0), split_lines(found.text(1))}, found.text(2), found.text(3)});

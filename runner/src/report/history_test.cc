@@ -49,7 +49,7 @@ TEST_F(HistoryTest, StoresARun) {
   EXPECT_EQ(cases[0].intervals, run(1).cases[2].intervals);
 }
 
-TEST_F(HistoryTest, DurationsAreThoseOfTheHost) {
+TEST_F(HistoryTest, DurationsUseHostTime) {
   RunHistory history(file_);
   RunResult one = run(1);
   one.cases[2].host_time = 9s;
@@ -65,7 +65,7 @@ TEST_F(HistoryTest, StoresARunOnce) {
   EXPECT_THAT(history.cases("*"), SizeIs(6));
 }
 
-TEST_F(HistoryTest, EarlierRunsOfAReport) {
+TEST_F(HistoryTest, ReturnsEarlierRunsForTheReport) {
   RunHistory history(file_);
   for (const int number : {3, 1, 2, 4}) add(history, run(number));
   const Past past = history.before(run(3));
@@ -93,7 +93,7 @@ TEST_F(HistoryTest, EarlierRunsHaveTheSameKernelAndTopology) {
   EXPECT_THAT(past.verdicts, SizeIs(6));
 }
 
-TEST_F(HistoryTest, RunsByPattern) {
+TEST_F(HistoryTest, FindsRunsByPattern) {
   RunHistory history(file_);
   for (const int number : {2, 1}) add(history, run(number));
   EXPECT_THAT(history.runs("20261121*"), ElementsAre(run(1).id));
@@ -170,7 +170,7 @@ TEST_F(HistoryTest, EarlierCasesAreLimitedPerCase) {
   EXPECT_THAT(runs_of("Fencing.TwoNodeSplit"), ElementsAre(run(1).id, run(2).id));
 }
 
-TEST_F(HistoryTest, SchemaChangesOnlyByAWriteThatNeedsIt) {
+TEST_F(HistoryTest, SchemaIsUpgradedOnlyWhenAWriteNeedsIt) {
   const auto schema = [&] {
     Database db(file_);
     Statement version = db.prepare("PRAGMA user_version");

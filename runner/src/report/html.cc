@@ -21,7 +21,7 @@
 namespace o2lab {
 namespace {
 
-std::string cases_word(size_t n) {
+std::string case_count_text(size_t n) {
   return fmt::format("{} case{}", n, n == 1 ? "" : "s");
 }
 
@@ -31,12 +31,12 @@ std::string headline(const RunResult& run) {
   if (n.failed == 0 && !run.unfinished.empty()) return "The run did not finish";
   if (n.failed == 0 && !run.unmet.empty()) return "The run does not meet its conditions";
   if (ran == 0) return "Nothing ran";
-  if (n.failed == 0 && n.expected > 0) return fmt::format("{} as expected", cases_word(ran));
-  if (n.failed > 0) return fmt::format("{} of {} failed", n.failed, cases_word(ran));
-  return ran == 1 ? "The one case passed" : fmt::format("All {} passed", cases_word(ran));
+  if (n.failed == 0 && n.expected > 0) return fmt::format("{} as expected", case_count_text(ran));
+  if (n.failed > 0) return fmt::format("{} of {} failed", n.failed, case_count_text(ran));
+  return ran == 1 ? "The only case passed" : fmt::format("All {} passed", case_count_text(ran));
 }
 
-/// "2026-11-22 15:50:03 UTC".
+/// Returns the start time in the form "2026-11-22 15:50:03 UTC".
 std::string started_text(const RunResult& run) {
   const std::string wall = run.wall(run.started);
   return wall.substr(0, 10) + " " + wall.substr(11, 8) + " UTC";
@@ -48,7 +48,7 @@ std::string header_html(const RunResult& run, const CaseSections& sections) {
   const char* state = n.failed > 0 || !problems.empty() ? "fail"
                       : n.passed + n.expected > 0       ? "pass"
                                                         : "none";
-  const std::vector<std::string> answer = comparison_answer(run);
+  const std::vector<std::string> answer = comparison_summary(run);
   std::string out = fmt::format(
       "<header class=\"{}\"><h1>{}</h1><p class=\"soft\">{} in {}, started {}</p>\n", state,
       answer.empty() ? headline(run) : html(answer.front()), summary_line(n), took(run), started_text(run));
@@ -60,9 +60,8 @@ std::string header_html(const RunResult& run, const CaseSections& sections) {
   for (const SetupLines::Line& line : setup.clusters) lines.push_back(html(line.with_cases()));
   if (!lines.empty()) out += fmt::format("<p class=\"soft\">{}</p>\n", fmt::join(lines, "<br>"));
   if (n.errors > 0)
-    out +=
-        fmt::format("<p>{} of the failed {} of the lab (INFRA), which says nothing about the kernel.</p>\n",
-                    n.errors, n.errors == 1 ? "is an error" : "are errors");
+    out += fmt::format("<p>{} of the failures {} (INFRA), which says nothing about the kernel.</p>\n",
+                       n.errors, n.errors == 1 ? "is an infrastructure error" : "are infrastructure errors");
   if (n.failed == 0) return out + "</header>\n";
   out += "<ul>";
   for (const CaseResult& c : run.cases) {
@@ -73,11 +72,12 @@ std::string header_html(const RunResult& run, const CaseSections& sections) {
   return out + "</ul></header>\n";
 }
 
-void fact(std::string& out, const char* term, const std::string& text) {
+void add_definition(std::string& out, const char* term, const std::string& text) {
   if (!text.empty()) out += fmt::format("<dt>{}</dt><dd>{}</dd>\n", term, html(text));
 }
 
-/// "three-node: 3 nodes, dead threshold 4, ...", from the stored values that exist.
+/// Returns a text such as "three-node: 3 nodes, dead threshold 4, ...". Values that were not stored are left
+/// out.
 std::string topology_text(const RunResult& run) {
   std::string out = run.topology;
   const auto add = [&](const char* pointer, const char* format) {
@@ -101,44 +101,46 @@ std::string kernel_text(const KernelInfo& k) {
   return out;
 }
 
-/// Table of the runs that a merged run was made of, with the command that repeats each.
+/// Returns a table of the parts of a merged run, with the command that repeats each part.
 std::string parts_html(const std::vector<RunPart>& parts) {
   std::string out =
-      "<div class=\"scroll\"><table class=\"parts\"><thead><tr><th>Leg</th><th>Shard</th><th>Host</th><th>Kernel</th><th>Topology</th><th>Seed</th><th class=\"num\">Cases</th><th>Repeat</th></tr></thead><tbody>\n";
+      R"(<div class="scroll"><table class="parts"><thead><tr><th>Leg</th><th>Shard</th><th>Host</th>)"
+      R"(<th>Kernel</th><th>Topology</th><th>Seed</th><th class="num">Cases</th><th>Repeat</th>)"
+      "</tr></thead><tbody>\n";
   for (const RunPart& one : parts)
-    out += fmt::format(
-        "<tr><td data-title=\"Leg\">{}</td><td data-title=\"Shard\">{} of {}</td><td "
-        "data-title=\"Host\">{}</td><td data-title=\"Kernel\">{}</td><td data-title=\"Topology\">{}</td><td "
-        "data-title=\"Seed\">{}</td><td class=\"num\" "
-        "data-title=\"Cases\">{}</td><td><details><summary>command</summary><code>{}</code></details></td></"
-        "tr>\n",
-        html(one.leg.empty() ? "only one" : one.leg), one.shard.index + 1, one.shard.total, html(one.host),
-        html(kernel_text(one.kernel)), html(one.topology.empty() ? kTopologyPerCase : one.topology), one.seed,
-        one.cases, html(one.command));
+    out += fmt::format(R"(<tr><td data-title="Leg">{}</td><td data-title="Shard">{} of {}</td>)"
+                       R"(<td data-title="Host">{}</td><td data-title="Kernel">{}</td>)"
+                       R"(<td data-title="Topology">{}</td><td data-title="Seed">{}</td>)"
+                       R"(<td class="num" data-title="Cases">{}</td>)"
+                       "<td><details><summary>command</summary><code>{}</code></details></td></tr>\n",
+                       html(one.leg.empty() ? "only one" : one.leg), one.shard.index + 1, one.shard.total,
+                       html(one.host), html(kernel_text(one.kernel)),
+                       html(one.topology.empty() ? kTopologyPerCase : one.topology), one.seed, one.cases,
+                       html(one.command));
   return out + "</tbody></table></div>\n";
 }
 
-/// The name of the host, which opens to a line for each thing that is known of it.
+/// Returns the name of the host as a collapsible element that lists the host's properties.
 std::string host_html(const RunResult& run) {
   if (run.host.empty()) return "";
-  static const std::map<std::string, const char*> words{{"cpu", "CPU"},
-                                                        {"cpus", "CPUs"},
-                                                        {"os", "system"},
-                                                        {"qemu_cpu_s", "CPU seconds of nodes"},
-                                                        {"runner_cpu_s", "CPU seconds of o2lab"},
-                                                        {"wall_s", "seconds of real time"}};
+  static const std::map<std::string, const char*> labels{{"cpu", "CPU"},
+                                                         {"cpus", "CPUs"},
+                                                         {"os", "system"},
+                                                         {"qemu_cpu_s", "CPU seconds of nodes"},
+                                                         {"runner_cpu_s", "CPU seconds of o2lab"},
+                                                         {"wall_s", "seconds of real time"}};
   const std::string name = host_of(run);
   std::string out = fmt::format("<dt>Host</dt><dd><details><summary>{}</summary><dl class=\"facts small\">\n",
                                 html(name.empty() ? "unnamed" : name));
   for (const auto& [key, value] : run.host)
-    if (key != "name") fact(out, words.count(key) > 0 ? words.at(key) : html(key).c_str(), value);
+    if (key != "name") add_definition(out, labels.count(key) > 0 ? labels.at(key) : html(key).c_str(), value);
   return out + "</dl></details></dd>\n";
 }
 
-std::string facts_html(const RunResult& run) {
+std::string run_details_html(const RunResult& run) {
   const std::vector<RunPart> parts = parts_of(run);
   std::string out = "<h2>What ran</h2><dl class=\"facts\">\n";
-  if (parts.empty()) fact(out, "Kernel", kernel_text(run.kernel));
+  if (parts.empty()) add_definition(out, "Kernel", kernel_text(run.kernel));
   if (!run.kernel.series.empty()) {
     const bool has_other_kernels =
         run.statistics.contains("comparisons") ||
@@ -149,48 +151,52 @@ std::string facts_html(const RunResult& run) {
     for (const std::string& patch : run.kernel.series) out += "<code>" + html(patch) + "</code><br>";
     out += "</details></dd>\n";
   }
-  if (parts.empty()) fact(out, "Topology", topology_text(run));
-  fact(out, "Accelerator", run.accel);
-  if (parts.empty()) fact(out, "Seed", std::to_string(run.seed));
-  if (run.shard.total > 1) fact(out, "Shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
-  fact(out, "Image", run.image_hash);
+  if (parts.empty()) add_definition(out, "Topology", topology_text(run));
+  add_definition(out, "Accelerator", run.accel);
+  if (parts.empty()) add_definition(out, "Seed", std::to_string(run.seed));
+  if (run.shard.total > 1)
+    add_definition(out, "Shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
+  add_definition(out, "Image", run.image_hash);
   out += host_html(run);
-  fact(out, "Run", run.id);
+  add_definition(out, "Run", run.id);
   out += "</dl>\n";
   if (!parts.empty()) return out + parts_html(parts);
   if (!run.command.empty())
-    out += fmt::format(
-        "<div class=\"command\"><pre id=\"command\">{}</pre><button id=\"copy\" type=\"button\" hidden>Copy</button></div>\n"
-        "<p class=\"soft\">This repeats the run exactly.</p>\n",
-        html(run.command));
+    out += fmt::format(R"(<div class="command"><pre id="command">{}</pre>)"
+                       R"(<button id="copy" type="button" hidden>Copy</button></div>)"
+                       "\n"
+                       R"(<p class="soft">This command repeats the run exactly.</p>)"
+                       "\n",
+                       html(run.command));
   return out;
 }
 
-/// Verdicts of the case in earlier runs, newest last.
-std::string earlier_html(const Past& past, const CaseKey& key) {
+/// Returns marks for the verdicts of the case in earlier runs, newest last.
+std::string earlier_verdicts_html(const Past& past, const CaseKey& key) {
   const auto found = past.verdicts.find(key);
   if (found == past.verdicts.end()) return "";
   std::string out =
-      "<span class=\"earlier\" title=\"earlier runs on this kernel and topology, the newest last\">";
+      R"(<span class="earlier" title="earlier runs on this kernel and topology, the newest last">)";
   for (const char letter : found->second)
     out += fmt::format("<i class=\"{}\"></i>", letter == 'p' ? "pass" : letter == 's' ? "skip" : "fail");
   return out + "</span>";
 }
 
-/// One bar for each earlier run and for this one, with the number of passed, failed and skipped cases.
-std::string progress_html(const RunResult& run, const Past& past) {
+/// Returns one bar for each earlier run and for this run, with the number of passed, failed and skipped
+/// cases.
+std::string earlier_runs_html(const RunResult& run, const Past& past) {
   if (past.runs.empty()) return "";
   std::vector<Past::Run> runs = past.runs;
   const Counts now = count(run.cases);
   runs.push_back({run.id, run.wall(run.started), now.passed, now.failed, now.skipped});
-  int most = 1;
-  for (const Past::Run& r : runs) most = std::max(most, r.passed + r.failed + r.skipped);
+  int max_cases = 1;
+  for (const Past::Run& r : runs) max_cases = std::max(max_cases, r.passed + r.failed + r.skipped);
   std::string out = "<h2>Earlier runs</h2><div class=\"progress\">";
   for (const Past::Run& r : runs) {
     const auto part = [&](const char* kind, int n) {
       if (n == 0) return std::string();
-      return fmt::format("<i class=\"{}\" style=\"height:{:.1f}px\"></i>", kind,
-                         std::max(1.5, 64.0 * n / most));
+      return fmt::format(R"(<i class="{}" style="height:{:.1f}px"></i>)", kind,
+                         std::max(1.5, 64.0 * n / max_cases));
     };
     const std::string text = fmt::format("{} {}: {} passed, {} failed, {} skipped",
                                          r.started.substr(0, std::min<size_t>(16, r.started.size())), r.id,
@@ -202,7 +208,9 @@ std::string progress_html(const RunResult& run, const Past& past) {
   const Past::Run& before = past.runs.back();
   return out +
          fmt::format(
-             "</div><p class=\"soft\">{} runs, this one last. Counts only the cases of this run, on the same kernel flavour and topology, and only runs that had at least half of them. Previous run: {} passed, {} failed, {} skipped.</p>\n",
+             "</div>"
+             R"(<p class="soft">{} runs; this run is the last. The bars count only the cases of this run, on the same kernel flavour and topology. Runs with fewer than half of these cases are left out. Previous run: {} passed, {} failed, {} skipped.</p>)"
+             "\n",
              runs.size(), before.passed, before.failed, before.skipped);
 }
 
@@ -210,53 +218,57 @@ std::string table_html(const RunResult& run, const Past& past, const CaseSection
   const Counts n = count(run.cases);
   std::string out = "<h2>Cases";
   if (n.failed > 0 && n.failed < static_cast<int>(run.cases.size()))
-    out += "<label class=\"only\" hidden><input type=\"checkbox\" id=\"only-failed\"> failed only</label>";
+    out += R"(<label class="only" hidden><input type="checkbox" id="only-failed"> failed only</label>)";
   const std::vector<Column> columns = columns_of(run.cases);
-  const auto kind = [](const Column& column) { return column.number ? " class=\"num\"" : ""; };
-  out += "</h2><div class=\"scroll\"><table class=\"cases\"><thead><tr><th>Verdict</th><th>Case</th>";
+  const auto kind = [](const Column& column) { return column.is_numeric ? " class=\"num\"" : ""; };
+  out += R"(</h2><div class="scroll"><table class="cases"><thead><tr><th>Verdict</th><th>Case</th>)";
   for (const Column& column : columns) out += fmt::format("<th{}>{}</th>", kind(column), column.title);
   out += "<th>Guards</th></tr></thead><tbody>\n";
   const std::vector<CaseKey> keys = keys_of(run);
   for (size_t i = 0; i < run.cases.size(); ++i) {
     const CaseResult& c = run.cases[i];
-    const std::string why = c.verdict == Verdict::skip ? "Skipped: " + c.reason()
-                            : c.failed_as_expected()   ? "Expected to fail: " + c.expected
-                            : is_test(c)               ? one_line(c.reason(), 200)
-                                                       : c.guards;
+    const std::string description = c.verdict == Verdict::skip ? "Skipped: " + c.reason()
+                                    : c.failed_as_expected()   ? "Expected to fail: " + c.expected
+                                    : is_test(c)               ? one_line(c.reason(), 200)
+                                                               : c.guards;
     std::string cells;
     for (const Column& column : columns)
       cells +=
           fmt::format("<td{} data-title=\"{}\">{}</td>", kind(column), column.title, html(column.text(c)));
     const std::string link = sections.link_to(c);
-    // Links to index.html#ID lead to the row if the section is on another page.
+    // If the section of the case is on another page, the row gets its ID, so that links to index.html#ID
+    // still work.
     const std::string id = link.starts_with('#') || is_test(c) ? "" : " id=\"" + html(anchor_of(c)) + "\"";
     out += fmt::format(
         "<tr{}{}><td>{}</td><td><a href=\"{}\">{}</a>{}</td>{}<td>{}</td></tr>\n",
-        c.failed() ? "" : " class=\"quiet\"", id, badge_html(c) + earlier_html(past, keys[i]), link,
+        c.failed() ? "" : " class=\"quiet\"", id, badge_html(c) + earlier_verdicts_html(past, keys[i]), link,
         html(c.suite) + ".<wbr>" + html(c.name),
         (leg_of(c).empty() ? "" : fmt::format(" <span class=\"soft\">{}</span>", html(leg_of(c)))) +
             (c.attempts > 1 ? fmt::format(" <span class=\"soft\">attempt {}</span>", c.attempts) : ""),
-        cells, html(why));
+        cells, html(description));
   }
   out += "</tbody></table></div>\n<p class=\"soft small\">";
   for (const Column& column : columns)
-    if (*column.explains != '\0') out += fmt::format("{}: {}. ", column.title, column.explains);
+    if (*column.footnote != '\0') out += fmt::format("{}: {}. ", column.title, column.footnote);
   return out + "</p>\n";
 }
 
 }  // namespace
 
 std::string index_html(const RunResult& run, const std::vector<CaseEvents>& parts, const ReportExtras& extras,
-                       const FurtherPages& further) {
+                       const OverflowPages& further) {
   const CaseSections sections(run, parts, extras, further);
   std::string out = html_page_begin(headline(run), run);
   std::vector<Timing> times;
   for (const CaseEvents& part : parts) times.insert(times.end(), part.times.begin(), part.times.end());
   out += header_html(run, sections) + section_begin + extras.section + section_end + repetitions_html(run) +
-         progress_html(run, extras.past) + facts_html(run) + table_html(run, extras.past, sections) +
-         distributions_html(times, extras.past.times) + sections.first_page();
-  out +=
-      "<p class=\"soft\">Files: <a href=\"events.jsonl\">events.jsonl</a>, <a href=\"run.json\">run.json</a>, <a href=\"results.json\">results.json</a>, <a href=\"junit.xml\">junit.xml</a>, <a href=\"results.ktap\">results.ktap</a></p>\n";
+         earlier_runs_html(run, extras.past) + run_details_html(run) +
+         table_html(run, extras.past, sections) + distributions_html(times, extras.past.times) +
+         sections.first_page();
+  out += R"(<p class="soft">Files: <a href="events.jsonl">events.jsonl</a>, )"
+         R"(<a href="run.json">run.json</a>, <a href="results.json">results.json</a>, )"
+         R"(<a href="junit.xml">junit.xml</a>, <a href="results.ktap">results.ktap</a></p>)"
+         "\n";
   return out + html_page_end();
 }
 

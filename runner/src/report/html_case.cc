@@ -7,6 +7,7 @@
 #include <fstream>
 #include <limits>
 
+#include "base/strings.h"
 #include "console/guest_clock.h"
 #include "report/legs.h"
 #include "report/story.h"
@@ -17,11 +18,11 @@
 namespace o2lab {
 namespace {
 
-constexpr size_t report_lines = 120;
-constexpr size_t console_lines = 40;
-constexpr size_t most_actions = 14;
+constexpr size_t max_report_lines = 120;
+constexpr size_t max_console_lines = 40;
+constexpr size_t max_actions = 14;
 
-std::string interval_problem(const Interval& i) {
+std::string interval_error(const Interval& i) {
   if (i.ok) return "";
   if (!i.measured) return "never seen";
   if (i.lower && *i.measured < *i.lower) return "too early";
@@ -31,39 +32,43 @@ std::string interval_problem(const Interval& i) {
 std::string intervals_html(const std::vector<Interval>& intervals) {
   if (intervals.empty()) return "";
   std::string out =
-      "<h3>Measured times and their bounds</h3><div class=\"scroll\"><table class=\"intervals\"><tr><th>Interval</th><th class=\"num\">Measured</th><th>Allowed</th><th></th><th></th></tr>\n";
+      R"(<h3>Measured times and their bounds</h3><div class="scroll"><table class="intervals">)"
+      R"(<tr><th>Interval</th><th class="num">Measured</th><th>Allowed</th><th></th><th></th></tr>)"
+      "\n";
   for (const Interval& i : intervals)
     out += fmt::format(
-        "<tr><td>{}</td><td class=\"num\" data-title=\"Measured\">{}</td><td data-title=\"Allowed\">{}</td><td>{}</td><td class=\"late\">{}</td></tr>\n",
+        R"(<tr><td>{}</td><td class="num" data-title="Measured">{}</td><td data-title="Allowed">{}</td>)"
+        R"(<td>{}</td><td class="late">{}</td></tr>)"
+        "\n",
         html(i.name), i.measured ? human(*i.measured) : "none", bounds_of(i), interval_svg(i),
-        interval_problem(i));
+        interval_error(i));
   return out + "</table></div>\n";
 }
 
-/// Clock error of each guest.
+/// Returns a paragraph with the measurement error of each guest's clock.
 std::string clocks_html(const std::vector<Event>& events) {
   std::string out;
   for (const Event& e : events) {
     if (!e.is(event_type::kGuestClock)) continue;
     const auto clock = e.fields.at("clock").get<GuestClock>();
-    int64_t error = 0, samples = 0, trip = std::numeric_limits<int64_t>::max();
+    int64_t error = 0, samples = 0, round_trip = std::numeric_limits<int64_t>::max();
     for (const ClockStretch& s : clock.stretches()) {
       samples += s.samples;
-      trip = std::min(trip, s.round_trip_ns);
+      round_trip = std::min(round_trip, s.round_trip_ns);
       for (const ClockPoint& p : s.points) error = std::max(error, p.error_ns);
     }
     out += fmt::format("{}node{}{} \u00b1{:.2f} ms ({} pings, best {:.2f} ms{})", out.empty() ? "" : ", ",
                        e.node, e.fields.value("incarnation", 1) > 1 ? " again" : "",
-                       static_cast<double>(error) / 1e6, samples, static_cast<double>(trip) / 1e6,
+                       static_cast<double>(error) / 1e6, samples, static_cast<double>(round_trip) / 1e6,
                        clock.stretches().size() > 1 ? ", was suspended" : "");
   }
   return out.empty()
              ? ""
-             : "<p class=\"soft small\">Trace events are shown when they happened. Error of each guest's clock: " +
+             : R"(<p class="soft small">Trace events are shown at the time when they happened in the guest. Error of each guest's clock: )" +
                    out + "</p>\n";
 }
 
-std::string timeline_html(const CaseResult& c, const std::vector<Event>& events, CaseView& view) {
+std::string timeline_html(const CaseResult& c, const std::vector<Event>& events, TimelineData& view) {
   size_t all = static_cast<size_t>(
       std::count_if(events.begin(), events.end(), [](const Event& e) { return mark_of(e) != Mark::hidden; }));
   if (view.shown.empty()) return "";
@@ -90,28 +95,28 @@ std::string console_link(const CaseResult& c, const ReportExtras& extras, int no
   std::ifstream in(console->second);
   size_t number = 1;
   for (std::string text; std::getline(in, text); ++number)
-    if (text.find(line) != std::string::npos)
+    if (contains(text, line))
       return fmt::format(" <a href=\"{}\">node{}.console, line {}</a>",
                          href(fmt::format("{}/node{}.console", c.folder(), node)), node, number);
   return "";
 }
 
 std::string story_html(const CaseResult& c, const std::vector<Event>& events,
-                       const std::optional<StoryEntry>& wrong, const ReportExtras& extras) {
+                       const std::optional<CaseSummaryEntry>& problem, const ReportExtras& extras) {
   const auto at = [&](TimePoint t) { return fmt::format("{:+.1f} s", to_seconds(t - c.started)); };
   std::string out = "<dl class=\"story\">";
   if (!c.guards.empty()) out += "<dt>Guards</dt><dd>" + html(c.guards) + "</dd>";
-  if (wrong)
-    out += fmt::format("<dt class=\"late\">First problem</dt><dd><b>{}</b> {}{}</dd>", at(wrong->at),
-                       html(wrong->text), console_link(c, extras, wrong->node, wrong->line));
-  const std::vector<StoryEntry> done = what_was_done(events);
-  if (!done.empty()) {
-    out += "<dt>Done</dt><dd>";
-    for (size_t i = 0; i < std::min(done.size(), most_actions); ++i)
-      out += fmt::format("<span class=\"at\">{}</span> {}<br>", at(done[i].at), html(done[i].text));
-    if (done.size() > most_actions)
-      out +=
-          fmt::format("<span class=\"soft\">and {} more, in the timeline</span>", done.size() - most_actions);
+  if (problem)
+    out += fmt::format("<dt class=\"late\">First problem</dt><dd><b>{}</b> {}{}</dd>", at(problem->at),
+                       html(problem->text), console_link(c, extras, problem->node, problem->line));
+  const std::vector<CaseSummaryEntry> actions = case_actions(events);
+  if (!actions.empty()) {
+    out += "<dt>Actions</dt><dd>";
+    for (size_t i = 0; i < std::min(actions.size(), max_actions); ++i)
+      out += fmt::format("<span class=\"at\">{}</span> {}<br>", at(actions[i].at), html(actions[i].text));
+    if (actions.size() > max_actions)
+      out += fmt::format("<span class=\"soft\">and {} more, in the timeline</span>",
+                         actions.size() - max_actions);
     out += "</dd>";
   }
   if (c.verdict == Verdict::skip) return out + "</dl>\n";
@@ -129,7 +134,7 @@ std::string story_html(const CaseResult& c, const std::vector<Event>& events,
     out += fmt::format("<dt>Nodes</dt><dd>from checkpoint <code>{}</code></dd>", html(c.checkpoint));
   if (c.failed()) out += fmt::format("<dt>Seed</dt><dd><code>--seed {}</code></dd>", c.seed);
   out += "<dt>Expected</dt><dd>";
-  for (const std::string& text : what_was_expected(c, events)) out += html(text) + "<br>";
+  for (const std::string& text : case_expectations(c, events)) out += html(text) + "<br>";
   return out + "</dd></dl>\n";
 }
 
@@ -168,7 +173,7 @@ std::string kernel_html(const CaseResult& c, const ReportExtras& extras) {
       fmt::format("<h3>First kernel report: node{}, {}, {:+.3f} s{}</h3>", first.node, html(first.kind),
                   to_seconds(first.at - c.started), console_link(c, extras, first.node, first_line(first)));
   const std::string text = strip_terminal(first.text.empty() ? first.title : first.text);
-  const std::string shown = head(text, report_lines);
+  const std::string shown = head(text, max_report_lines);
   out += "<pre class=\"kernel\">" + html(shown) + "</pre>\n";
   if (shown.size() < text.size())
     out += "<p class=\"soft\">Truncated; the rest is in the node's dmesg.</p>\n";
@@ -185,8 +190,8 @@ std::string kernel_html(const CaseResult& c, const ReportExtras& extras) {
 
 std::string console_html(const CaseResult& c) {
   if (!c.failed() || c.console_tail.empty()) return "";
-  return "<details><summary class=\"soft\">Last console lines</summary><pre class=\"kernel\">" +
-         html(tail(strip_terminal(c.console_tail), console_lines)) + "</pre></details>\n";
+  return R"(<details><summary class="soft">Last console lines</summary><pre class="kernel">)" +
+         html(tail(strip_terminal(c.console_tail), max_console_lines)) + "</pre></details>\n";
 }
 
 std::string files_html(const CaseResult& c) {
@@ -198,7 +203,8 @@ std::string files_html(const CaseResult& c) {
   if (std::any_of(c.artefacts.begin(), c.artefacts.end(),
                   [](const Artefact& a) { return a.label == "bundle"; }))
     out +=
-        "<p class=\"soft\">The bundle holds the memory of the nodes, so only its owner can read it. <code>o2lab repro</code> runs the program in it with your rights.</p>\n";
+        R"(<p class="soft">The bundle holds the memory of the nodes, so only its owner can read it. <code>o2lab repro</code> runs the program in the bundle with your privileges.</p>)"
+        "\n";
   return out;
 }
 
@@ -223,15 +229,15 @@ std::string test_html(const CaseResult& c) {
 
 std::string case_html(const CaseResult& c, const std::vector<Event>& events, const std::vector<Span>& spans,
                       const ReportExtras& extras) {
-  CaseView view;
+  TimelineData view;
   view.shown = timeline_events(c, events);
   view.spans = spans;
   if (const auto beats = extras.beats.find(c.folder()); beats != extras.beats.end())
     view.beats = beats->second;
-  const std::optional<StoryEntry> wrong = first_wrong(c, events);
-  if (wrong) view.first_wrong = wrong->at;
+  const std::optional<CaseSummaryEntry> problem = first_problem(c, events);
+  if (problem) view.first_problem = problem->at;
   std::string out =
-      fmt::format("<details class=\"case{}\" id=\"{}\"{}><summary>{}<b>{}</b>", c.failed() ? "" : " quiet",
+      fmt::format(R"(<details class="case{}" id="{}"{}><summary>{}<b>{}</b>)", c.failed() ? "" : " quiet",
                   html(anchor_of(c)), c.failed() || !c.warnings.empty() ? " open" : "", badge_html(c),
                   html(display_name(c)));
   if (!c.warnings.empty()) out += "<span class=\"tag\">warning</span>";
@@ -239,7 +245,7 @@ std::string case_html(const CaseResult& c, const std::vector<Event>& events, con
     out += fmt::format("<span class=\"tag\">{}</span>", name_of(c.failure));
   out += fmt::format("<span class=\"soft num\">{}</span></summary>\n",
                      c.verdict == Verdict::skip ? "" : human(c.duration()));
-  out += story_html(c, events, wrong, extras) + messages_html(c) + kernel_html(c, extras) +
+  out += story_html(c, events, problem, extras) + messages_html(c) + kernel_html(c, extras) +
          intervals_html(c.intervals) + timeline_html(c, events, view) + audits_html(c.audits) +
          console_html(c) + files_html(c);
   return out + "</details>\n";

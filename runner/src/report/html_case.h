@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Renders the section of one case in the HTML report.
 #pragma once
 
 #include <string>
@@ -11,17 +12,20 @@
 
 namespace o2lab {
 
-/// "<span class=badge ...>" with the verdict.
+/// Returns a "<span class=badge ...>" element with the verdict.
 std::string badge_html(const CaseResult& result);
 
-/// HTML id of a case, for links "index.html#ID": its full name, with ".2" and so on for repetitions.
+/// Returns the HTML id of a case, for links of the form "index.html#ID". The id is the full name, followed by
+/// ".2" and so on for repetitions.
 std::string anchor_of(const CaseResult& result);
 
-/// Full section for one case, collapsed unless it failed. `events`: those of the case, from on_host_clock().
+/// Returns the section of one case, which is collapsed unless the case failed or has warnings. `events` are
+/// the events of the case, converted by on_host_clock().
 std::string case_html(const CaseResult& result, const std::vector<Event>& events,
                       const std::vector<Span>& spans, const ReportExtras& extras);
 
-/// Section for a failed test of a suite; empty for others, whose links lead to their suite.
+/// Returns the section of a failed test of an external suite. Other tests have no section; their links lead
+/// to the suite.
 std::string test_html(const CaseResult& test);
 
 }  // namespace o2lab

@@ -13,7 +13,7 @@
 namespace o2lab {
 namespace {
 
-/// Optional features: the page is complete without JavaScript.
+/// The script adds only optional features. The report is complete without JavaScript.
 constexpr char html_script[] = R"js(
 'use strict';
 const button = document.getElementById('copy');
@@ -49,32 +49,20 @@ unfold();
 )js";
 
 std::string legend_html() {
-  return "<div class=\"legend\">"
-         "<span><svg width=\"12\" height=\"12\"><path class=\"fault\" d=\"M6 0l6 6l-6 6l-6 "
-         "-6z\"/></svg>fault begins or ends</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"band\" width=\"16\" height=\"12\"/></svg>fault "
-         "in "
-         "force</span>"
-         "<span><svg width=\"12\" height=\"12\"><rect class=\"bad\" x=\"1\" y=\"1\" width=\"10\" "
-         "height=\"10\"/></svg>death, fence, kernel report</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"expected\" x=\"1\" y=\"1\" width=\"14\" "
-         "height=\"10\"/></svg>death expected</span>"
-         "<span><svg width=\"12\" height=\"12\"><circle class=\"good\" cx=\"6\" cy=\"6\" "
-         "r=\"5\"/></svg>up, connected, recovered</span>"
-         "<span><svg width=\"12\" height=\"12\"><circle class=\"info\" cx=\"6\" cy=\"6\" r=\"3.5\"/></svg>"
-         "down, silence, quorum</span>"
-         "<span><svg width=\"12\" height=\"14\"><rect class=\"step\" x=\"4\" width=\"3\" "
-         "height=\"14\"/></svg>step of the case</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"recovery\" width=\"16\" "
-         "height=\"12\"/></svg>recovery</span>"
-         "<span><svg width=\"16\" height=\"12\"><path class=\"beats\" d=\"M3 3v6M8 3v6M13 "
-         "3v6\"/></svg>heartbeat "
-         "write</span>"
-         "<span><svg width=\"16\" height=\"12\"><rect class=\"member\" y=\"4\" width=\"16\" "
-         "height=\"2\"/><rect "
-         "class=\"connected\" y=\"6\" width=\"16\" height=\"2\"/></svg>a row for each peer: counted as up, "
-         "connected</span></div>\n"
-         "<p class=\"soft zoomhelp\" hidden>Timelines: zoom with Ctrl and the mouse wheel or with the buttons, drag to move, double-click to reset. Point at anything for its exact time.</p>\n";
+  return R"(<div class="legend">
+<span><svg width="12" height="12"><path class="fault" d="M6 0l6 6l-6 6l-6 -6z"/></svg>fault begins or ends</span>
+<span><svg width="16" height="12"><rect class="band" width="16" height="12"/></svg>fault is active</span>
+<span><svg width="12" height="12"><rect class="bad" x="1" y="1" width="10" height="10"/></svg>death, fence, kernel report</span>
+<span><svg width="16" height="12"><rect class="expected" x="1" y="1" width="14" height="10"/></svg>death expected</span>
+<span><svg width="12" height="12"><circle class="good" cx="6" cy="6" r="5"/></svg>up, connected, recovered</span>
+<span><svg width="12" height="12"><circle class="info" cx="6" cy="6" r="3.5"/></svg>down, silence, quorum</span>
+<span><svg width="12" height="14"><rect class="step" x="4" width="3" height="14"/></svg>step of the case</span>
+<span><svg width="16" height="12"><rect class="recovery" width="16" height="12"/></svg>recovery</span>
+<span><svg width="16" height="12"><path class="beats" d="M3 3v6M8 3v6M13 3v6"/></svg>heartbeat write</span>
+<span><svg width="16" height="12"><rect class="member" y="4" width="16" height="2"/><rect class="connected" y="6" width="16" height="2"/></svg>one row per peer: seen as up, connected</span>
+</div>
+<p class="soft zoomhelp" hidden>Timelines: zoom with Ctrl and the mouse wheel or with the buttons, drag to move, double-click to reset. Point at anything for its exact time.</p>
+)";
 }
 
 std::string next_page_html(size_t number) {
@@ -89,10 +77,13 @@ std::string html_page_name(size_t number) {
 
 std::string html_page_begin(const std::string& title, const RunResult& run) {
   return fmt::format(
-      "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
-      "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'\">\n"
-      "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
-      "<title>{} - o2lab {}</title>\n<style>{}</style></head><body>\n{}",
+      R"(<!DOCTYPE html>
+<html lang="en"><head><meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>{} - o2lab {}</title>
+<style>{}</style></head><body>
+{})",
       title, html(run.id), html_style, timeline_symbols());
 }
 
@@ -101,7 +92,7 @@ std::string html_page_end() {
 }
 
 CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& parts,
-                           const ReportExtras& extras, const FurtherPages& further) {
+                           const ReportExtras& extras, const OverflowPages& further) {
   size_t number = 1;
   std::string sections;
   const auto end_page = [&](bool is_last) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The frame of each page of the HTML report, and the distribution of the cases over pages.
+// Renders the head and foot of each page of the HTML report, and distributes the case sections over pages.
 #pragma once
 
 #include <map>
@@ -10,7 +10,7 @@
 
 namespace o2lab {
 
-/// `title` is HTML.
+/// `title` must already be escaped as HTML.
 std::string html_page_begin(const std::string& title, const RunResult& run);
 std::string html_page_end();
 
@@ -18,11 +18,11 @@ std::string html_page_end();
 class CaseSections {
  public:
   CaseSections(const RunResult& run, const std::vector<CaseEvents>& parts, const ReportExtras& extras,
-               const FurtherPages& further);
+               const OverflowPages& further);
 
-  /// The sections for index.html, with their heading.
+  /// Returns the sections for index.html, with their heading.
   const std::string& first_page() const { return first_page_; }
-  /// Returns the URL of the section of a case, from index.html.
+  /// Returns the URL of the section of a case, relative to index.html.
   std::string link_to(const CaseResult& result) const;
 
  private:

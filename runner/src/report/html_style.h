@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The style sheet that is embedded in all HTML reports.
 #pragma once
 
 namespace o2lab {

@@ -29,8 +29,8 @@ bool well_formed(const std::string& xml) {
   return static_cast<bool>(pugi::xml_document().load_string(xml.c_str()));
 }
 
-CaseView view_of(std::vector<Event> shown) {
-  CaseView view;
+TimelineData view_of(std::vector<Event> shown) {
+  TimelineData view;
   view.shown = std::move(shown);
   return view;
 }
@@ -42,8 +42,8 @@ std::string example_page() {
 TEST(Html, CasesThatDoNotFitGoToFurtherPages) {
   const RunResult run = example_run();
   std::map<std::string, std::string> pages;
-  const FurtherPages further{1,
-                             [&](const std::string& name, const std::string& text) { pages[name] = text; }};
+  const OverflowPages further{1,
+                              [&](const std::string& name, const std::string& text) { pages[name] = text; }};
   const std::string index = index_html(run, split_events(run, example_events()), {}, further);
   EXPECT_EQ(times(index, "<details class=\"case\""), 1U) << "a failed case comes first";
   EXPECT_EQ(pages.size(), run.cases.size() - 1);
@@ -66,12 +66,12 @@ TEST(Html, VerdictComesFirst) {
 
 TEST(Html, ExplainsLabTimeAndListsTheHostLineByLine) {
   const std::string page = example_page();
-  EXPECT_THAT(page, HasSubstr("Lab time: by the clock of the nodes"));
+  EXPECT_THAT(page, HasSubstr("Lab time: measured by the clock of the nodes"));
   EXPECT_THAT(page, HasSubstr("<dt>Host</dt><dd><details><summary>build7</summary><dl"));
   EXPECT_THAT(page, HasSubstr("<dt>CPUs</dt><dd>2</dd>"));
 }
 
-TEST(Html, HeadingOfAComparisonIsItsAnswer) {
+TEST(Html, HeadingOfAComparisonIsItsSummary) {
   RunResult run = example_run();
   run.statistics = {{"comparisons", nlohmann::json::array()}, {"answer", {"A.B fails on <a>", "A.C too"}}};
   const std::string page = index_html(run, split_events(run, {}), {});
@@ -121,10 +121,10 @@ TEST(Html, LinksToTheConsoleLine) {
   EXPECT_THAT(example_page(), Not(HasSubstr(", line 3"))) << "without a console there is no link";
 }
 
-TEST(Html, SaysThatABundleRunsItsProgram) {
+TEST(Html, WarnsThatABundleRunsItsProgram) {
   RunResult run = example_run();
   run.cases[2].artefacts.push_back({"bundle", "bundle.tar.zst"});
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("runs the program in it"));
+  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("runs the program in the bundle"));
 }
 
 TEST(Html, ShowsTimeoutsOfACase) {
@@ -199,7 +199,7 @@ TEST(Html, HeadlinesOfOtherOutcomes) {
   RunResult run;
   EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>Nothing ran</h1>"));
   run.cases = {example_run().cases[0]};
-  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>The one case passed</h1>"));
+  EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>The only case passed</h1>"));
   run.cases.push_back(example_run().cases[4]);
   EXPECT_THAT(index_html(run, split_events(run, {})), HasSubstr("<h1>All 2 cases passed</h1>"));
   CaseResult known = example_run().cases[0];
@@ -233,7 +233,7 @@ TEST(Svg, TimelineShowsOnlyItsCase) {
   for (const char* lane : {">case<", ">node1<", ">node2<", ">node3<", ">wire<", ">disk<"})
     EXPECT_THAT(svg, HasSubstr(lane));
   EXPECT_THAT(svg, HasSubstr("data-t=\"8.4000\" data-l=\"fence: disk_timeout\""));
-  EXPECT_EQ(timeline_svg(fence, CaseView()), "");
+  EXPECT_EQ(timeline_svg(fence, TimelineData()), "");
 }
 
 TEST(Svg, TimelineKeepsFaultsWhenCrowded) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The JavaScript that makes the timelines in the HTML report interactive.
 #pragma once
 
 namespace o2lab {
@@ -10,7 +11,7 @@ const LEFT = 64, PLOT = 920, LETTER = 6.1;
 const tip = document.createElement('div');
 tip.className = 'tip';
 document.body.append(tip);
-function tell(event, lines) {
+function showTooltip(event, lines) {
   tip.replaceChildren(...lines.map((line) => Object.assign(document.createElement('div'), { textContent: line })));
   tip.style.display = lines.length ? 'block' : 'none';
   const left = Math.min(event.clientX + 14, innerWidth - tip.offsetWidth - 8);
@@ -23,8 +24,8 @@ function timeline(svg) {
   const total = +svg.dataset.seconds, plot = svg.querySelector('svg'), stretched = plot.querySelector('g.x');
   const axis = plot.querySelector('g.axis'), height = +plot.getAttribute('height') - 22;
   const marks = [...plot.querySelectorAll('g.m')].map((g) => ({ g, t: +g.dataset.t, text: g.querySelector('text'),
-    y: g.transform.baseVal[0].matrix.f, heavy: g.classList.contains('bad') || g.classList.contains('fault') }));
-  const named = [...marks].sort((a, b) => b.heavy - a.heavy || a.t - b.t);
+    y: g.transform.baseVal[0].matrix.f, important: g.classList.contains('bad') || g.classList.contains('fault') }));
+  const named = [...marks].sort((a, b) => b.important - a.important || a.t - b.t);
   const beats = [...plot.querySelectorAll('path.beats')].map((path) => ({ y: +path.dataset.y,
     at: path.getAttribute('d').split('M').slice(1).map(parseFloat) }));
   const cursor = document.createElementNS(svg.namespaceURI, 'line');
@@ -44,13 +45,13 @@ function timeline(svg) {
     }
     axis.innerHTML = out;
   }
-  function label(mark, side) {
+  function placeLabel(mark, side) {
     if (!mark.text) {
       mark.text = document.createElementNS(svg.namespaceURI, 'text');
       mark.text.setAttribute('y', 4);
       mark.g.append(mark.text);
-      const words = mark.g.dataset.l;
-      mark.text.textContent = words.length > 40 ? words.slice(0, 37) + '...' : words;
+      const label = mark.g.dataset.l;
+      mark.text.textContent = label.length > 40 ? label.slice(0, 37) + '...' : label;
     }
     mark.text.style.display = side ? '' : 'none';
     mark.text.classList.toggle('before', side < 0);
@@ -70,9 +71,9 @@ function timeline(svg) {
     for (const mark of named) {
       const at = x(mark.t), long = Math.min(mark.g.dataset.l.length, 40) * LETTER, lane = taken[mark.y];
       if (at < 0 || at > PLOT) continue;
-      if (at + 9 + long <= PLOT && free(lane, at + 8, at + 13 + long)) label(mark, 1);
-      else if (at - 9 - long >= 0 && free(lane, at - 13 - long, at - 8)) label(mark, -1);
-      else if (mark.text) label(mark, 0);
+      if (at + 9 + long <= PLOT && free(lane, at + 8, at + 13 + long)) placeLabel(mark, 1);
+      else if (at - 9 - long >= 0 && free(lane, at - 13 - long, at - 8)) placeLabel(mark, -1);
+      else if (mark.text) placeLabel(mark, 0);
     }
   }
   function show(a, b) {
@@ -83,33 +84,33 @@ function timeline(svg) {
     draw();
   }
   const zoom = (factor, at) => show(at - (at - from) * factor, at + (to - at) * factor);
-  const where = (event) => {
+  const pointerPosition = (event) => {
     const box = svg.getBoundingClientRect(), scale = 1000 / box.width;
     return { x: (event.clientX - box.left) * scale - LEFT, y: (event.clientY - box.top) * scale };
   };
   svg.addEventListener('wheel', (event) => {
     if (!event.ctrlKey) return;
     event.preventDefault();
-    zoom(event.deltaY > 0 ? 1.25 : 0.8, from + where(event).x / PLOT * (to - from));
+    zoom(event.deltaY > 0 ? 1.25 : 0.8, from + pointerPosition(event).x / PLOT * (to - from));
   }, { passive: false });
-  let grip = null;
+  let drag = null;
   svg.addEventListener('pointerdown', (event) => {
     if (event.button !== 0 || to - from >= total) return;
-    grip = { at: where(event).x, from, to };
+    drag = { at: pointerPosition(event).x, from, to };
     svg.setPointerCapture(event.pointerId);
   });
-  svg.addEventListener('pointerup', () => { grip = null; });
+  svg.addEventListener('pointerup', () => { drag = null; });
   svg.addEventListener('dblclick', () => show(0, total));
-  svg.addEventListener('pointerleave', (event) => { cursor.style.display = 'none'; tell(event, []); });
+  svg.addEventListener('pointerleave', (event) => { cursor.style.display = 'none'; showTooltip(event, []); });
   svg.addEventListener('pointermove', (event) => {
-    const at = where(event);
-    if (grip) {
-      const moved = (grip.at - at.x) / PLOT * (grip.to - grip.from);
-      show(grip.from + moved, grip.to + moved);
+    const at = pointerPosition(event);
+    if (drag) {
+      const moved = (drag.at - at.x) / PLOT * (drag.to - drag.from);
+      show(drag.from + moved, drag.to + moved);
       return;
     }
     const t = from + at.x / PLOT * (to - from);
-    if (t < from || t > to) return tell(event, []);
+    if (t < from || t > to) return showTooltip(event, []);
     cursor.style.display = '';
     cursor.setAttribute('x1', at.x);
     cursor.setAttribute('x2', at.x);
@@ -127,12 +128,12 @@ function timeline(svg) {
         const begin = +one.getAttribute('x'), end = begin + +one.getAttribute('width');
         lines.push(`${one.dataset.l}: ${exact(begin)} to ${exact(end)}, ${(end - begin).toFixed(3)} s`);
       }
-    tell(event, lines);
+    showTooltip(event, lines);
   });
   const bar = document.createElement('div');
   bar.className = 'zoom';
   const middle = () => (from + to) / 2;
-  for (const [text, title, act] of [['+', 'nearer', () => zoom(0.5, middle())], ['\u2212', 'farther', () => zoom(2, middle())],
+  for (const [text, title, act] of [['+', 'zoom in', () => zoom(0.5, middle())], ['\u2212', 'zoom out', () => zoom(2, middle())],
     ['\u25c2', 'earlier', () => show(from - (to - from) / 2, to - (to - from) / 2)],
     ['\u25b8', 'later', () => show(from + (to - from) / 2, to + (to - from) / 2)], ['all', 'the whole case', () => show(0, total)]]) {
     const b = Object.assign(document.createElement('button'), { type: 'button', textContent: text, title });
@@ -141,19 +142,19 @@ function timeline(svg) {
   }
   svg.before(bar);
 }
-function waken(details) {
-  if (details.dataset.awake) return;
-  details.dataset.awake = 1;
+function initTimelines(details) {
+  if (details.dataset.initialized) return;
+  details.dataset.initialized = 1;
   details.querySelectorAll('svg.timeline').forEach(timeline);
 }
 for (const one of document.querySelectorAll('details.case')) {
-  one.addEventListener('toggle', () => { if (one.open) waken(one); });
-  if (one.open) waken(one);
+  one.addEventListener('toggle', () => { if (one.open) initTimelines(one); });
+  if (one.open) initTimelines(one);
 }
 for (const help of document.querySelectorAll('.zoomhelp')) help.hidden = false;
 for (const spread of document.querySelectorAll('svg.spread')) {
-  spread.addEventListener('pointermove', (event) => tell(event, event.target.dataset.l ? [event.target.dataset.l] : []));
-  spread.addEventListener('pointerleave', (event) => tell(event, []));
+  spread.addEventListener('pointermove', (event) => showTooltip(event, event.target.dataset.l ? [event.target.dataset.l] : []));
+  spread.addEventListener('pointerleave', (event) => showTooltip(event, []));
 }
 )js";
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Draws a measured interval and its allowed range as a bar in the HTML report; see svg.h.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -29,18 +29,22 @@ void from_json(const json& in, TypedCommand& typed) {
 
 namespace {
 
-json json_of(const RunRequest& asked) {
-  json out{
-      {"args", asked.args},   {"dir", asked.dir},         {"shard", {asked.shard.index, asked.shard.total}},
-      {"cases", asked.cases}, {"kernels", asked.kernels}, {"image", asked.image},
-      {"plan", asked.plan},   {"leg", asked.leg}};
-  if (asked.typed) out["typed"] = *asked.typed;
-  if (asked.gtest) out["gtest"] = {{"filter", asked.gtest->filter}, {"repeat", asked.gtest->repeat}};
+json json_of(const RunRequest& request) {
+  json out{{"args", request.args},
+           {"dir", request.dir},
+           {"shard", {request.shard.index, request.shard.total}},
+           {"cases", request.cases},
+           {"kernels", request.kernels},
+           {"image", request.image},
+           {"plan", request.plan},
+           {"leg", request.leg}};
+  if (request.typed) out["typed"] = *request.typed;
+  if (request.gtest) out["gtest"] = {{"filter", request.gtest->filter}, {"repeat", request.gtest->repeat}};
   return out;
 }
 
-RunRequest asked_of(const json& in) {
-  std::optional<GtestChoice> gtest;
+RunRequest request_from_json(const json& in) {
+  std::optional<GtestSelection> gtest;
   if (const auto at = in.find("gtest"); at != in.end()) gtest = {at->at("filter"), at->at("repeat")};
   return {in.at("args"),
           in.at("dir"),
@@ -54,34 +58,34 @@ RunRequest asked_of(const json& in) {
           gtest};
 }
 
-std::ifstream open_progress(const fs::path& file) {
+std::ifstream open_journal(const fs::path& file) {
   std::ifstream in(file);
   if (!in)
-    fail(ErrorKind::input, "{}: not there: only a run whose first lab had started can be resumed",
+    fail(ErrorKind::input, "{}: not found: a run can be resumed only if its first lab had started",
          file.native());
   return in;
 }
 
-[[noreturn]] void refuse_progress(const fs::path& file, const std::exception& bad) {
-  fail(ErrorKind::input, "{}: not a progress.jsonl of this program: {}", file.native(), bad.what());
+[[noreturn]] void fail_invalid_journal(const fs::path& file, const std::exception& cause) {
+  fail(ErrorKind::input, "{}: not a valid progress.jsonl: {}", file.native(), cause.what());
 }
 
 /// Removes an incomplete last line, so that the next line does not continue it.
 void drop_partial_line(const fs::path& file) {
   const std::string text = read_file(file);
-  const size_t whole = text.rfind('\n') == std::string::npos ? 0 : text.rfind('\n') + 1;
-  if (whole == text.size()) return;
+  const size_t complete_size = text.rfind('\n') == std::string::npos ? 0 : text.rfind('\n') + 1;
+  if (complete_size == text.size()) return;
   std::error_code error;
-  fs::resize_file(file, whole, error);
+  fs::resize_file(file, complete_size, error);
   if (error) fail(ErrorKind::infra, "{}: {}", file.native(), error.message());
 }
 
 }  // namespace
 
-Journal::Journal(const fs::path& run_dir, const RunRequest& asked, const RunResult& run)
-    : run_dir_(run_dir), asked_(asked), run_(run) {
+Journal::Journal(const fs::path& run_dir, const RunRequest& request, const RunResult& run)
+    : run_dir_(run_dir), request_(request), run_(run) {
   run_.cases.clear();
-  append({{"asked", json_of(asked)}, {"run", run_}});
+  append({{"asked", json_of(request)}, {"run", run_}});
   add_start(0);
 }
 
@@ -89,84 +93,87 @@ Journal Journal::read(const fs::path& run_dir) {
   Journal out;
   out.run_dir_ = run_dir;
   const fs::path file = run_dir / name;
-  std::ifstream in = open_progress(file);
-  Reading reading;
+  std::ifstream in = open_journal(file);
+  ReadState state;
   bool first = true;
   try {
     for (std::string text; std::getline(in, text); first = false) {
       const json line = in.eof() ? try_parse_json(text) : parse_json(text);
       if (!line.is_object()) break;  // incomplete last line
       if (first) {
-        out.asked_ = asked_of(line.at("asked"));
+        out.request_ = request_from_json(line.at("asked"));
         out.run_ = line.at("run");
       } else {
-        out.read_line(line, reading);
+        out.read_line(line, state);
       }
     }
-  } catch (const std::exception& bad) {
-    refuse_progress(file, bad);
+  } catch (const std::exception& cause) {
+    fail_invalid_journal(file, cause);
   }
-  if (out.starts_.empty()) fail(ErrorKind::input, "{}: has no start of a run: run it again", file.native());
+  if (out.sessions_.empty())
+    fail(ErrorKind::input, "{}: does not record the start of a run: start a new run", file.native());
   std::vector<CaseResult> all = std::exchange(out.run_.cases, {});
   for (size_t i = 0; i < all.size(); ++i)
-    if (!reading.replaced.contains(i)) out.run_.cases.push_back(std::move(all[i]));
+    if (!state.replaced.contains(i)) out.run_.cases.push_back(std::move(all[i]));
   return out;
 }
 
 RunRequest Journal::read_request(const fs::path& run_dir) {
-  std::ifstream in = open_progress(run_dir / name);
+  std::ifstream in = open_journal(run_dir / name);
   std::string text;
   std::getline(in, text);
   try {
-    return asked_of(json::parse(text).at("asked"));
-  } catch (const json::exception& bad) {
-    refuse_progress(run_dir / name, bad);
+    return request_from_json(json::parse(text).at("asked"));
+  } catch (const json::exception& cause) {
+    fail_invalid_journal(run_dir / name, cause);
   }
 }
 
 bool Journal::is_unfinished(const fs::path& run_dir) {
-  constexpr std::streamoff kTail = 256;  // longer than the line that end() writes
+  constexpr std::streamoff kTailBytes = 256;  // longer than the line that end() writes
   std::ifstream in(run_dir / name, std::ios::ate);
   if (!in) return false;
-  in.seekg(std::max<std::streamoff>(in.tellg() - kTail, 0));
+  in.seekg(std::max<std::streamoff>(in.tellg() - kTailBytes, 0));
   std::string last;
   for (std::string text; std::getline(in, text);) last = text;
   return !json::parse(last, nullptr, false).contains("ended");
 }
 
-void Journal::read_line(const json& line, Reading& reading) {
+void Journal::read_line(const json& line, ReadState& state) {
   ended_ = line.contains("ended");
   if (ended_) {
-    // The last sitting needed no result in their place, as with --until-confident.
-    for (const auto& [full_name, indices] : std::exchange(reading.earlier, {}))
-      reading.replaced.insert(indices.begin(), indices.end());
+    // The run ended without repeating these rounds, which happens with --until-confident. Their results
+    // without a verdict are dropped.
+    for (const auto& [full_name, indices] : std::exchange(state.earlier, {}))
+      state.replaced.insert(indices.begin(), indices.end());
   } else if (const auto at = line.find("sitting"); at != line.end()) {
-    starts_.push_back({at->at("first_lab"), at->at("wall_offset_ns")});
-    for (const auto& [full_name, indices] : std::exchange(reading.current, {}))
-      std::ranges::copy(indices, std::back_inserter(reading.earlier[full_name]));
+    sessions_.push_back({at->at("first_lab"), at->at("wall_offset_ns")});
+    for (const auto& [full_name, indices] : std::exchange(state.current, {}))
+      std::ranges::copy(indices, std::back_inserter(state.earlier[full_name]));
   } else if (const auto found = line.find("case"); found != line.end()) {
-    if (starts_.empty()) throw std::invalid_argument("a result comes before the start of the run");
-    read_result(found->get<CaseResult>(), reading);
+    if (sessions_.empty()) throw std::invalid_argument("a result comes before the start of the run");
+    read_result(found->get<CaseResult>(), state);
   }
 }
 
-void Journal::read_result(CaseResult result, Reading& reading) {
-  const Duration clock = clock_difference(starts_.back().wall_offset, run_.wall_offset);
+void Journal::read_result(CaseResult result, ReadState& state) {
+  const Duration clock = clock_difference(sessions_.back().wall_offset, run_.wall_offset);
   shift(result, clock);
   set_file_clock(run_, result.folder(), clock);
   const std::string full_name = result.full_name();
   discarded_[full_name] += result.attempts - 1;
-  // The seed identifies the round. Skips have none, nor have the errors of lost labs in older versions.
-  std::vector<size_t>& earlier = reading.earlier[full_name];
+  // The seed identifies the round. Skipped cases have no seed. Older versions also recorded no seed when a
+  // lab was lost.
+  std::vector<size_t>& earlier = state.earlier[full_name];
   auto same = std::ranges::find_if(earlier, [&](size_t i) { return run_.cases[i].seed == result.seed; });
   if (same == earlier.end())
     same =
         std::ranges::find_if(earlier, [&](size_t i) { return run_.cases[i].seed == 0 || result.seed == 0; });
   if (same != earlier.end()) {
-    reading.replaced.insert(*same);
+    state.replaced.insert(*same);
     earlier.erase(same);
   }
-  if (!result.has_verdict()) reading.current[full_name].push_back(run_.cases.size());
+  if (!result.has_verdict()) state.current[full_name].push_back(run_.cases.size());
   run_.cases.push_back(std::move(result));
 }
 
@@ -177,10 +184,10 @@ void Journal::add_start(int first_lab) {
     fail(ErrorKind::environment, "{}: another process is running this run: wait for it or stop it",
          run_dir_.native());
   drop_partial_line(run_dir_ / name);
-  starts_.push_back({first_lab, wall_offset_ns()});
+  sessions_.push_back({first_lab, wall_offset_ns()});
   append({{"sitting",
            {{"first_lab", first_lab},
-            {"wall_offset_ns", starts_.back().wall_offset},
+            {"wall_offset_ns", sessions_.back().wall_offset},
             {"began", wall_time(Clock::now())}}}});
 }
 
@@ -200,8 +207,8 @@ void Journal::append(const json& line) {
   const off_t before = ::lseek(fd.get(), 0, SEEK_END);
   const ssize_t written = ::write(fd.get(), text.data(), text.size());
   if (written == static_cast<ssize_t>(text.size()) && ::fdatasync(fd.get()) == 0) return;
-  const bool cut_short = written >= 0 && written < static_cast<ssize_t>(text.size());
-  const int error = cut_short ? ENOSPC : errno;
+  const bool is_short_write = written >= 0 && written < static_cast<ssize_t>(text.size());
+  const int error = is_short_write ? ENOSPC : errno;
   // Remove the incomplete line, or the next one would continue it.
   if (before >= 0 && ::ftruncate(fd.get(), before) != 0) drop_partial_line(file);
   errno = error;
@@ -210,15 +217,15 @@ void Journal::append(const json& line) {
 
 int Journal::next_lab() const {
   int highest = 0;
-  for (const Start& one : starts_) highest = std::max(highest, one.first_lab);
+  for (const Start& one : sessions_) highest = std::max(highest, one.first_lab);
   for (const CaseResult& one : run_.cases) highest = std::max(highest, one.lab);
   for (const auto& [lab, file] : lab_event_files(run_dir_)) highest = std::max(highest, lab);
   return highest + 1;
 }
 
-Duration Journal::clock_of_lab(int lab) const {
+Duration Journal::clock_offset_of_lab(int lab) const {
   int64_t offset = run_.wall_offset;
-  for (const Start& one : starts_)
+  for (const Start& one : sessions_)
     if (one.first_lab <= lab) offset = one.wall_offset;
   return clock_difference(offset, run_.wall_offset);
 }

@@ -20,9 +20,9 @@ namespace progress_test {
 
 using testing::SizeIs;
 
-class ProgressTest : public testing::Test {
+class JournalTest : public testing::Test {
  protected:
-  ~ProgressTest() override { fs::remove_all(dir_); }
+  ~JournalTest() override { fs::remove_all(dir_); }
   Journal begin() {
     RunRequest asked;
     asked.args = {"run", "Fencing.*", "--seed", "7"};
@@ -34,7 +34,7 @@ class ProgressTest : public testing::Test {
     asked.gtest = {"Fencing.*", 2};
     return Journal(dir_, asked, run_);
   }
-  /// Changes the wall offset of all later starts by `later`, as if another boot had made them.
+  /// Changes the wall offset of all later sessions by `later`, as if another boot had made them.
   void move_last_sitting(Duration later) {
     const std::string text = read_file(dir_ / Journal::name);
     const size_t last = text.rfind("{\"sitting\"");
@@ -50,7 +50,7 @@ class ProgressTest : public testing::Test {
   }();
 };
 
-TEST_F(ProgressTest, ReadsWhatItWrote) {
+TEST_F(JournalTest, ReadsWhatItWrote) {
   Journal progress = begin();
   for (const CaseResult& one : run_.cases) progress.add(one);
   const Journal read = Journal::read(dir_);
@@ -61,7 +61,7 @@ TEST_F(ProgressTest, ReadsWhatItWrote) {
   EXPECT_TRUE(Journal::read(dir_).ended());
 }
 
-TEST_F(ProgressTest, IgnoresIncompleteLastLine) {
+TEST_F(JournalTest, IgnoresIncompleteLastLine) {
   begin().add(run_.cases[0]);
   std::ofstream(dir_ / Journal::name, std::ios::app) << R"({"case":{"suite":"Fen)";
   Journal again = Journal::read(dir_);
@@ -71,7 +71,7 @@ TEST_F(ProgressTest, IgnoresIncompleteLastLine) {
   EXPECT_THAT(Journal::read(dir_).run().cases, SizeIs(2));
 }
 
-TEST_F(ProgressTest, ConvertsClocksAfterAReboot) {
+TEST_F(JournalTest, ConvertsClocksAfterAReboot) {
   Journal progress = begin();
   const int lab = progress.next_lab();
   progress = Journal();
@@ -84,9 +84,9 @@ TEST_F(ProgressTest, ConvertsClocksAfterAReboot) {
   const Journal read = Journal::read(dir_);
   ASSERT_THAT(read.run().cases, SizeIs(1));
   EXPECT_EQ(read.run().cases[0].started, later.started + 1h);
-  EXPECT_EQ(file_clock(read.run(), later.folder()), Duration(1h));
-  EXPECT_EQ(read.clock_of_lab(lab), Duration(1h));
-  EXPECT_EQ(read.clock_of_lab(lab - 1), Duration::zero());
+  EXPECT_EQ(file_clock_offset(read.run(), later.folder()), Duration(1h));
+  EXPECT_EQ(read.clock_offset_of_lab(lab), Duration(1h));
+  EXPECT_EQ(read.clock_offset_of_lab(lab - 1), Duration::zero());
 
   write_events(dir_ / "events.jsonl", {{later.started, 1, "lab", "before"}});
   write_events(dir_ / fmt::format("events-{}.jsonl", lab), {{later.started, 1, "lab", "after"}});
@@ -101,7 +101,7 @@ TEST_F(ProgressTest, ConvertsClocksAfterAReboot) {
   }
 }
 
-TEST_F(ProgressTest, JoinsEventsOnce) {
+TEST_F(JournalTest, JoinsEventsOnce) {
   begin();
   write_events(dir_ / "events-1.jsonl", {{Clock::now(), 1, "lab", "one"}});
   const std::string part = read_file(dir_ / "events-1.jsonl");
@@ -112,7 +112,7 @@ TEST_F(ProgressTest, JoinsEventsOnce) {
   EXPECT_THAT(events.read(1, TimePoint(), Clock::now()), SizeIs(1));
 }
 
-TEST_F(ProgressTest, KeepsTheLastResultOfARepeatedCase) {
+TEST_F(JournalTest, KeepsTheLastResultOfARepeatedCase) {
   Journal progress = begin();
   CaseResult one = run_.cases[0];
   one.verdict = Verdict::error;
@@ -129,7 +129,7 @@ TEST_F(ProgressTest, KeepsTheLastResultOfARepeatedCase) {
   EXPECT_EQ(read.run().cases[0].verdict, Verdict::pass);
 }
 
-TEST_F(ProgressTest, CountsAbortedAttempts) {
+TEST_F(JournalTest, CountsAbortedAttempts) {
   Journal progress = begin();
   CaseResult one = run_.cases[0];
   const fs::path folder = dir_ / case_dir_name(one.full_name());
@@ -146,14 +146,14 @@ TEST_F(ProgressTest, CountsAbortedAttempts) {
   EXPECT_EQ(Journal::read(dir_).aborted_attempts(one.full_name()), 0);
 }
 
-TEST_F(ProgressTest, LocksTheRun) {
+TEST_F(JournalTest, LocksTheRun) {
   std::optional<Journal> first = begin();
   EXPECT_THROW(Journal::read(dir_).add_start(2), Error);
   first.reset();
   EXPECT_NO_THROW(Journal::read(dir_).add_start(2));
 }
 
-TEST_F(ProgressTest, MissingFileIsAnInputError) {
+TEST_F(JournalTest, MissingFileIsAnInputError) {
   EXPECT_THROW(Journal::read(dir_), Error);
   write_file(dir_ / Journal::name, "{\"asked\":");
   EXPECT_THROW(Journal::read(dir_), Error);

@@ -54,10 +54,10 @@ RunResult read_results(const fs::path& path) {
   try {
     const nlohmann::json in = parse_json(read_file(file));
     return in.get<RunResult>();
-  } catch (const nlohmann::json::exception& bad) {
-    fail(ErrorKind::input, "{}: not a results.json of this program: {}", file.native(), bad.what());
-  } catch (const std::invalid_argument& bad) {
-    fail(ErrorKind::input, "{}: not a results.json of this program: {}", file.native(), bad.what());
+  } catch (const nlohmann::json::exception& cause) {
+    fail(ErrorKind::input, "{}: not a valid results.json: {}", file.native(), cause.what());
+  } catch (const std::invalid_argument& cause) {
+    fail(ErrorKind::input, "{}: not a valid results.json: {}", file.native(), cause.what());
   }
 }
 

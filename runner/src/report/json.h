@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Renders the JSON files of a run directory, and reads results.json back.
 #pragma once
 
 #include <string>
@@ -8,13 +9,13 @@
 
 namespace o2lab {
 
-/// results.json: everything about the run; read_results() reads it back.
+/// Returns results.json, which holds everything about the run. read_results() reads it back.
 std::string results_json(const RunResult& run);
-/// run.json: the run without its cases. May be written before the first case starts.
+/// Returns run.json, which is the run without its cases. It can be written before the first case starts.
 std::string run_json(const RunResult& run);
-/// verdict.json of a case: everything except intervals and console.
+/// Returns verdict.json of a case, which holds everything except the intervals and the console output.
 std::string verdict_json(const CaseResult& result);
-/// timing.json of a case: {"case", "started_ns", "ended_ns", "intervals": [...]}.
+/// Returns timing.json of a case: {"case", "started_ns", "ended_ns", "intervals": [...]}.
 std::string timing_json(const CaseResult& result);
 
 /// Reads a results.json, given as a file or a run directory; throws an input error with the file name if it

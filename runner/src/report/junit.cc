@@ -17,34 +17,34 @@
 namespace o2lab {
 namespace {
 
-void attribute(pugi::xml_node node, const char* name, const std::string& value) {
+void add_attribute(pugi::xml_node node, const char* name, const std::string& value) {
   node.append_attribute(name).set_value(xml_chars(value).c_str());
 }
 
-void text(pugi::xml_node node, const std::string& value) {
+void add_text(pugi::xml_node node, const std::string& value) {
   node.append_child(pugi::node_pcdata).set_value(xml_chars(strip_terminal(value)).c_str());
 }
 
-void property(pugi::xml_node properties, const char* name, const std::string& value) {
+void add_property(pugi::xml_node properties, const char* name, const std::string& value) {
   if (value.empty()) return;
   pugi::xml_node node = properties.append_child("property");
-  attribute(node, "name", name);
-  attribute(node, "value", value);
+  add_attribute(node, "name", name);
+  add_attribute(node, "value", value);
 }
 
-void counts(pugi::xml_node node, const std::vector<CaseResult>& cases) {
+void add_counts(pugi::xml_node node, const std::vector<CaseResult>& cases) {
   const Counts n = count(cases);
   Duration time{};
   for (const CaseResult& c : cases)
     if (!is_test(c)) time += c.duration();
-  attribute(node, "tests", std::to_string(cases.size()));
-  attribute(node, "failures", std::to_string(n.failed - n.errors));
-  attribute(node, "errors", std::to_string(n.errors));
-  attribute(node, "skipped", std::to_string(n.skipped + n.expected));
-  attribute(node, "time", fmt::format("{:.3f}", to_seconds(time)));
+  add_attribute(node, "tests", std::to_string(cases.size()));
+  add_attribute(node, "failures", std::to_string(n.failed - n.errors));
+  add_attribute(node, "errors", std::to_string(n.errors));
+  add_attribute(node, "skipped", std::to_string(n.skipped + n.expected));
+  add_attribute(node, "time", fmt::format("{:.3f}", to_seconds(time)));
 }
 
-std::string bound(const std::optional<Duration>& d) {
+std::string format_bound(const std::optional<Duration>& d) {
   return d ? human(*d) : "-";
 }
 
@@ -56,7 +56,8 @@ std::string failure_text(const CaseResult& c) {
   for (const Interval& i : c.intervals)
     if (!i.ok)
       out += fmt::format("interval {}: measured {}, bounds {} .. {}\n", i.name,
-                         i.measured ? human(*i.measured) : "nothing", bound(i.lower), bound(i.upper));
+                         i.measured ? human(*i.measured) : "nothing", format_bound(i.lower),
+                         format_bound(i.upper));
   if (!c.kernel_reports.empty()) {
     const CaseKernelReport& first = c.kernel_reports.front();
     out += fmt::format("\nfirst kernel report, node{}:\n{}", first.node, first.text);
@@ -78,60 +79,60 @@ std::string output_text(const CaseResult& c) {
 /// GitLab and others show only one result per name.
 void add_case(pugi::xml_node suite, const std::string& classname, const CaseResult& c, int repetition) {
   pugi::xml_node node = suite.append_child("testcase");
-  attribute(node, "classname", classname);
-  attribute(node, "name", repetition == 1 ? c.name : fmt::format("{} ({})", c.name, repetition));
-  attribute(node, "time", fmt::format("{:.3f}", to_seconds(c.duration())));
-  const auto placed =
+  add_attribute(node, "classname", classname);
+  add_attribute(node, "name", repetition == 1 ? c.name : fmt::format("{} ({})", c.name, repetition));
+  add_attribute(node, "time", fmt::format("{:.3f}", to_seconds(c.duration())));
+  const auto with_location =
       std::find_if(c.messages.begin(), c.messages.end(), [](const Finding& m) { return !m.file.empty(); });
-  if (placed != c.messages.end()) {
-    attribute(node, "file", placed->file);
-    if (placed->line > 0) attribute(node, "line", std::to_string(placed->line));
+  if (with_location != c.messages.end()) {
+    add_attribute(node, "file", with_location->file);
+    if (with_location->line > 0) add_attribute(node, "line", std::to_string(with_location->line));
   }
 
   pugi::xml_node properties = node.append_child("properties");
-  property(properties, "family", c.family);
-  property(properties, "guards", c.guards);
-  property(properties, "nodes", std::to_string(c.nodes));
-  property(properties, "kernel_flavour", c.flavour);
+  add_property(properties, "family", c.family);
+  add_property(properties, "guards", c.guards);
+  add_property(properties, "nodes", std::to_string(c.nodes));
+  add_property(properties, "kernel_flavour", c.flavour);
   for (const auto& [number, kernel] : c.kernels)
-    property(properties, fmt::format("kernel_flavour_node{}", number).c_str(), kernel);
-  if (!c.kernel_description.empty()) property(properties, "kernel_description", c.kernel_description);
-  if (c.cluster && c.cluster->nodes > 0) property(properties, "cluster", c.cluster->setup());
-  if (c.attempts > 1) property(properties, "attempts", std::to_string(c.attempts));
-  for (const auto& [key, value] : c.facts) property(properties, key.c_str(), fmt::format("{}", value));
+    add_property(properties, fmt::format("kernel_flavour_node{}", number).c_str(), kernel);
+  if (!c.kernel_description.empty()) add_property(properties, "kernel_description", c.kernel_description);
+  if (c.cluster && c.cluster->nodes > 0) add_property(properties, "cluster", c.cluster->setup());
+  if (c.attempts > 1) add_property(properties, "attempts", std::to_string(c.attempts));
+  for (const auto& [key, value] : c.facts) add_property(properties, key.c_str(), fmt::format("{}", value));
 
   if (c.verdict == Verdict::skip) {
-    attribute(node.append_child("skipped"), "message", one_line(c.reason(), 1000));
+    add_attribute(node.append_child("skipped"), "message", one_line(c.reason(), 1000));
   } else if (c.failed_as_expected()) {
-    attribute(node.append_child("skipped"), "message", one_line("expected to fail: " + c.expected, 1000));
+    add_attribute(node.append_child("skipped"), "message", one_line("expected to fail: " + c.expected, 1000));
   } else if (c.failed()) {
     pugi::xml_node failure = node.append_child(c.verdict == Verdict::error ? "error" : "failure");
-    attribute(failure, "message", one_line(c.reason(), 1000));
-    attribute(failure, "type", name_of(c.failure));
-    text(failure, failure_text(c));
+    add_attribute(failure, "message", one_line(c.reason(), 1000));
+    add_attribute(failure, "type", name_of(c.failure));
+    add_text(failure, failure_text(c));
   }
   if (const std::string output = output_text(c); !output.empty())
-    text(node.append_child("system-out"), output);
+    add_text(node.append_child("system-out"), output);
 }
 
 void add_suite(pugi::xml_node root, const Suite& group, const RunResult& run) {
   pugi::xml_node suite = root.append_child("testsuite");
-  attribute(suite, "name", group.name);
-  counts(suite, group.cases);
-  attribute(suite, "timestamp", run.wall(group.cases.front().started).substr(0, 19));
+  add_attribute(suite, "name", group.name);
+  add_counts(suite, group.cases);
+  add_attribute(suite, "timestamp", run.wall(group.cases.front().started).substr(0, 19));
   const auto host = run.host.find("name");
-  attribute(suite, "hostname", host == run.host.end() ? "localhost" : host->second);
+  add_attribute(suite, "hostname", host == run.host.end() ? "localhost" : host->second);
   pugi::xml_node properties = suite.append_child("properties");
-  property(properties, "run", run.id);
-  property(properties, "command", run.command);
-  property(properties, "seed", std::to_string(run.seed));
-  property(properties, "kernel", fmt::format("{} {}", run.kernel.flavour, run.kernel.version));
-  if (!run.kernel.description.empty()) property(properties, "kernel_description", run.kernel.description);
-  property(properties, "series", fmt::format("{}", fmt::join(run.kernel.series, " ")));
-  property(properties, "topology", run.topology);
-  property(properties, "accelerator", run.accel);
+  add_property(properties, "run", run.id);
+  add_property(properties, "command", run.command);
+  add_property(properties, "seed", std::to_string(run.seed));
+  add_property(properties, "kernel", fmt::format("{} {}", run.kernel.flavour, run.kernel.version));
+  if (!run.kernel.description.empty()) add_property(properties, "kernel_description", run.kernel.description);
+  add_property(properties, "series", fmt::format("{}", fmt::join(run.kernel.series, " ")));
+  add_property(properties, "topology", run.topology);
+  add_property(properties, "accelerator", run.accel);
   if (run.shard.total > 1)
-    property(properties, "shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
+    add_property(properties, "shard", fmt::format("{} of {}", run.shard.index + 1, run.shard.total));
   std::map<std::string, int> repetitions;
   for (const CaseResult& c : group.cases) add_case(suite, group.name, c, ++repetitions[c.name]);
 }
@@ -141,14 +142,14 @@ void add_suite(pugi::xml_node root, const Suite& group, const RunResult& run) {
 std::string junit_xml(const RunResult& run) {
   pugi::xml_document document;
   pugi::xml_node declaration = document.append_child(pugi::node_declaration);
-  attribute(declaration, "version", "1.0");
-  attribute(declaration, "encoding", "UTF-8");
+  add_attribute(declaration, "version", "1.0");
+  add_attribute(declaration, "encoding", "UTF-8");
   pugi::xml_node root = document.append_child("testsuites");
-  attribute(root, "name", "o2lab " + run.id);
+  add_attribute(root, "name", "o2lab " + run.id);
   const std::optional<Suite> problems = run_problems_suite(run);
   std::vector<CaseResult> all = run.cases;
   if (problems) all.insert(all.end(), problems->cases.begin(), problems->cases.end());
-  counts(root, all);
+  add_counts(root, all);
 
   for (const RunLeg& leg : legs_of(run))
     for (const Suite& group : by_suite(leg)) add_suite(root, group, leg.run);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "report/legs.h"
 #include "report/outcome.h"
 #include "report/setup_text.h"
@@ -20,13 +21,9 @@ std::string description(const std::string& name) {
   return out;
 }
 
-void diagnose(std::string& out, const char* indent, const std::string& text) {
-  const std::string clean = xml_chars(strip_terminal(text));
-  for (size_t at = 0; at < clean.size();) {
-    const size_t end = std::min(clean.find('\n', at), clean.size());
-    if (end > at) out += fmt::format("{}# {}\n", indent, clean.substr(at, end - at));
-    at = end + 1;
-  }
+void add_diagnostics(std::string& out, const char* indent, const std::string& text) {
+  for (const std::string& line : split_lines(xml_chars(strip_terminal(text))))
+    if (!line.empty()) out += fmt::format("{}# {}\n", indent, line);
 }
 
 std::string directive(const CaseResult& c) {
@@ -40,19 +37,23 @@ std::string directive(const CaseResult& c) {
 
 void add_case(std::string& out, size_t number, const CaseResult& c) {
   const char* indent = "  ";
-  for (const std::string& reason : c.retry_reasons) diagnose(out, indent, c.name + ": retried: " + reason);
-  for (const Finding& warning : c.warnings) diagnose(out, indent, c.name + ": warning: " + warning.text);
+  for (const std::string& reason : c.retry_reasons)
+    add_diagnostics(out, indent, c.name + ": retried: " + reason);
+  for (const Finding& warning : c.warnings)
+    add_diagnostics(out, indent, c.name + ": warning: " + warning.text);
   if (c.failed() || c.failed_as_expected()) {
     if (c.failure != FailureClass::none)
-      diagnose(out, indent, fmt::format("{}: {}", c.name, name_of(c.failure)));
+      add_diagnostics(out, indent, fmt::format("{}: {}", c.name, name_of(c.failure)));
     for (const Finding& m : c.messages) {
-      // The failure of a script starts with its place already.
+      // The failure message of a script case already starts with its file and line.
       const std::string place = m.place(), name = place.substr(place.rfind('/') + 1);
-      diagnose(out, indent, place.empty() || m.text.starts_with(name + ":") ? m.text : place + ": " + m.text);
+      add_diagnostics(out, indent,
+                      place.empty() || m.text.starts_with(name + ":") ? m.text : place + ": " + m.text);
     }
     if (!c.kernel_reports.empty())
-      diagnose(out, indent,
-               fmt::format("node{}: {}", c.kernel_reports.front().node, c.kernel_reports.front().title));
+      add_diagnostics(
+          out, indent,
+          fmt::format("node{}: {}", c.kernel_reports.front().node, c.kernel_reports.front().title));
   }
   out += fmt::format("{}{} {} {}{}\n", indent, c.failed() || c.failed_as_expected() ? "not ok" : "ok", number,
                      description(c.name), directive(c));
@@ -66,7 +67,7 @@ std::string ktap(const RunResult& run) {
     for (Suite& one : by_suite(leg)) suites.push_back(std::move(one));
   if (std::optional<Suite> problems = run_problems_suite(run)) suites.push_back(std::move(*problems));
   std::string out = fmt::format("KTAP version 1\n1..{}\n", suites.size());
-  diagnose(out, "", setup_summary(setup_lines(run)));
+  add_diagnostics(out, "", setup_summary(setup_lines(run)));
   for (size_t i = 0; i < suites.size(); ++i) {
     const std::vector<CaseResult>& cases = suites[i].cases;
     out += fmt::format("  KTAP version 1\n  1..{}\n", cases.size());

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Renders the results of a run in KTAP, the kernel's format for test results.
 #pragma once
 
 #include <string>

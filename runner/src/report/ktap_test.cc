@@ -40,7 +40,7 @@ TEST(Ktap, TimeoutHasItsDirective) {
       << ktap(run);
 }
 
-TEST(Ktap, NothingRanIsAnEmptyPlan) {
+TEST(Ktap, EmptyRunGivesAnEmptyTestPlan) {
   EXPECT_EQ(ktap(RunResult{}), "KTAP version 1\n1..0\n");
 }
 

@@ -29,7 +29,7 @@ std::vector<RunPart> parts_of(const RunResult& run) {
 
 std::string leg_of(const CaseResult& result) {
   const std::string folder = result.folder();
-  const size_t at = folder.find('@');  // the name of a leg can have one too: stock@none
+  const size_t at = folder.find('@');  // a leg's name may contain '@' too, as in stock@none
   return at == std::string::npos ? "" : folder.substr(at + 1);
 }
 
@@ -39,26 +39,26 @@ std::string display_name(const CaseResult& result) {
 }
 
 std::vector<RunLeg> legs_of(const RunResult& run) {
-  RunResult head = run;
-  head.cases.clear();
+  RunResult without_cases = run;
+  without_cases.cases.clear();
   std::vector<RunLeg> legs;
   for (const RunPart& part : parts_of(run)) {
     if (std::any_of(legs.begin(), legs.end(), [&](const RunLeg& one) { return one.name == part.leg; }))
       continue;
-    RunLeg& leg = legs.emplace_back(RunLeg{part.leg, head, {}, true});
+    RunLeg& leg = legs.emplace_back(RunLeg{part.leg, without_cases, {}, true});
     leg.run.kernel = part.kernel;
     leg.run.accel = part.accel;
     leg.run.topology = part.topology;
     leg.run.seed = part.seed;
     leg.run.command = part.command;
   }
-  if (legs.empty()) legs.push_back({"", head, {}, true});
-  // Only in merged runs does "@" in a folder name separate the leg.
+  if (legs.empty()) legs.push_back({"", without_cases, {}, true});
+  // Only in a merged run does "@" in a directory name introduce the leg.
   const bool merged = run.statistics.contains("parts");
   for (size_t at = 0; at < run.cases.size(); ++at) {
     const std::string name = merged ? leg_of(run.cases[at]) : "";
     auto leg = std::find_if(legs.begin(), legs.end(), [&](const RunLeg& one) { return one.name == name; });
-    if (leg == legs.end()) leg = legs.insert(leg, {name, head, {}, false});
+    if (leg == legs.end()) leg = legs.insert(leg, {name, without_cases, {}, false});
     leg->run.cases.push_back(run.cases[at]);
     leg->cases.push_back(at);
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A merged run combines several runs: shards on different hosts, or legs on different kernels or topologies.
+// Describes the structure of a merged run. A part is one of the runs that were merged. A leg is the set of
+// parts with the same kernel and topology; its parts are shards that ran on different hosts.
 #pragma once
 
 #include <string>
@@ -14,7 +15,7 @@ namespace o2lab {
 struct RunPart {
   std::string id;
   std::string leg;   ///< empty if there is only one leg
-  std::string host;  ///< name
+  std::string host;  ///< host name
   KernelInfo kernel;
   std::string accel;
   std::string topology;
@@ -25,7 +26,8 @@ struct RunPart {
 };
 /// Reads the parts from `statistics.parts` of a results.json; empty if the run was not merged.
 std::vector<RunPart> parts_of(const RunResult& run);
-/// Leg that the case ran in, from the suffix @LEG of its folder; empty if there is only one leg.
+/// Returns the leg that the case ran in, from the suffix @LEG of its directory. Returns an empty string if
+/// there is only one leg.
 std::string leg_of(const CaseResult& result);
 /// Name to display: SUITE.NAME, with the leg if the run has several.
 std::string display_name(const CaseResult& result);
@@ -34,7 +36,7 @@ struct RunLeg {
   std::string name;  ///< empty if there is only one leg
   RunResult run;     ///< the cases of the leg, with kernel, topology, seed and command of its first part
   std::vector<size_t> cases;  ///< indices of these cases in the whole run
-  /// False if no part belongs to this leg: all its cases are lost, and the kernel is unknown.
+  /// False if no part belongs to this leg. All of its cases are then lost, and its kernel is unknown.
   bool has_part = false;
 };
 /// Splits a run into its legs, without empty ones; legs that have parts come first. A run that was not merged

@@ -24,7 +24,8 @@ std::map<std::string, std::string> lost_rounds(const RunRequest& request, const 
   const RequestOptions options = parse_request(request);
   if (options.ends_by_outcome()) return {};
   std::map<std::string, int> results;
-  std::set<std::string> skipped;  // a case that cannot run is not always skipped in every round
+  // A case that cannot run does not always have a skip result for every round.
+  std::set<std::string> skipped;
   for (const CaseResult& one : run.cases) {
     ++results[one.full_name()];
     if (one.verdict == Verdict::skip) skipped.insert(one.full_name());
@@ -37,14 +38,14 @@ std::map<std::string, std::string> lost_rounds(const RunRequest& request, const 
   return out;
 }
 
-CaseResult lost_case(const std::string& full_name, const std::string& why, TimePoint at) {
+CaseResult lost_case(const std::string& full_name, const std::string& message, TimePoint at) {
   CaseResult out;
   const size_t dot = full_name.find('.');
   out.suite = full_name.substr(0, dot);
   out.name = full_name.substr(dot + 1);
   out.verdict = Verdict::error;
   out.failure = FailureClass::infra;
-  out.messages.push_back({why, "", 0});
+  out.messages.push_back({message, "", 0});
   out.started = out.ended = at;
   return out;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the results that the parts of a merged run should have and do not.
+// Finds lost results: cases or rounds that should have run, but that no part of a merged run contains.
 #pragma once
 
 #include <map>
@@ -22,10 +22,11 @@ struct ExpectedCase {
 /// Returns the cases that a run and the other shards of the same command should have run.
 std::vector<ExpectedCase> requested_cases(const RunRequest& request, const std::string& leg);
 
-/// Returns a message for each case, by full name, that has results for some of its rounds but not for all.
+/// Returns a message for each case that has results for only some of its rounds, keyed by the full name of
+/// the case.
 std::map<std::string, std::string> lost_rounds(const RunRequest& request, const RunResult& run);
 
-/// Returns the result that stands in for lost ones: an error with the message `why`.
-CaseResult lost_case(const std::string& full_name, const std::string& why, TimePoint at);
+/// Returns the placeholder for a lost result: an infrastructure error with `message`.
+CaseResult lost_case(const std::string& full_name, const std::string& message, TimePoint at);
 
 }  // namespace o2lab

@@ -21,38 +21,38 @@
 namespace o2lab {
 namespace {
 
-/// Key that parts of the same leg have in common.
-std::string key_of(const MergePart& part) {
+/// Returns a key that is equal for all parts of one leg.
+std::string leg_key(const MergePart& part) {
   if (!part.asked.leg.empty()) return part.asked.leg;
   return fmt::format("{} {} {}", part.run.kernel.flavour, part.run.kernel.hash, part.run.topology);
 }
 
-/// Short names of the legs by key, in the order of their first parts. Empty if there is only one leg.
+/// Returns the short name of each leg, keyed by leg_key(). The name is empty if there is only one leg.
 std::map<std::string, std::string> names_of_legs(const std::vector<MergePart>& parts,
                                                  const std::vector<ExpectedCase>& expected) {
   const bool planned = std::any_of(expected.begin(), expected.end(),
                                    [&](const ExpectedCase& one) { return one.leg != expected.front().leg; });
-  std::vector<const MergePart*> firsts;
+  std::vector<const MergePart*> first_parts;
   std::set<std::string> seen;
   for (const MergePart& part : parts)
-    if (seen.insert(key_of(part)).second) firsts.push_back(&part);
+    if (seen.insert(leg_key(part)).second) first_parts.push_back(&part);
   std::map<std::string, std::string> out;
-  for (const MergePart* one : firsts) {
+  for (const MergePart* one : first_parts) {
     std::string name = one->asked.leg;
     if (name.empty()) {
-      const auto same = std::count_if(firsts.begin(), firsts.end(), [&](const MergePart* other) {
+      const auto same = std::count_if(first_parts.begin(), first_parts.end(), [&](const MergePart* other) {
         return other->run.kernel.flavour == one->run.kernel.flavour;
       });
       name = one->run.kernel.flavour;
       if (same > 1) name += fmt::format("-{}", out.size() + 1);
     }
-    out[key_of(*one)] = firsts.size() == 1 && !planned ? "" : name;
+    out[leg_key(*one)] = first_parts.size() == 1 && !planned ? "" : name;
   }
   return out;
 }
 
 /// Derives the id from the ids of the parts, so that merging the same parts again gives the same run.
-std::string id_of(const std::vector<MergePart>& parts, const std::string& earliest) {
+std::string merged_run_id(const std::vector<MergePart>& parts, const std::string& earliest) {
   std::set<std::string> ids;
   for (const MergePart& part : parts) ids.insert(part.run.id);
   const std::string sum = sha256_of(fmt::format("{}", fmt::join(ids, "\n")));
@@ -72,7 +72,7 @@ void refuse_duplicates(const std::vector<MergePart>& parts) {
   std::set<std::string> duplicates;
   for (const MergePart& part : parts)
     for (const CaseResult& one : part.run.cases) {
-      const auto [at, is_new] = by_case.emplace(std::pair(key_of(part), one.full_name()), &part);
+      const auto [at, is_new] = by_case.emplace(std::pair(leg_key(part), one.full_name()), &part);
       if (!is_new && at->second != &part)
         duplicates.insert(fmt::format("{} ({} and {})", one.full_name(), at->second->run.id, part.run.id));
     }
@@ -101,12 +101,12 @@ RunPart part_of(const MergePart& from, const std::string& leg) {
           from.run.command,  static_cast<int>(from.run.cases.size())};
 }
 
-/// Cases that the parts were asked to run, to find lost ones.
-std::vector<ExpectedCase> cases_asked_of(const std::vector<MergePart>& parts) {
+/// Returns the cases that the parts should have run according to their command lines.
+std::vector<ExpectedCase> cases_requested_by(const std::vector<MergePart>& parts) {
   std::vector<ExpectedCase> out;
   std::set<std::pair<std::string, std::string>> seen;
   for (const MergePart& part : parts)
-    for (ExpectedCase& one : requested_cases(part.asked, key_of(part)))
+    for (ExpectedCase& one : requested_cases(part.asked, leg_key(part)))
       if (seen.emplace(one.leg, one.name).second) out.push_back(std::move(one));
   return out;
 }
@@ -123,7 +123,7 @@ class Merger {
         });
     RunResult& run = out_.run;
     run = first->run;
-    run.id = id_of(parts_, first->run.id);
+    run.id = merged_run_id(parts_, first->run.id);
     run.cases.clear();
     run.shard = {};
     run.answers.clear();
@@ -132,13 +132,13 @@ class Merger {
     for (const MergePart& part : parts_) add(part);
     if (expected_.empty()) {
       add_absent_shards();
-      expected_ = cases_asked_of(parts_);
+      expected_ = cases_requested_by(parts_);
     }
     add_lost_cases();
     if (!out_.lost.empty())
       unfinished_.push_back(fmt::format("cases with lost results: {}", out_.lost.size()));
     run.unfinished = fmt::format("{}", fmt::join(unfinished_, "; "));
-    order();
+    sort_cases();
     for (const CaseResult& one : run.cases)
       run.duration = std::max<Duration>(run.duration, one.ended - run.started);
     return std::move(out_);
@@ -147,29 +147,29 @@ class Merger {
  private:
   void add(const MergePart& part) {
     const Duration by = clock_difference(part.run.wall_offset, out_.run.wall_offset);
-    const std::string& leg = legs_.at(key_of(part));
+    const std::string& leg = legs_.at(leg_key(part));
     int highest = part.events.highest_lab();
     for (CaseResult one : part.run.cases) {
       const std::string before = one.folder();
       const std::string after = leg.empty() ? before : fmt::format("{}@{}", before, leg);
       shift(one, by);
       highest = std::max(highest, one.lab);
-      one.lab += labs_;
+      one.lab += next_lab_;
       one.dir = after;
-      set_file_clock(out_.run, after, by + file_clock(part.run, before));
+      set_file_clock(out_.run, after, by + file_clock_offset(part.run, before));
       for (Artefact& file : one.artefacts)
         if (file.path.rfind(before + "/", 0) == 0) file.path = after + file.path.substr(before.size());
       if (one.flavour.empty()) one.flavour = part.run.kernel.flavour;
       out_.folders.emplace_back(part.dir / before, after);
-      have_.emplace(key_of(part), one.full_name());
+      present_.emplace(leg_key(part), one.full_name());
       out_.run.cases.push_back(std::move(one));
     }
-    out_.events.add(part.events, by, labs_);
-    labs_ += highest + 1;
+    out_.events.add(part.events, by, next_lab_);
+    next_lab_ += highest + 1;
     add_outcome(part, leg);
   }
 
-  /// Takes over what decides the exit code of the part, besides the verdicts.
+  /// Copies the data that affects the exit code of the part, apart from the verdicts.
   void add_outcome(const MergePart& part, const std::string& leg) {
     RunResult& run = out_.run;
     run.statistics["parts"].push_back(json_of(part_of(part, leg)));
@@ -182,35 +182,36 @@ class Merger {
       run.unmet.push_back(fmt::format("part {}: {}", part.run.id, line));
     if (!part.run.unfinished.empty())
       unfinished_.push_back(fmt::format("part {}: {}", part.run.id, part.run.unfinished));
-    for (const auto& [name, why] : lost_rounds(part.asked, part.run))
-      add_lost(name, case_dir_name(name) + ".lost", leg, why).flavour = part.run.kernel.flavour;
+    for (const auto& [name, message] : lost_rounds(part.asked, part.run))
+      add_lost(name, case_dir_name(name) + ".lost", leg, message).flavour = part.run.kernel.flavour;
   }
 
   CaseResult& add_lost(const std::string& name, const std::string& folder, const std::string& leg,
-                       const std::string& why) {
-    out_.lost.push_back(name + ": " + why);
-    CaseResult& lost = out_.run.cases.emplace_back(lost_case(name, why, out_.run.started));
+                       const std::string& message) {
+    out_.lost.push_back(name + ": " + message);
+    CaseResult& lost = out_.run.cases.emplace_back(lost_case(name, message, out_.run.started));
     lost.dir = leg.empty() ? folder : folder + "@" + leg;
     return lost;
   }
 
-  /// A part of a plan records only its own cases, so only the plan can show what an absent shard had to run.
+  /// Marks the run as unfinished if a shard of a plan is missing. A part records only its own cases, so
+  /// without the plan the cases of the missing shard are unknown.
   void add_absent_shards() {
     std::map<std::string, std::set<int>> shards;  // by leg
-    for (const MergePart& part : parts_) shards[key_of(part)].insert(part.asked.shard.index);
+    for (const MergePart& part : parts_) shards[leg_key(part)].insert(part.asked.shard.index);
     for (const MergePart& part : parts_) {
-      const auto of_leg = shards.extract(key_of(part));
-      if (!of_leg || part.asked.plan.empty() || std::ssize(of_leg.mapped()) >= part.asked.shard.total)
+      const auto leg_shards = shards.extract(leg_key(part));
+      if (!leg_shards || part.asked.plan.empty() || std::ssize(leg_shards.mapped()) >= part.asked.shard.total)
         continue;
       unfinished_.push_back(
           fmt::format("leg {} has only {} of {} shards: give --plan to check that no case is lost",
-                      part.asked.leg, of_leg.mapped().size(), part.asked.shard.total));
+                      part.asked.leg, leg_shards.mapped().size(), part.asked.shard.total));
     }
   }
 
   void add_lost_cases() {
     for (const ExpectedCase& one : expected_) {
-      if (have_.count({one.leg, one.name}) > 0) continue;
+      if (present_.count({one.leg, one.name}) > 0) continue;
       const auto named = legs_.find(one.leg);
       const std::string leg = named == legs_.end() ? one.leg : named->second;
       add_lost(one.name, case_dir_name(one.name), leg,
@@ -221,19 +222,20 @@ class Merger {
   }
 
   /// Sorts the cases in the planned order, whichever shard finished first.
-  void order() {
-    std::map<std::pair<std::string, std::string>, size_t> place;
+  void sort_cases() {
+    std::map<std::pair<std::string, std::string>, size_t> positions;
     for (const ExpectedCase& one : expected_) {
       const auto named = legs_.find(one.leg);
-      place.emplace(std::pair(named == legs_.end() ? one.leg : named->second, one.name), place.size());
+      positions.emplace(std::pair(named == legs_.end() ? one.leg : named->second, one.name),
+                        positions.size());
     }
-    const auto place_of = [&](const CaseResult& one) {
-      const auto known = place.find({leg_of(one), one.full_name()});
-      return known == place.end() ? place.size() : known->second;
+    const auto position_of = [&](const CaseResult& one) {
+      const auto known = positions.find({leg_of(one), one.full_name()});
+      return known == positions.end() ? positions.size() : known->second;
     };
     std::vector<CaseResult> cases = std::exchange(out_.run.cases, {});
     std::vector<std::pair<size_t, size_t>> order;
-    for (size_t i = 0; i < cases.size(); ++i) order.emplace_back(place_of(cases[i]), i);
+    for (size_t i = 0; i < cases.size(); ++i) order.emplace_back(position_of(cases[i]), i);
     std::ranges::sort(order);
     for (const auto& [planned, i] : order) out_.run.cases.push_back(std::move(cases[i]));
   }
@@ -241,10 +243,10 @@ class Merger {
   const std::vector<MergePart>& parts_;
   std::vector<ExpectedCase> expected_;
   const std::map<std::string, std::string> legs_;
-  std::set<std::pair<std::string, std::string>> have_;
+  std::set<std::pair<std::string, std::string>> present_;
   std::vector<std::string> unfinished_;
   MergedRun out_;
-  int labs_ = 1;
+  int next_lab_ = 1;
 };
 
 }  // namespace
@@ -256,7 +258,7 @@ MergePart read_part(const fs::path& dir) {
   if (error) fail(ErrorKind::input, "{}: {}", dir.native(), error.message());
   if (fs::exists(out.dir / Journal::name, error)) {
     const Journal progress = Journal::read(out.dir);
-    out.run = run_from_progress(progress);
+    out.run = run_from_journal(progress);
     out.asked = progress.asked();
     out.events = gather_events(out.dir, &progress);
   } else {
@@ -265,7 +267,7 @@ MergePart read_part(const fs::path& dir) {
   }
   if (!parts_of(out.run).empty())
     fail(ErrorKind::input, "{}: is a merged run: name its parts instead", dir.native());
-  if (const std::string text = read_file_or_empty(out.dir / kMergedName); !text.empty()) {
+  if (const std::string text = read_file_or_empty(out.dir / kMergedFileName); !text.empty()) {
     const auto before = nlohmann::json::parse(text, nullptr, false);
     if (before.is_object()) out.merged_before = before.value("into", "");
   }
@@ -279,7 +281,7 @@ MergedRun merge_runs(const std::vector<MergePart>& parts, const std::vector<Expe
 
 void write_merged_verdicts(const RunResult& run, const fs::path& run_dir) {
   for (CaseResult one : run.cases) {
-    shift(one, -file_clock(run, one.folder()));
+    shift(one, -file_clock_offset(run, one.folder()));
     write_case_reports(one, run_dir);
   }
 }

@@ -59,7 +59,7 @@ TEST(Merge, CombinesShards) {
   EXPECT_THAT(merged.lost, SizeIs(0));
 }
 
-TEST(Merge, EventsStayWithTheirHost) {
+TEST(Merge, EventsOfDifferentHostsStaySeparate) {
   std::vector<MergePart> parts{part("1", "lab", {"A"}), part("2", "lab", {"B"})};
   const MergedRun merged = merge_runs(parts);
   const std::vector<CaseEvents> events = split_events(merged.run, merged.events);
@@ -75,7 +75,7 @@ TEST(Merge, KeepsWallTimesOfOtherHosts) {
   parts[1].run.wall_offset = 3'600'000'000'000;
   const MergedRun merged = merge_runs(parts);
   EXPECT_EQ(merged.run.wall(merged.run.cases[1].started), parts[1].run.wall(parts[1].run.cases[0].started));
-  EXPECT_EQ(file_clock(merged.run, "cases/S.B"), Duration(1h));
+  EXPECT_EQ(file_clock_offset(merged.run, "cases/S.B"), Duration(1h));
   EXPECT_EQ(split_events(merged.run, merged.events)[1].read().at(0).at, parts[1].run.started + 1500ms + 1h);
 }
 
@@ -97,14 +97,14 @@ TEST(Merge, ReportsDistinguishLegs) {
   EXPECT_EQ(display_name(run.cases[1]), "S.A (debug)");
 }
 
-TEST(Merge, PageShowsEachPart) {
+TEST(Merge, HtmlReportShowsEachPart) {
   std::vector<MergePart> parts{part("1", "lab", {"A"}), part("2", "debug", {"A"})};
   for (MergePart& one : parts) one.run.command = "o2lab run --kernel " + one.run.kernel.flavour;
   const MergedRun merged = merge_runs(parts);
   const std::string page = index_html(merged.run, split_events(merged.run, merged.events));
   EXPECT_THAT(page, HasSubstr("<code>o2lab run --kernel lab</code>"));
   EXPECT_THAT(page, HasSubstr("<code>o2lab run --kernel debug</code>"));
-  EXPECT_THAT(page, Not(HasSubstr("This repeats the run exactly")));
+  EXPECT_THAT(page, Not(HasSubstr("This command repeats the run exactly")));
 }
 
 TEST(Merge, RejectsDuplicates) {
@@ -139,7 +139,7 @@ TEST(Merge, ReportsRequestedCasesThatAreLost) {
   EXPECT_THAT(merge_runs(parts).lost, SizeIs(0));
 }
 
-TEST(Merge, AnAbsentShardOfAPlanIsNoPass) {
+TEST(Merge, MissingShardOfAPlanFailsTheRun) {
   std::vector<MergePart> parts{part("1", "lab", {"A"}), part("2", "lab", {"B"})};
   for (int index = 0; MergePart & one : parts) {
     one.asked.plan = "plan";

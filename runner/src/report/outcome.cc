@@ -14,10 +14,11 @@
 namespace o2lab {
 namespace {
 
-/// progress.jsonl does not record why its last line is missing.
+/// The journal does not record why a run did not end, so this message lists the possible reasons.
 constexpr const char* kNoEndRecorded = "it was stopped or killed, or is still running";
 
-/// Returns the cases of `holder["question"]` with their answers to --rate; empty without that option.
+/// Returns the result of --rate for each case in `holder["question"]`, or an empty array if --rate was not
+/// given.
 nlohmann::json rate_answers(const nlohmann::json& holder) {
   const auto question = holder.find("question");
   return question != holder.end() && question->contains("rate") ? question->at("cases")
@@ -67,7 +68,7 @@ std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips) {
   return out;
 }
 
-RunResult run_from_progress(const Journal& progress) {
+RunResult run_from_journal(const Journal& progress) {
   RunResult run = progress.run();
   const RequestOptions options = parse_request(progress.asked());
   for (const CaseResult& one : run.cases)
@@ -97,16 +98,16 @@ RunResult read_run(const fs::path& run_dir) {
     return run;
   }
   if (!fs::exists(run_dir / "results.json", error))
-    return with_tests(run_from_progress(Journal::read(run_dir)), run_dir);
+    return with_tests(run_from_journal(Journal::read(run_dir)), run_dir);
   RunResult run = read_results(run_dir);
   if (!Journal::is_unfinished(run_dir)) {
     run.unmet = unmet_conditions(run, parse_request(Journal::read_request(run_dir)).no_skips);
     return run;
   }
-  // A run that was resumed and then killed still has the results.json of its earlier start.
+  // A run that was resumed and then killed still has the results.json of its earlier session.
   const Journal progress = Journal::read(run_dir);
   if (count_verdicts(run) < count_verdicts(progress.run()))
-    return with_tests(run_from_progress(progress), run_dir);
+    return with_tests(run_from_journal(progress), run_dir);
   if (run.unfinished.empty()) run.unfinished = kNoEndRecorded;
   return run;
 }
@@ -138,10 +139,10 @@ int exit_code_of(const RunResult& run) {
   for (const CaseResult& one : run.cases) {
     if (!one.failed()) continue;
     const std::string name = one.full_name();
-    const std::string of_case = is_test(one) ? name.substr(0, name.find('/')) : name;
-    if (one.unexpected_pass || !tolerated.contains({leg_of(one), of_case})) return 1;
+    const std::string case_name = is_test(one) ? name.substr(0, name.find('/')) : name;
+    if (one.unexpected_pass || !tolerated.contains({leg_of(one), case_name})) return 1;
   }
-  // As GoogleTest documents: with more shards than cases, some shards are empty, which is no error.
+  // With more shards than cases, some shards are empty. GoogleTest documents that this is not an error.
   if (run.cases.empty() && run.shard.total > 1) return 0;
   const Counts counts = count(run.cases);
   return counts.passed + counts.expected == 0 ? 4 : 0;

@@ -14,22 +14,23 @@
 
 namespace o2lab {
 
-/// Stores the answer to --until-confident in the run.
+/// Stores the result of --until-confident in the run.
 void add_rate_answer(RunResult& run, const RateQuestion& question);
 
 /// Returns one line for each condition that the run does not meet: --rate, and --no-skips if `no_skips`.
 std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips);
 
-/// Returns the run as its progress.jsonl has it, with `unfinished` and `unmet` filled in.
-RunResult run_from_progress(const Journal& progress);
+/// Returns the run as recorded in progress.jsonl, with `unfinished` and `unmet` filled in.
+RunResult run_from_journal(const Journal& progress);
 
 /// Reads a run directory of any release: results.json, or progress.jsonl if the run was killed before it
 /// wrote its reports. Fills in `unfinished` and `unmet`. Throws an input error if the directory holds no run.
 RunResult read_run(const fs::path& run_dir);
 
-/// Returns why the run fails whatever its cases did, one line each.
+/// Returns the reasons why the run fails regardless of the verdicts of its cases, one line each.
 std::vector<std::string> run_problems(const RunResult& run);
-/// The same as failed cases of the suite "o2lab", for JUnit and KTAP, whose readers look only at cases.
+/// Returns run_problems() as failed cases of a suite "o2lab", because readers of JUnit and KTAP evaluate only
+/// cases.
 std::optional<Suite> run_problems_suite(const RunResult& run);
 
 /// Returns 1 if there are run_problems() or a case failed, 4 if nothing ran, otherwise 0. Failures of a case

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A run gets the same exit code from its directory as when it ran, alone and merged.
+// Checks that `report` and `merge` derive the same exit code from a run directory as the run itself had.
 #include "report/outcome.h"
 
 #include <gmock/gmock.h>
@@ -119,7 +119,7 @@ TEST_F(Outcome, FilterDecidesWhichCasesAreLost) {
   EXPECT_EQ(codes(), std::pair(0, 0));
 }
 
-TEST_F(Outcome, RunWithoutItsEndFailsThoughNothingIsLost) {
+TEST_F(Outcome, UnfinishedRunFailsEvenIfNoResultIsLost) {
   begin({"run", "--until-fail"});
   add(Verdict::pass, kSeed);
   EXPECT_THAT(merged().lost, IsEmpty());
@@ -131,7 +131,7 @@ TEST_F(Outcome, RunWithoutItsEndFailsThoughNothingIsLost) {
   EXPECT_THAT(unfinished_runs_in(results_.path(), tomorrow), IsEmpty());
 }
 
-TEST_F(Outcome, ResultsOfAnEarlierStartAreNotUsed) {
+TEST_F(Outcome, StaleResultsOfAnEarlierSessionAreNotUsed) {
   begin({"run", "--repeat", "3"});
   add(Verdict::pass, kSeed);
   write_old_results();
@@ -152,7 +152,7 @@ TEST_F(Outcome, NoSkipsStillApplies) {
   EXPECT_EQ(exit_code_of(nlohmann::json(merged().run).get<RunResult>()), 1) << "after it was stored";
 }
 
-TEST_F(Outcome, RateThatIsNotKnownFails) {
+TEST_F(Outcome, InconclusiveRateFailsTheRun) {
   begin({"run", "--until-confident", "0.95", "--rate", "0.05", "--repeat", "2"});
   add(Verdict::pass, kSeed);
   add(Verdict::pass, kSeed + 1);

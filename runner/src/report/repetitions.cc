@@ -13,7 +13,7 @@ namespace o2lab {
 
 std::vector<std::string> repetition_lines(const RunResult& run) {
   std::vector<std::string> out = run.answers;
-  // The same case in two legs is no repetition, because the legs run under different conditions.
+  // The same case in two legs is not a repetition, because the legs run under different conditions.
   for (const RunLeg& leg : legs_of(run)) {
     const std::vector<CaseRate> rates = repeated_case_rates(leg.run.cases);
     std::set<std::string> kernels;
@@ -31,12 +31,11 @@ std::string repetitions_html(const RunResult& run) {
   if (lines.empty()) return "";
   std::string out = "<h2>Repetitions</h2><ul>";
   for (const std::string& line : lines) out += "<li>" + html(line) + "</li>";
-  return out +
-         fmt::format("</ul><p class=\"soft\">In brackets: the {} at 95 %.</p>\n",
-                     sampling_of(run) == Sampling::fixed ? "interval by Wilson" : "confidence sequence");
+  return out + fmt::format("</ul><p class=\"soft\">Brackets show the 95 % {}.</p>\n",
+                           sampling_of(run) == Sampling::fixed ? "Wilson interval" : "confidence sequence");
 }
 
-std::vector<std::string> comparison_answer(const RunResult& run) {
+std::vector<std::string> comparison_summary(const RunResult& run) {
   if (!run.statistics.contains("answer")) return {};
   return run.statistics.at("answer").get<std::vector<std::string>>();
 }

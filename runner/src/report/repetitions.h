@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The parts of the reports that describe repeated cases and comparisons of two kernels.
 #pragma once
 
 #include <string>
@@ -8,15 +9,16 @@
 
 namespace o2lab {
 
-/// Results of repeated cases, one line each: the answers of the run, then the failure rate of each case with
-/// more than one verdict. Empty if nothing was repeated.
+/// Returns the summary lines of the run (RunResult::answers), followed by the failure rate of each case with
+/// more than one verdict. Returns nothing if no case was repeated.
 std::vector<std::string> repetition_lines(const RunResult& run);
-/// The same as a section for the page of a run.
+/// Returns repetition_lines() as a section of the HTML report.
 std::string repetitions_html(const RunResult& run);
 
-/// The answer of a run that compared two kernels, the main line first; empty for other runs.
-std::vector<std::string> comparison_answer(const RunResult& run);
-/// display_name(), in such a run with the kernel.
+/// Returns the summary of a run that compared two kernels, the main line first. Returns nothing for other
+/// runs.
+std::vector<std::string> comparison_summary(const RunResult& run);
+/// Returns display_name(), followed by the kernel if the run compared two kernels.
 std::string name_in_run(const CaseResult& result, const RunResult& run);
 
 }  // namespace o2lab

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <sstream>
 
 #include "base/pattern.h"
+#include "base/strings.h"
 
 namespace o2lab {
 namespace {
@@ -35,8 +35,7 @@ bool has_flag(const std::vector<std::string>& args, const std::string& name) {
 }
 
 bool any_pattern_matches(const std::string& patterns, const std::string& name) {
-  std::istringstream list(patterns);
-  for (std::string pattern; std::getline(list, pattern, ':');)
+  for (const std::string& pattern : split_at(patterns, ':'))
     if (pattern_matches(pattern, name)) return true;
   return false;
 }
@@ -59,7 +58,7 @@ RequestOptions parse_request(const RunRequest& request) {
   const auto count = [&](const char* name) {
     return static_cast<int64_t>(option_number(args, name).value_or(1));
   };
-  const GtestChoice gtest = request.gtest.value_or(GtestChoice{
+  const GtestSelection gtest = request.gtest.value_or(GtestSelection{
       option_value(args, "--gtest_filter").value_or("*"), static_cast<int>(count("--gtest_repeat"))});
   RequestOptions out;
   out.rounds = count_rounds(count("--repeat"), gtest.repeat);

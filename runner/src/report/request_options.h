@@ -24,7 +24,7 @@ struct RequestOptions {
   bool until_fail = false;
   std::optional<RateQuestion::Options> question;  ///< --until-confident
 
-  /// True if the results decide how many rounds there are; `rounds` does not apply then.
+  /// Returns whether the number of rounds depends on the results. `rounds` does not apply then.
   bool ends_by_outcome() const { return until_fail || question; }
   /// True if `filter` selects the case.
   bool selects(const std::string& full_name) const;

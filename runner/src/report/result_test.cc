@@ -40,7 +40,7 @@ class Folder {
   fs::path path_;
 };
 
-TEST(Result, SurvivesJsonUnchanged) {
+TEST(Result, SurvivesAJsonRoundTrip) {
   const RunResult run = example_run();
   EXPECT_EQ(
       nlohmann::json::parse(nlohmann::json(run).dump(-1, ' ', false, nlohmann::json::error_handler_t::ignore))
@@ -99,7 +99,7 @@ TEST(Result, WallTimeComesFromTheStoredOffset) {
   EXPECT_EQ(run.wall(run.started + 57s), "2026-11-22T15:51:00.123Z");
 }
 
-TEST(Json, ErrorsCountAsFailedInTheLine) {
+TEST(Json, ErrorsCountAsFailedInTheSummaryLine) {
   const nlohmann::json results = nlohmann::json::parse(results_json(example_run()));
   EXPECT_EQ(results["summary"]["line"], "2 passed, 3 failed, 1 skipped");
   EXPECT_EQ(results["summary"]["errors"], 1);
@@ -180,10 +180,12 @@ TEST(Write, ReportsAreValidWithAnyGuestOutput) {
   RunHistory history(folder.path() / "history.db");
   ASSERT_TRUE(history.add(run, folder.path(), split_events(run, events)));
   const std::vector<StoredCase> stored = history.cases("*");
-  const Morning morning = morning_of(history.stored_runs(), stored, {}, history.reports_before(0));
+  const NightlyReport nightly =
+      build_nightly_report(history.stored_runs(), stored, {}, history.reports_before(0));
   for (const std::string& text :
-       {morning_lines(morning), morning_mail(morning, "/morning.html"), dump(morning_json(morning)),
-        morning_html(morning, MorningLinks({}, "/morning.html")), console_summary(run, folder.path(), false)})
+       {nightly_report_text(nightly), nightly_report_mail(nightly, "/morning.html"),
+        dump(nightly_report_json(nightly)), nightly_report_html(nightly, RunFileLinks({}, "/morning.html")),
+        console_summary(run, folder.path(), false)})
     EXPECT_EQ(text, valid_utf8(text));
 }
 
@@ -199,7 +201,7 @@ TEST(Json, RejectsInvalidFiles) {
     }
     return "read";
   };
-  EXPECT_THAT(error_of("{"), HasSubstr("results.json: not a results.json of this program"));
+  EXPECT_THAT(error_of("{"), HasSubstr("results.json: not a valid results.json"));
   EXPECT_THAT(error_of("{}"), HasSubstr("schema"));
   EXPECT_THAT(error_of("{\"schema\": 99}"), HasSubstr("schema 99, this program reads 1"));
   EXPECT_THROW(read_results("/nowhere"), Error);

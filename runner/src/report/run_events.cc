@@ -10,14 +10,14 @@
 namespace o2lab {
 
 std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir) {
-  constexpr std::string_view before = "events-";
+  constexpr std::string_view prefix = "events-";
   std::vector<std::pair<int, fs::path>> out;
   std::error_code ignored;
   for (const fs::directory_entry& one : fs::directory_iterator(run_dir, ignored)) {
     const std::string file = one.path().filename().native();
     int lab = 0;
-    if (file.rfind(before, 0) != 0 || !file.ends_with(".jsonl")) continue;
-    std::from_chars(file.data() + before.size(), file.data() + file.size(), lab);
+    if (!file.starts_with(prefix) || !file.ends_with(".jsonl")) continue;
+    std::from_chars(file.data() + prefix.size(), file.data() + file.size(), lab);
     if (lab > 0) out.emplace_back(lab, one.path());
   }
   std::sort(out.begin(), out.end());
@@ -28,15 +28,16 @@ EventIndex gather_events(const fs::path& run_dir, const Journal* progress) {
   EventIndex out;
   out.add_file(run_dir / "events.jsonl");
   for (const auto& [lab, file] : lab_event_files(run_dir))
-    // A sitting may have been killed after joining them but before deleting the file.
+    // A run may have been killed after it copied a lab's events to events.jsonl but before it deleted the
+    // lab's file.
     if (!out.has_lab(lab))
-      out.add_file(file, lab, progress != nullptr ? progress->clock_of_lab(lab) : Duration());
+      out.add_file(file, lab, progress != nullptr ? progress->clock_offset_of_lab(lab) : Duration());
   return out;
 }
 
 EventIndex read_events(const fs::path& run_dir) {
   std::error_code error;
-  // Only the files of single labs need their clocks converted.
+  // Only the per-lab files need their clocks converted.
   if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / Journal::name, error))
     return gather_events(run_dir, nullptr);
   const Journal progress = Journal::read(run_dir);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Finds and combines the event files of a run. Each lab writes events-N.jsonl; at the end of the run these
+// files are joined into events.jsonl.
 #pragma once
 
 #include <utility>
@@ -9,18 +11,19 @@
 
 namespace o2lab {
 
-/// Timeline files of single labs that were not joined yet, sorted by lab number.
+/// Returns the per-lab event files that have not been joined yet, sorted by lab number.
 std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir);
 
-/// Indexes the timeline of a run: events.jsonl and the files of single labs. `progress`: converts the clocks
-/// if the run was resumed; null if it had one start.
+/// Indexes events.jsonl and the per-lab files. `progress` provides the clock offsets of a resumed run; it may
+/// be null if the run was never resumed.
 EventIndex gather_events(const fs::path& run_dir, const Journal* progress);
 
-/// The same, using progress.jsonl if it exists. Empty if there are no events.
+/// Calls gather_events() with the run's progress.jsonl, if that exists. The index is empty if there are no
+/// events.
 EventIndex read_events(const fs::path& run_dir);
 
-/// Joins all timelines of the run into events.jsonl and deletes the others. Returns an error message if it
-/// cannot read or write a file, otherwise an empty string.
+/// Joins all event files of the run into events.jsonl and deletes the per-lab files. Returns an error message
+/// if a file cannot be read or written, otherwise an empty string.
 std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* progress = nullptr);
 
 }  // namespace o2lab

@@ -15,7 +15,7 @@ namespace o2lab {
 
 namespace {
 
-/// Cases by a text, in the order in which the texts first appear.
+/// Groups cases by a descriptive text, in the order in which the texts first appear.
 class CaseGroups {
  public:
   void add(const std::string& text, const std::string& case_name) {

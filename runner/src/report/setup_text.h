@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The kernels and cluster set-ups (file system, stack, timeouts) of a run, as text for the first line, the
-// summary and the reports.
+// Describes the kernels and cluster set-ups (file system, stack, timeouts) of a run, for the run's first
+// output line, its summary and its reports.
 #pragma once
 
 #include <string>
@@ -10,14 +10,14 @@
 
 namespace o2lab {
 
-/// "stock (Debian 6.12.122, unpatched)", or only the name if there is no description.
+/// Returns a label such as "stock (Debian 6.12.122, unpatched)", or only the name if there is no description.
 std::string kernel_label(const std::string& name, const std::string& description);
 
 struct SetupLines {
   /// A kernel or a set-up, and the cases that use it.
   struct Line {
     std::string text;
-    std::string cases;  ///< their names, or their number if there are many; empty: all cases
+    std::string cases;  ///< the names of the cases, or their number if there are many; empty: all cases
     std::string with_cases() const { return cases.empty() ? text : text + ", for " + cases; }
   };
   std::vector<Line> kernels;   ///< never empty if the run has a kernel
@@ -27,7 +27,7 @@ struct SetupLines {
 /// Groups the cases by kernel and by cluster set-up, the largest group first.
 SetupLines setup_lines(const RunResult& run);
 
-/// The lines "kernel    …" and "cluster   …" of a summary on the terminal.
+/// Returns the lines "kernel    …" and "cluster   …" of the terminal summary.
 std::string setup_summary(const SetupLines& lines);
 
 }  // namespace o2lab

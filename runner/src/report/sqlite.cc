@@ -17,9 +17,9 @@ void Database::Close::operator()(sqlite3* db) const {
 }
 
 Statement::Statement(sqlite3* db, const std::string& sql) : db_(db) {
-  sqlite3_stmt* made = nullptr;
-  const int code = sqlite3_prepare_v2(db, sql.c_str(), static_cast<int>(sql.size()), &made, nullptr);
-  statement_.reset(made);
+  sqlite3_stmt* handle = nullptr;
+  const int code = sqlite3_prepare_v2(db, sql.c_str(), static_cast<int>(sql.size()), &handle, nullptr);
+  statement_.reset(handle);
   if (code != SQLITE_OK) fail(ErrorKind::environment, "history: {}: {}", sql, sqlite3_errmsg(db));
 }
 
@@ -84,22 +84,23 @@ std::optional<Duration> Statement::time(int column) const {
 }
 
 Database::Database(const fs::path& file) {
-  sqlite3* made = nullptr;
-  const int code = sqlite3_open_v2(file.c_str(), &made, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, nullptr);
-  db_.reset(made);
+  sqlite3* handle = nullptr;
+  const int code =
+      sqlite3_open_v2(file.c_str(), &handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, nullptr);
+  db_.reset(handle);
   if (code != SQLITE_OK) fail(ErrorKind::environment, "{}: {}", file.native(), sqlite3_errstr(code));
-  constexpr int kPatienceMs = 20'000;
-  sqlite3_busy_timeout(db_.get(), kPatienceMs);
-  // Do not change the journal mode: that fails at once if another process does the same.
+  constexpr int kBusyTimeoutMs = 20'000;
+  sqlite3_busy_timeout(db_.get(), kBusyTimeoutMs);
+  // The journal mode is left alone, because changing it fails at once if another process is changing it too.
   run("PRAGMA foreign_keys=ON");
 }
 
 void Database::run(const std::string& sql) {
   char* text = nullptr;
   if (sqlite3_exec(db_.get(), sql.c_str(), nullptr, nullptr, &text) == SQLITE_OK) return;
-  const std::string why = text == nullptr ? "unknown error" : text;
+  const std::string message = text == nullptr ? "unknown error" : text;
   sqlite3_free(text);
-  fail(ErrorKind::environment, "history: {}: {}", sql.substr(0, 60), why);
+  fail(ErrorKind::environment, "history: {}: {}", sql.substr(0, 60), message);
 }
 
 int Database::changes() const {
@@ -112,11 +113,11 @@ int64_t Database::last_id() const {
 
 void Transaction::commit() {
   db_.run("COMMIT");
-  over_ = true;
+  committed_ = true;
 }
 
 Transaction::~Transaction() {
-  if (over_) return;
+  if (committed_) return;
   try {
     db_.run("ROLLBACK");
   } catch (const std::exception&) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Thin RAII wrappers around SQLite for the history database.
 #pragma once
 
 #include <cstdint>
@@ -76,7 +77,7 @@ class Transaction {
 
  private:
   Database& db_;
-  bool over_ = false;
+  bool committed_ = false;
 };
 
 }  // namespace o2lab

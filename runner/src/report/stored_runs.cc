@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/paths.h"
+#include "base/strings.h"
 #include "report/journal.h"
 #include "report/legs.h"
 #include "report/merge.h"
@@ -30,20 +31,20 @@ std::string no_ordinary_run(const fs::path& run_dir) {
   std::error_code error;
   for (const char* name : {"matrix.json", "against.json", "bisect.json", "try.json"})
     if (fs::exists(run_dir / name, error)) return "its cases ran on several kernels";
-  return fs::exists(run_dir / kReproductionName, error) ? "it was to fail: it reproduced a failure" : "";
+  return fs::exists(run_dir / kReproductionName, error) ? "it was meant to reproduce a failure" : "";
 }
 
-bool is_a_part(const fs::path& run_dir) {
+bool is_merge_part(const fs::path& run_dir) {
   std::error_code error;
-  if (fs::exists(run_dir / kMergedName, error)) return true;
+  if (fs::exists(run_dir / kMergedFileName, error)) return true;
   return fs::exists(run_dir / Journal::name, error) && !Journal::read_request(run_dir).plan.empty();
 }
 
-RunHistory history_of(const fs::path& results) {
+RunHistory open_history(const fs::path& results) {
   std::error_code error;
-  const fs::path own = default_results(repository_root());
-  if (fs::weakly_canonical(results, error) == fs::weakly_canonical(own, error)) return RunHistory();
-  if (!fs::is_directory(results, error)) fail(ErrorKind::input, "{}: no such folder", results.native());
+  const fs::path default_dir = default_results(repository_root());
+  if (fs::weakly_canonical(results, error) == fs::weakly_canonical(default_dir, error)) return RunHistory();
+  if (!fs::is_directory(results, error)) fail(ErrorKind::input, "{}: no such directory", results.native());
   const fs::path file = results / kHistoryName;
   const bool is_new = !fs::exists(file, error);
   RunHistory out(file);
@@ -51,34 +52,36 @@ RunHistory history_of(const fs::path& results) {
   return out;
 }
 
-RunHistory history_with(const std::string& runs, const fs::path& results) {
+RunHistory open_history_for_run(const std::string& runs, const fs::path& results) {
   std::error_code error;
-  const fs::path there = fs::canonical(runs, error).parent_path() / kHistoryName;
-  if (!error && !runs.empty() && is_run_dir(runs) && fs::exists(there, error)) return RunHistory(there);
-  return history_of(results);
+  const fs::path sibling_history = fs::canonical(runs, error).parent_path() / kHistoryName;
+  if (!error && !runs.empty() && is_run_dir(runs) && fs::exists(sibling_history, error))
+    return RunHistory(sibling_history);
+  return open_history(results);
 }
 
-std::string pattern_of(RunHistory& history, const std::string& runs) {
+std::string resolve_run_argument(RunHistory& history, const std::string& runs) {
   if (!is_run_dir(runs)) return runs;
-  if (is_a_part(runs))
+  if (is_merge_part(runs))
     fail(
         ErrorKind::input,
-        "{}: its cases count in the run that it is merged into: name that one, or merge it first (o2lab merge)",
+        "{}: this run is a part of a merged run: name the merged run instead, or create it with `o2lab merge`",
         runs);
-  if (const std::string why = no_ordinary_run(runs); !why.empty())
-    fail(ErrorKind::input, "{}: {}, so it says nothing beside other runs", runs, why);
+  if (const std::string reason = no_ordinary_run(runs); !reason.empty())
+    fail(ErrorKind::input, "{}: {}, so it cannot be compared with other runs", runs, reason);
   const RunResult run = read_run(runs);
   import_run(history, run, runs);
   // A run with several legs is stored as separate runs "ID-LEG".
   return history.runs(run.id).empty() ? run.id + "-*" : run.id;
 }
 
-std::vector<std::string> known_runs(RunHistory& history, const std::string& pattern) {
+std::vector<std::string> matching_run_ids(RunHistory& history, const std::string& pattern) {
   std::vector<std::string> ids = history.runs(pattern);
   if (ids.empty())
-    fail(ErrorKind::input,
-         "{}: neither a run directory nor the id of a stored run; patterns (*, ?) match ids: quote them",
-         pattern);
+    fail(
+        ErrorKind::input,
+        "{}: neither a run directory nor the id of a stored run; quote a pattern (*, ?) so that the shell does not expand it",
+        pattern);
   return ids;
 }
 
@@ -97,7 +100,7 @@ std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t sin
     struct stat progress {};
     if (entry.is_symlink(error) || ::stat((dir / Journal::name).c_str(), &progress) != 0) continue;
     if (progress.st_mtime >= since_ns / 1'000'000'000 && Journal::is_unfinished(dir) &&
-        !fs::exists(dir / kMergedName, error))
+        !fs::exists(dir / kMergedFileName, error))
       out.push_back(dir.filename());
   }
   return out;
@@ -106,19 +109,20 @@ std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t sin
 Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts) {
   try {
     // Merged runs and their parts belong to the user's history, wherever the parts are stored.
-    const bool merges = is_a_part(run_dir) || !parts_of(run).empty();
-    // Canonical, because "results/ID/" is its own parent path.
-    RunHistory history = merges ? RunHistory() : history_of(fs::weakly_canonical(run_dir).parent_path());
+    const bool is_merge_related = is_merge_part(run_dir) || !parts_of(run).empty();
+    // The path is made canonical because parent_path() of "results/ID/" is "results/ID".
+    RunHistory history =
+        is_merge_related ? RunHistory() : open_history(fs::weakly_canonical(run_dir).parent_path());
     Past past = history.before(run);
-    // A run without any executed case, or without faults, says nothing about other runs.
+    // A run in which no case ran, or that ran with --no-faults, is not comparable with other runs.
     const bool any_ran =
         std::ranges::any_of(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
-    if (any_ran && run.command.find("--no-faults") == std::string::npos && no_ordinary_run(run_dir).empty() &&
-        !merges)
+    if (any_ran && !contains(run.command, "--no-faults") && no_ordinary_run(run_dir).empty() &&
+        !is_merge_related)
       history.add(run, run_dir, parts, {run.id});
     return past;
   } catch (const std::exception& error) {
-    fmt::print(stderr, "o2lab: this run is not in the history: {}\n", error.what());
+    fmt::print(stderr, "o2lab: this run could not be stored in the history: {}\n", error.what());
     return {};
   }
 }

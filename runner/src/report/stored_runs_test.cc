@@ -14,7 +14,7 @@
 namespace o2lab {
 namespace stored_runs_test {
 
-TEST(StoredRuns, ARunThatWasToFailIsNotHeldAgainstOthers) {
+TEST(StoredRuns, ReproductionRunIsNotComparedWithOtherRuns) {
   const TemporaryDir dir(testing::TempDir());
   const fs::path run = dir.path() / "run";
   fs::create_directories(run);
@@ -24,20 +24,20 @@ TEST(StoredRuns, ARunThatWasToFailIsNotHeldAgainstOthers) {
   for (const char* mark : {"matrix.json", kReproductionName}) {
     write_file(run / mark, "{}");
     EXPECT_NE(no_ordinary_run(run), "") << mark;
-    EXPECT_THROW(pattern_of(history, run.native()), Error) << mark;
+    EXPECT_THROW(resolve_run_argument(history, run.native()), Error) << mark;
     fs::remove(run / mark);
   }
 }
 
 /// Sets up a repository with results/, another folder elsewhere, and a separate state folder.
-class HistoryOfAFolder : public testing::Test {
+class HistoryOfADirectory : public testing::Test {
  protected:
-  HistoryOfAFolder() {
+  HistoryOfADirectory() {
     for (const char* name : {"results", "elsewhere"}) fs::create_directories(dir_.path() / name);
     ::setenv("O2LAB_ROOT", dir_.path().c_str(), 1);
     ::setenv("XDG_STATE_HOME", dir_.path().c_str(), 1);
   }
-  ~HistoryOfAFolder() override {
+  ~HistoryOfADirectory() override {
     for (const auto& [name, value] : before_)
       if (value)
         ::setenv(name, value->c_str(), 1);
@@ -64,31 +64,32 @@ class HistoryOfAFolder : public testing::Test {
 
 using testing::ElementsAre;
 
-TEST_F(HistoryOfAFolder, RunsPutElsewhereAreNoNewsOfTheUsers) {
+TEST_F(HistoryOfADirectory, RunsInAnotherDirectoryStayOutOfTheUsersHistory) {
   ran("results", "mine");
   ran("elsewhere", "tried");
-  EXPECT_THAT(history_of(dir_.path() / "results").runs("*"), ElementsAre("mine"));
+  EXPECT_THAT(open_history(dir_.path() / "results").runs("*"), ElementsAre("mine"));
   EXPECT_THAT(RunHistory().runs("*"), ElementsAre("mine"));
-  EXPECT_THAT(history_of(dir_.path() / "elsewhere").runs("*"), ElementsAre("tried"));
-  EXPECT_THAT(history_with((dir_.path() / "elsewhere/tried").native(), dir_.path() / "results").runs("*"),
-              ElementsAre("tried"));
-  EXPECT_THAT(history_with("tried", dir_.path() / "results").runs("*"), ElementsAre("mine"));
-  EXPECT_THROW(history_of(dir_.path() / "typo"), Error);
+  EXPECT_THAT(open_history(dir_.path() / "elsewhere").runs("*"), ElementsAre("tried"));
+  EXPECT_THAT(
+      open_history_for_run((dir_.path() / "elsewhere/tried").native(), dir_.path() / "results").runs("*"),
+      ElementsAre("tried"));
+  EXPECT_THAT(open_history_for_run("tried", dir_.path() / "results").runs("*"), ElementsAre("mine"));
+  EXPECT_THROW(open_history(dir_.path() / "typo"), Error);
   EXPECT_FALSE(fs::exists(dir_.path() / "typo"));
 }
 
-TEST_F(HistoryOfAFolder, RunDirectoryMayEndWithASlash) {
+TEST_F(HistoryOfADirectory, RunDirectoryMayEndWithASlash) {
   ran("results", "mine/");
   EXPECT_THAT(RunHistory().runs("*"), ElementsAre("mine/"));
 }
 
-TEST_F(HistoryOfAFolder, BeginsWithWhatTheUsersHasOfIt) {
+TEST_F(HistoryOfADirectory, StartsWithItsRunsFromTheUsersHistory) {
   const RunResult run = example_run();
   const fs::path older = dir_.path() / "elsewhere/older";
   RunHistory().add(run, older, split_events(run, {}));
   ran("results", "mine");
   ran("elsewhere", "newer");
-  RunHistory there = history_of(dir_.path() / "elsewhere");
+  RunHistory there = open_history(dir_.path() / "elsewhere");
   EXPECT_THAT(there.runs("*"), testing::UnorderedElementsAre(run.id, "newer"));
   const std::vector<StoredCase> cases = there.cases("*", run.id);
   ASSERT_EQ(cases.size(), run.cases.size());

@@ -14,62 +14,63 @@
 namespace o2lab {
 namespace {
 
-/// Finds "node3 declares node2 down although it is running": the false event that leads to writes after a
-/// fence.
-std::optional<StoryEntry> false_death_event(int dead, int survivor, const std::vector<Event>& events) {
-  bool runs = false;
+/// Finds the event in which `survivor` wrongly declared the running node `dead` to be down. That mistake is
+/// the cause of writes after a fence.
+std::optional<CaseSummaryEntry> false_death_event(int dead, int survivor, const std::vector<Event>& events) {
+  bool is_running = false;
   for (const Event& e : events) {
-    if (e.node == dead && e.is(event_type::kPowerOn)) runs = true;
-    if (e.node == dead && e.is(event_type::kNodeGone)) runs = false;
-    if (runs && e.node == survivor && e.is(event_type::kMembershipChange) &&
+    if (e.node == dead && e.is(event_type::kPowerOn)) is_running = true;
+    if (e.node == dead && e.is(event_type::kNodeGone)) is_running = false;
+    if (is_running && e.node == survivor && e.is(event_type::kMembershipChange) &&
         e.fields.value("class", "") == "global" && e.fields.value("event", "") == "down" &&
         e.fields.value("node", "") == std::to_string(dead))
-      return StoryEntry{e.at,
-                        fmt::format("node{} declares node{} down although it is running", survivor, dead)};
+      return CaseSummaryEntry{
+          e.at, fmt::format("node{} declares node{} down although it is running", survivor, dead)};
   }
   return {};
 }
 
-/// Prefers the last words of the node to the mere fact that it died.
-StoryEntry entry_of_death(const Finding& finding, const std::vector<Event>& events) {
-  const Event* told = nullptr;
+/// Returns the entry for a node death. An error event of the node in the 5 s before its death is preferred,
+/// because it usually shows the cause.
+CaseSummaryEntry entry_of_death(const Finding& finding, const std::vector<Event>& events) {
+  const Event* chosen = nullptr;
   for (const Event& e : events) {
     if (e.node != finding.nodes.at(0)) continue;
     if (e.at <= *finding.at && *finding.at - e.at < 5s && mark_of(e) == Mark::bad) {
-      told = &e;
+      chosen = &e;
       break;
     }
-    if (e.is(event_type::kDeath) && e.at == *finding.at) told = &e;
+    if (e.is(event_type::kDeath) && e.at == *finding.at) chosen = &e;
   }
-  if (told == nullptr) return {*finding.at, finding.text};
-  return {told->at, fmt::format("node{} {}", told->node, label_of(*told)), told->node,
-          told->source == event_source::kConsole ? told->fields.value("title", "") : ""};
+  if (chosen == nullptr) return {*finding.at, finding.text};
+  return {chosen->at, fmt::format("node{} {}", chosen->node, label_of(*chosen)), chosen->node,
+          chosen->source == event_source::kConsole ? chosen->fields.value("title", "") : ""};
 }
 
-/// Entry for a finding with a known time; nullopt for others, such as failed expectations, which only show
-/// the effect of an earlier problem.
-std::optional<StoryEntry> entry_of(const Finding& finding, const CaseResult& result,
-                                   const std::vector<Event>& events) {
+/// Returns the entry for a finding with a known time. Returns nullopt for other findings, such as failed
+/// expectations, which show only the effect of an earlier problem.
+std::optional<CaseSummaryEntry> entry_of(const Finding& finding, const CaseResult& result,
+                                         const std::vector<Event>& events) {
   switch (finding.kind) {
     case FindingKind::kernel_report:
       for (const CaseKernelReport& report : result.kernel_reports)
         if (report.at == finding.at && report.title == finding.seen)
-          return StoryEntry{report.at, fmt::format("node{}: {}", report.node, report.title), report.node,
-                            first_line(report)};
+          return CaseSummaryEntry{report.at, fmt::format("node{}: {}", report.node, report.title),
+                                  report.node, first_line(report)};
       return {};
     case FindingKind::death:
       return entry_of_death(finding, events);
     case FindingKind::missing_death:
-      return StoryEntry{*finding.at,
-                        fmt::format("node{} should have died by {} by now, but it is still running",
-                                    finding.nodes.at(0), finding.expected)};
+      return CaseSummaryEntry{*finding.at,
+                              fmt::format("node{} should have died by {} by now, but it is still running",
+                                          finding.nodes.at(0), finding.expected)};
     case FindingKind::interval:
-      return StoryEntry{*finding.at, one_line(finding.text, 300)};
+      return CaseSummaryEntry{*finding.at, one_line(finding.text, 300)};
     case FindingKind::audit:
       if (finding.audit == kNoWriteAfterFence && finding.nodes.size() == 2)
         if (auto entry = false_death_event(finding.nodes[0], finding.nodes[1], events)) return entry;
       if (!finding.at) return {};
-      return StoryEntry{*finding.at, "audit: " + finding.seen};
+      return CaseSummaryEntry{*finding.at, "audit: " + finding.seen};
     default:
       return {};
   }
@@ -77,8 +78,8 @@ std::optional<StoryEntry> entry_of(const Finding& finding, const CaseResult& res
 
 }  // namespace
 
-std::vector<StoryEntry> what_was_done(const std::vector<Event>& events) {
-  std::vector<StoryEntry> out;
+std::vector<CaseSummaryEntry> case_actions(const std::vector<Event>& events) {
+  std::vector<CaseSummaryEntry> out;
   for (const Event& e : events) {
     const bool step = e.is(event_type::kCaseStep);
     if (!step && mark_of(e) != Mark::fault) continue;
@@ -90,7 +91,7 @@ std::vector<StoryEntry> what_was_done(const std::vector<Event>& events) {
   return out;
 }
 
-std::vector<std::string> what_was_expected(const CaseResult& result, const std::vector<Event>& events) {
+std::vector<std::string> case_expectations(const CaseResult& result, const std::vector<Event>& events) {
   std::vector<std::string> out;
   for (const Event& e : events)
     if (e.is(event_type::kExpectedDeath)) {
@@ -109,15 +110,15 @@ std::vector<std::string> what_was_expected(const CaseResult& result, const std::
   return out;
 }
 
-std::optional<StoryEntry> first_wrong(const CaseResult& result, const std::vector<Event>& events) {
+std::optional<CaseSummaryEntry> first_problem(const CaseResult& result, const std::vector<Event>& events) {
   if (!result.failed()) return {};
   const std::vector<Finding> findings = findings_of(result, events);
-  std::optional<StoryEntry> first;
+  std::optional<CaseSummaryEntry> first;
   for (const Finding& finding : findings)
     if (auto entry = entry_of(finding, result, events); entry && (!first || entry->at < first->at))
       first = std::move(entry);
   if (first || findings.empty()) return first;
-  return StoryEntry{findings.front().at.value_or(result.ended), one_line(findings.front().text, 300)};
+  return CaseSummaryEntry{findings.front().at.value_or(result.ended), one_line(findings.front().text, 300)};
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Summarises a case for the HTML report: what the case did, what it expected, and what went wrong first.
 #pragma once
 
 #include <optional>
@@ -11,22 +12,23 @@
 namespace o2lab {
 
 /// An action, expectation or problem, and its time.
-struct StoryEntry {
+struct CaseSummaryEntry {
   TimePoint at;
   std::string text;
-  int node = 0;           ///< node whose console shows it; 0 if none
+  int node = 0;           ///< node whose console log shows the problem; 0 if none
   std::string line = {};  ///< text to find in that console
 };
 
-/// Steps and injected faults of a case, in order. `events`: those of the case.
-std::vector<StoryEntry> what_was_done(const std::vector<Event>& events);
+/// Returns the steps and injected faults of a case, in order. `events` are the events of the case.
+std::vector<CaseSummaryEntry> case_actions(const std::vector<Event>& events);
 
-/// Expected deaths, the bounds of all intervals, and finally what every case expects; one sentence each.
-std::vector<std::string> what_was_expected(const CaseResult& result, const std::vector<Event>& events);
+/// Returns one sentence for each expected node death and each bounded interval, followed by the expectations
+/// that all cases share.
+std::vector<std::string> case_expectations(const CaseResult& result, const std::vector<Event>& events);
 
-/// The first problem of a failed case: the earliest finding with a known time (kernel report, death, interval
-/// out of bounds, audit finding), otherwise the first finding, at the start of its step. Empty if the case
-/// did not fail.
-std::optional<StoryEntry> first_wrong(const CaseResult& result, const std::vector<Event>& events);
+/// Returns the first problem of a failed case, or nullopt if the case did not fail. The first problem is the
+/// earliest finding with a known time: a kernel report, a node death, an interval out of bounds or an audit
+/// finding. If there is none, it is the first finding, dated to the start of its step.
+std::optional<CaseSummaryEntry> first_problem(const CaseResult& result, const std::vector<Event>& events);
 
 }  // namespace o2lab

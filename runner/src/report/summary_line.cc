@@ -29,11 +29,11 @@ std::string took(const RunResult& run) {
   const auto clock = run.host.find("clock");
   const auto wall = run.host.find("wall_s");
   if (clock == run.host.end() || wall == run.host.end()) return human(run.duration);
-  Duration of_lab = Duration::zero();
-  for (const CaseResult& c : run.cases) of_lab += c.duration();
-  const auto on_wall = std::chrono::duration<double>(std::strtod(wall->second.c_str(), nullptr));
+  Duration lab_time = Duration::zero();
+  for (const CaseResult& c : run.cases) lab_time += c.duration();
+  const auto real_time = std::chrono::duration<double>(std::strtod(wall->second.c_str(), nullptr));
   return fmt::format("{} real time, {} lab time (--clock {})",
-                     human(std::chrono::duration_cast<Duration>(on_wall)), human(of_lab), clock->second);
+                     human(std::chrono::duration_cast<Duration>(real_time)), human(lab_time), clock->second);
 }
 
 }  // namespace o2lab

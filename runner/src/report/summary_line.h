@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Counts the verdicts of a run, and formats the counts and the run's duration.
 #pragma once
 
 #include <string>
@@ -18,11 +19,11 @@ struct Counts {
 
 Counts count(const std::vector<CaseResult>& cases);
 
-/// "12 passed, 1 failed, 2 skipped": the last line that a run prints.
+/// Returns the last line that a run prints, such as "12 passed, 1 failed, 2 skipped".
 std::string summary_line(const Counts& counts);
 
-/// Duration of a run: "47.4 s", or with --clock "12.9 s real time, 47.4 s lab time
-/// (--clock auto)".
+/// Formats the duration of a run: "47.4 s", or with --clock "12.9 s real time, 47.4 s lab time (--clock
+/// auto)".
 std::string took(const RunResult& run);
 
 }  // namespace o2lab

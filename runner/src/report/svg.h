@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Draws the SVG graphics of a case in the HTML report: interval bars and the timeline.
 #pragma once
 
 #include <map>
@@ -12,8 +13,8 @@
 
 namespace o2lab {
 
-/// Draws an interval: a bar for the measured time over a band for the allowed range, each on its own scale
-/// from 0. Colours come from the page.
+/// Draws the measured time as a bar over a band that shows the allowed range. Each interval has its own
+/// scale, which starts at 0. The colours come from the report's style sheet.
 std::string interval_svg(const Interval& interval);
 
 /// Selects at most `limit` events of a case for the timeline, oldest first. Drops informational events before
@@ -22,19 +23,20 @@ std::vector<Event> timeline_events(const CaseResult& result, const std::vector<E
                                    size_t limit = 180);
 
 /// Data for the timeline of one case.
-struct CaseView {
+struct TimelineData {
   std::vector<Event> shown;  ///< timeline_events()
   std::vector<Span> spans;
   std::map<int, std::vector<TimePoint>> beats;  ///< heartbeat writes that reached the disk, by node
-  std::optional<TimePoint> first_wrong;
+  std::optional<TimePoint> first_problem;
 };
 
-/// Draws the timeline of a case, in seconds from its start. It has lanes for the case, each node, the network
-/// ("wire") and the disk. A node's lane also shows its heartbeat writes, and a thin row for each other node
-/// that it sees up and is connected to. The script of the page adds zooming. Empty if there are no events.
-std::string timeline_svg(const CaseResult& result, const CaseView& view);
+/// Draws the timeline of a case, in seconds from its start. The timeline has lanes for the case, each node,
+/// the network ("wire") and the disk. A node's lane also shows its heartbeat writes. One thin row per peer
+/// shows when the node saw that peer as up and was connected to it. The report's script adds zooming. Returns
+/// an empty string if there are no events.
+std::string timeline_svg(const CaseResult& result, const TimelineData& view);
 
-/// Shapes of the marks; needed once per page.
+/// Returns the SVG definitions of the event marks, which each page must include once.
 std::string timeline_symbols();
 
 }  // namespace o2lab

@@ -62,14 +62,14 @@ std::string html(std::string_view text) {
 std::string href(std::string_view path) {
   std::string out;
   for (const char c : path) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       std::string_view("-._~/").find(c) != std::string_view::npos;
-    if (plain)
+    const bool is_unreserved = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+                               std::string_view("-._~/").find(c) != std::string_view::npos;
+    if (is_unreserved)
       out += c;
     else
       out += fmt::format("%{:02X}", static_cast<uint8_t>(c));
   }
-  // Two slashes at the start would name a host.
+  // A URL that starts with two slashes would be read as a host name.
   const size_t slashes = out.find_first_not_of('/');
   return slashes == std::string::npos || slashes < 2 ? out : out.substr(slashes - 1);
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Text helpers for the reports: escaping, truncation, and formatting of intervals and durations.
 #pragma once
 
 #include <string>
@@ -16,8 +17,8 @@ std::string strip_terminal(std::string_view text);
 /// Escapes text for HTML, also within quoted attributes. Applies xml_chars() first.
 std::string html(std::string_view text);
 
-/// Failure class and the complete first message, because the values that GoogleTest compared follow in later
-/// lines.
+/// Returns the failure class and the complete first message. The first line alone is not enough, because
+/// GoogleTest prints the compared values in later lines.
 std::string full_reason(const CaseResult& result);
 
 /// Encodes a relative path for href: percent-encodes all bytes except unreserved ones and '/' (RFC 3986), so
@@ -31,11 +32,11 @@ std::string first_line(const CaseKernelReport& report);
 std::string head(std::string_view text, size_t lines);
 std::string tail(std::string_view text, size_t lines);
 
-/// Bounds of an interval: "4.00 s to 10.00 s", "at most 10.00 s", "not bounded". A lower bound of zero is
-/// ignored.
+/// Formats the bounds of an interval: "4.00 s to 10.00 s", "at most 10.00 s" or "not bounded". A lower bound
+/// of zero is ignored.
 std::string bounds_of(const Interval& interval);
 
-/// Rounds to minutes; below two minutes, rounds up to ten seconds.
+/// Formats a duration rounded to minutes. Below two minutes, rounds up to a multiple of ten seconds.
 std::string roughly(Duration duration);
 
 /// Name of the host of a run; empty if unknown.

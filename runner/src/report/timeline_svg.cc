@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Draws the timeline of a case as SVG; see svg.h.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,20 +14,20 @@ namespace o2lab {
 namespace {
 
 // Keep in sync with html_timeline_script.h.
-constexpr double left = 64;
-constexpr double plot = 920;
-constexpr double width = left + plot + 16;
+constexpr double left_margin = 64;
+constexpr double plot_width = 920;
+constexpr double width = left_margin + plot_width + 16;
 constexpr double letter_width = 6.1;  // largest width of a letter in the 11 px font of the style sheet
-constexpr size_t longest_label = 40;
+constexpr size_t max_label_length = 40;
 constexpr double marks_height = 30;
 constexpr double beats_height = 8;
 constexpr double peer_height = 6;
-constexpr size_t most_peers = 16;
-// Limits for the spans that show which nodes saw each other up or were connected: in total, and the minimum
-// for each pair. Thousands would be unreadable, but a pair without any would look as if the two had never
-// met.
-constexpr size_t most_relations = 240;
-constexpr size_t least_of_a_pair = 3;
+constexpr size_t max_peers = 16;
+// Limits for the spans that show when a node saw a peer as up or was connected to it. Thousands of spans
+// would be unreadable. Each pair of nodes still gets a few, because an empty row would look as if the two had
+// never been connected.
+constexpr size_t max_peer_spans = 240;
+constexpr size_t min_spans_per_pair = 3;
 
 /// The smallest step of 1, 2 or 5 times a power of ten that gives at most ten ticks.
 double tick_step(double seconds) {
@@ -52,14 +53,14 @@ const char* class_of(Mark mark) {
   }
 }
 
-struct Room {
+struct Extent {
   double from;
   double to;
 };
 
-/// Reserves space in a lane; false if it overlaps something.
-bool take_room(std::vector<Room>& taken, Room wanted) {
-  for (const Room& s : taken)
+/// Reserves horizontal space in a lane. Returns false if the space overlaps an earlier reservation.
+bool reserve_extent(std::vector<Extent>& taken, Extent wanted) {
+  for (const Extent& s : taken)
     if (wanted.from < s.to && s.from < wanted.to) return false;
   taken.push_back(wanted);
   return true;
@@ -77,9 +78,9 @@ struct Lane {
   }
 };
 
-class Picture {
+class TimelineRenderer {
  public:
-  Picture(const CaseResult& result, const CaseView& view)
+  TimelineRenderer(const CaseResult& result, const TimelineData& view)
       : view_(view), start_(result.started), seconds_(std::max(to_seconds(result.duration()), 1e-3)) {
     for (const Event& e : view.shown) nodes_ = std::max(nodes_, e.node);
     for (const Span& s : view.spans) nodes_ = std::max(nodes_, s.node);
@@ -96,17 +97,17 @@ class Picture {
         width, bottom_ + 22, seconds_);
     for (const auto& [name, lane] : lanes_)
       out_ += fmt::format(R"(<text class="lane" x="0" y="{:.0f}">{}</text>)", lane.marks() + 4, name);
-    out_ += fmt::format(R"(<svg x="{}" width="{}" height="{:.0f}">)", left, plot, bottom_ + 22);
-    axis();
+    out_ += fmt::format(R"(<svg x="{}" width="{}" height="{:.0f}">)", left_margin, plot_width, bottom_ + 22);
+    draw_axis();
     // Use seconds as coordinates and scale the group, so that zooming changes only one number.
-    out_ += fmt::format(R"x(<g class="x" transform="scale({:.4f} 1)">)x", plot / seconds_);
-    spans();
-    beats();
-    if (view_.first_wrong)
-      out_ +=
-          fmt::format(R"(<path class="wrong" d="M{:.4f} 0V{:.0f}"/>)", seconds(*view_.first_wrong), bottom_);
+    out_ += fmt::format(R"x(<g class="x" transform="scale({:.4f} 1)">)x", plot_width / seconds_);
+    draw_spans();
+    draw_heartbeats();
+    if (view_.first_problem)
+      out_ += fmt::format(R"(<path class="wrong" d="M{:.4f} 0V{:.0f}"/>)", seconds(*view_.first_problem),
+                          bottom_);
     out_ += "</g>";
-    marks();
+    draw_marks();
     return out_ + "</svg></svg>";
   }
 
@@ -122,7 +123,7 @@ class Picture {
             std::find(lane.peers.begin(), lane.peers.end(), s.peer) == lane.peers.end())
           lane.peers.push_back(s.peer);
       std::sort(lane.peers.begin(), lane.peers.end());
-      if (lane.peers.size() > most_peers) lane.peers.resize(most_peers);
+      if (lane.peers.size() > max_peers) lane.peers.resize(max_peers);
       lane.height += beats_height + peer_height * static_cast<double>(lane.peers.size());
     }
     bottom_ = lane.top + lane.height;
@@ -132,60 +133,61 @@ class Picture {
 
   double seconds(TimePoint t) const { return std::clamp(to_seconds(t - start_), 0.0, seconds_); }
 
-  void axis() {
+  void draw_axis() {
     const double step = tick_step(seconds_);
     const int digits = std::clamp(static_cast<int>(std::ceil(-std::log10(step) - 1e-9)), 0, 6);
     out_ += R"(<g class="axis">)";
     for (int i = 0; i * step <= seconds_ * 1.0001; ++i)
       out_ += fmt::format(
           R"(<line class="grid" x1="{0:.1f}" x2="{0:.1f}" y1="0" y2="{1:.0f}"/><text class="tick{5}" x="{0:.1f}" y="{2:.0f}">{3:.{4}f} s</text>)",
-          plot * i * step / seconds_, bottom_, bottom_ + 15, i * step, digits, i == 0 ? " first" : "");
+          plot_width * i * step / seconds_, bottom_, bottom_ + 15, i * step, digits, i == 0 ? " first" : "");
     out_ += "</g>";
   }
 
-  void rectangle(const char* kind, const Span& s, double y, double height, const std::string& label) {
+  void draw_rectangle(const char* kind, const Span& s, double y, double height, const std::string& label) {
     const double from = seconds(s.from);
     out_ +=
         fmt::format(R"(<rect class="{}" x="{:.4f}" y="{:.1f}" width="{:.4f}" height="{:.1f}" data-l="{}"/>)",
                     kind, from, y, std::max(seconds(s.to) - from, seconds_ / 4000), height, html(label));
   }
 
-  void spans() {
+  void draw_spans() {
     for (const Span& s : view_.spans) {
       const auto at = lanes_.find(fmt::format("node{}", s.node));
       const Lane* lane = at == lanes_.end() ? nullptr : &at->second;
-      if (s.kind == Span::Kind::alive && lane != nullptr) rectangle("alive", s, lane->top, lane->height, "");
+      if (s.kind == Span::Kind::alive && lane != nullptr)
+        draw_rectangle("alive", s, lane->top, lane->height, "");
       if (s.kind == Span::Kind::fault) {
-        rectangle("band all", s, 0, bottom_, "");
-        if (lane != nullptr) rectangle("band", s, lane->top, lane->height, s.label);
+        draw_rectangle("band all", s, 0, bottom_, "");
+        if (lane != nullptr) draw_rectangle("band", s, lane->top, lane->height, s.label);
         if (lane == nullptr || s.source == event_source::kDisk) {
           const Lane& own = lanes_[s.source == event_source::kDisk ? "disk" : "wire"];
-          rectangle("band", s, own.top, own.height, s.label);
+          draw_rectangle("band", s, own.top, own.height, s.label);
         }
       }
     }
     size_t pairs = 1;
     for (const auto& [name, lane] : lanes_) pairs += lane.peers.size();
-    const size_t most = std::max(least_of_a_pair, most_relations / pairs);
+    const size_t max_per_pair = std::max(min_spans_per_pair, max_peer_spans / pairs);
     std::map<std::pair<int, int>, size_t> drawn;
     for (const Span& s : view_.spans) {
       const auto at = lanes_.find(fmt::format("node{}", s.node));
       if (at == lanes_.end()) continue;
       const Lane& lane = at->second;
       const bool has_row = std::find(lane.peers.begin(), lane.peers.end(), s.peer) != lane.peers.end();
-      const bool relation = s.kind == Span::Kind::member || s.kind == Span::Kind::connected;
-      if (relation && has_row && ++drawn[{s.node, s.peer}] > most) continue;
+      const bool is_peer_span = s.kind == Span::Kind::member || s.kind == Span::Kind::connected;
+      if (is_peer_span && has_row && ++drawn[{s.node, s.peer}] > max_per_pair) continue;
       if (s.kind == Span::Kind::member && has_row)
-        rectangle("member", s, lane.peer(s.peer), 2, fmt::format("sees node{} up", s.peer));
+        draw_rectangle("member", s, lane.peer(s.peer), 2, fmt::format("sees node{} up", s.peer));
       if (s.kind == Span::Kind::connected && has_row)
-        rectangle("connected", s, lane.peer(s.peer) + 2, 2, fmt::format("connected to node{}", s.peer));
-      if (s.kind == Span::Kind::recovery) rectangle("recovery", s, lane.marks() - 6, 12, s.label);
+        draw_rectangle("connected", s, lane.peer(s.peer) + 2, 2, fmt::format("connected to node{}", s.peer));
+      if (s.kind == Span::Kind::recovery) draw_rectangle("recovery", s, lane.marks() - 6, 12, s.label);
       if (s.kind == Span::Kind::expected)
-        rectangle("expected", s, lane.top + 1, marks_height - 2, "death expected: " + s.label);
+        draw_rectangle("expected", s, lane.top + 1, marks_height - 2, "death expected: " + s.label);
     }
   }
 
-  void beats() {
+  void draw_heartbeats() {
     for (const auto& [node, times] : view_.beats) {
       const auto lane = lanes_.find(fmt::format("node{}", node));
       if (lane == lanes_.end() || times.empty()) continue;
@@ -196,24 +198,24 @@ class Picture {
     }
   }
 
-  void marks() {
-    std::map<std::string, std::vector<Room>> taken;
-    const auto x_of = [&](const Event& e) { return plot * seconds(e.at) / seconds_; };
+  void draw_marks() {
+    std::map<std::string, std::vector<Extent>> taken;
+    const auto x_of = [&](const Event& e) { return plot_width * seconds(e.at) / seconds_; };
     for (const Event& e : view_.shown) taken[lane_of(e)].push_back({x_of(e) - 7, x_of(e) + 7});
     // Label problems and faults first, then the others where there is space.
-    std::map<const Event*, std::string> named;
+    std::map<const Event*, std::string> labels;
     for (const bool important : {true, false})
       for (const Event& e : view_.shown) {
         const Mark mark = mark_of(e);
         if ((mark == Mark::bad || mark == Mark::fault) != important) continue;
-        const std::string label = one_line(label_of(e), longest_label);
+        const std::string label = one_line(label_of(e), max_label_length);
         const double length = letter_width * static_cast<double>(label.size());
         const double x = x_of(e);
-        std::vector<Room>& room = taken[lane_of(e)];
-        if (x + 9 + length <= plot && take_room(room, {x + 8, x + 13 + length}))
-          named[&e] = fmt::format(R"(<text x="9" y="4">{}</text>)", html(label));
-        else if (x - 9 - length >= 0 && take_room(room, {x - 13 - length, x - 8}))
-          named[&e] = fmt::format(R"(<text class="before" x="-9" y="4">{}</text>)", html(label));
+        std::vector<Extent>& occupied = taken[lane_of(e)];
+        if (x + 9 + length <= plot_width && reserve_extent(occupied, {x + 8, x + 13 + length}))
+          labels[&e] = fmt::format(R"(<text x="9" y="4">{}</text>)", html(label));
+        else if (x - 9 - length >= 0 && reserve_extent(occupied, {x - 13 - length, x - 8}))
+          labels[&e] = fmt::format(R"(<text class="before" x="-9" y="4">{}</text>)", html(label));
       }
     for (const Event& e : view_.shown) {
       const auto lane = lanes_.find(lane_of(e));
@@ -227,11 +229,11 @@ class Picture {
       out_ += fmt::format(
           R"x(<g class="m {0}" data-t="{1:.4f}"{2} data-l="{3}" transform="translate({4:.1f} {5:.0f})"><use href="#m-{0}"/>{6}</g>)x",
           mark, to_seconds(e.at - start_), error, html(label_of(e)), x_of(e), lane->second.marks(),
-          named[&e]);
+          labels[&e]);
     }
   }
 
-  const CaseView& view_;
+  const TimelineData& view_;
   const TimePoint start_;
   const double seconds_;
   int nodes_ = 0;
@@ -244,7 +246,7 @@ class Picture {
 }  // namespace
 
 std::string timeline_symbols() {
-  // Shapes differ as well, for readers who cannot distinguish the colours.
+  // The marks differ in shape as well as in colour, for colour-blind readers.
   return R"(<svg class="symbols" width="0" height="0" aria-hidden="true"><defs>)"
          R"(<path id="m-fault" d="M0 -6l6 6l-6 6l-6 -6z"/><rect id="m-bad" x="-5" y="-5" width="10" height="10"/>)"
          R"(<circle id="m-good" r="5"/><circle id="m-info" r="3.5"/><rect id="m-step" x="-1.5" y="-7" width="3" height="14"/>)"
@@ -266,8 +268,8 @@ std::vector<Event> timeline_events(const CaseResult& result, const std::vector<E
   return out;
 }
 
-std::string timeline_svg(const CaseResult& result, const CaseView& view) {
-  return view.shown.empty() ? "" : Picture(result, view).draw();
+std::string timeline_svg(const CaseResult& result, const TimelineData& view) {
+  return view.shown.empty() ? "" : TimelineRenderer(result, view).draw();
 }
 
 }  // namespace o2lab

@@ -6,17 +6,18 @@
 #include <algorithm>
 #include <unordered_map>
 
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "report/text.h"
 
 namespace o2lab {
 namespace {
 
-constexpr size_t longest = 120;
+constexpr size_t kMaxLabelLength = 120;
 
-/// How to show an event. The first rule with the same source and kind whose condition holds applies.
-/// Condition: "key=value", "key~part of value", or empty. Label: text with {field} for values; empty: derived
-/// from the kind.
+/// Defines how an event is displayed. The first rule that has the event's type and a matching condition
+/// applies. A condition is "key=value", "key~substring" or empty. In a label, {field} is replaced by the
+/// value of that field. An empty label is derived from the event's kind.
 struct Rule {
   EventType type;
   const char* condition;
@@ -42,7 +43,8 @@ constexpr Rule kRules[] = {
     {event_type::kConnection, "event=connecting", Mark::hidden, "connecting to node {node}"},
     {event_type::kConnection, "event=idle", Mark::info, "node {node} is silent"},
     {event_type::kConnection, "event=expired", Mark::info, "node {node} was silent too long"},
-    {event_type::kConnection, "event=still_up", Mark::info, "node {node} is silent, its heartbeat goes on"},
+    {event_type::kConnection, "event=still_up", Mark::info,
+     "node {node} is silent, but its disk heartbeat continues"},
     {event_type::kConnection, "event=shutdown", Mark::info, "connection to node {node} ends ({errno})"},
     {event_type::kConnection, "event=down", Mark::info, "connection to node {node} is down"},
     {event_type::kConnection, "", Mark::info, "connection to node {node}: {event} ({errno})"},
@@ -89,7 +91,7 @@ constexpr Rule kRules[] = {
     {event_type::kLinkPolicy, "reset=true", Mark::fault, "resets {from} to {to}"},
     {event_type::kLinkPolicy, "", Mark::hidden, "frames from {from} to {to}: policy changed"},
     {event_type::kDiskHang, "", Mark::fault, "disk hangs: {disk}"},
-    {event_type::kDiskReleased, "", Mark::fault, "disk goes on: {disk}"},
+    {event_type::kDiskReleased, "", Mark::fault, "disk resumes: {disk}"},
     {event_type::kFailWritesOn, "", Mark::fault, "writes start to fail"},
     {event_type::kFailWritesOff, "", Mark::fault, "writes succeed again"},
     {event_type::kLoseWritesOn, "", Mark::hidden, ""},
@@ -135,12 +137,12 @@ std::string value_of(const Event& e, std::string_view key) {
   return found->is_string() ? found->get<std::string>() : json_text(*found);
 }
 
-bool holds(const Event& e, std::string_view condition) {
+bool condition_matches(const Event& e, std::string_view condition) {
   if (condition.empty()) return true;
   const size_t at = condition.find_first_of("=~");
   const std::string value = value_of(e, condition.substr(0, at));
   const std::string_view wanted = condition.substr(at + 1);
-  return condition[at] == '=' ? value == wanted : value.find(wanted) != std::string::npos;
+  return condition[at] == '=' ? value == wanted : contains(value, wanted);
 }
 
 const Rule* rule_of(const Event& e) {
@@ -152,26 +154,25 @@ const Rule* rule_of(const Event& e) {
   const auto rules = by_kind.find(e.kind);
   if (rules == by_kind.end()) return nullptr;
   for (const Rule* rule : rules->second)
-    if (e.is(rule->type) && holds(e, rule->condition)) return rule;
+    if (e.is(rule->type) && condition_matches(e, rule->condition)) return rule;
   return nullptr;
 }
 
-std::string filled(const Event& e, std::string_view words) {
+std::string expand_label(const Event& e, std::string_view pattern) {
   std::string out;
-  for (size_t at = 0; at < words.size();) {
-    const size_t open = words.find('{', at);
-    out += words.substr(at, open - at);
+  for (size_t at = 0; at < pattern.size();) {
+    const size_t open = pattern.find('{', at);
+    out += pattern.substr(at, open - at);
     if (open == std::string_view::npos) break;
-    const size_t close = words.find('}', open);
-    out += value_of(e, words.substr(open + 1, close - open - 1));
+    const size_t close = pattern.find('}', open);
+    out += value_of(e, pattern.substr(open + 1, close - open - 1));
     at = close + 1;
   }
-  return one_line(out, longest);
+  return one_line(out, kMaxLabelLength);
 }
 
-bool has(const std::string& kind, std::initializer_list<const char*> words) {
-  return std::any_of(words.begin(), words.end(),
-                     [&](const char* word) { return kind.find(word) != std::string::npos; });
+bool contains_any(const std::string& kind, std::initializer_list<const char*> words) {
+  return std::any_of(words.begin(), words.end(), [&](const char* word) { return contains(kind, word); });
 }
 
 }  // namespace
@@ -179,30 +180,32 @@ bool has(const std::string& kind, std::initializer_list<const char*> words) {
 Mark mark_of(const Event& e) {
   if (const Rule* rule = rule_of(e)) return rule->mark;
   if (e.source == event_source::kFault) return Mark::fault;
-  if (has(e.kind, {"panic",  "oops",    "warn",          "lockdep", "kasan", "hung",   "fence", "reset",
-                   "crash",  "timeout", "kernel_report", "bug",     "lost",  "error",  "fail",  "stall",
-                   "lockup", "sleep",   "leak",          "ubsan",   "oom",   "removed"}))
+  if (contains_any(e.kind,
+                   {"panic",  "oops",    "warn",          "lockdep", "kasan", "hung",   "fence", "reset",
+                    "crash",  "timeout", "kernel_report", "bug",     "lost",  "error",  "fail",  "stall",
+                    "lockup", "sleep",   "leak",          "ubsan",   "oom",   "removed"}))
     return Mark::bad;
   if (e.source == event_source::kCase || e.source == event_source::kJudge) return Mark::step;
-  if (has(e.kind,
-          {"umount", "unmount", "disconnect", "down", "quorum", "conn", "still_up", "stopped", "left"}))
+  if (contains_any(e.kind, {"umount", "unmount", "disconnect", "down", "quorum", "conn", "still_up",
+                            "stopped", "left"}))
     return Mark::info;
-  if (has(e.kind, {"ready", "mount", "_up", "recover", "joined"})) return Mark::good;
+  if (contains_any(e.kind, {"ready", "mount", "_up", "recover", "joined"})) return Mark::good;
   return Mark::hidden;
 }
 
 std::string label_of(const Event& e) {
-  if (const Rule* rule = rule_of(e); rule != nullptr && *rule->label != '\0') return filled(e, rule->label);
-  std::string words = e.kind;
-  std::replace(words.begin(), words.end(), '_', ' ');
+  if (const Rule* rule = rule_of(e); rule != nullptr && *rule->label != '\0')
+    return expand_label(e, rule->label);
+  std::string name = e.kind;
+  std::replace(name.begin(), name.end(), '_', ' ');
   if (e.is(event_type::kCaseStep))
     for (const char* key : {"text", "name", "step"})
-      if (const std::string said = value_of(e, key); !said.empty()) return one_line(said, longest);
+      if (const std::string text = value_of(e, key); !text.empty()) return one_line(text, kMaxLabelLength);
   for (const char* key : {"title", "cause", "verdict", "decision", "state", "volume", "peer", "text"})
     if (const std::string value = value_of(e, key); !value.empty())
-      return fmt::format("{}: {}{}", words, std::string_view(key) == "peer" ? "peer " : "",
-                         one_line(value, longest));
-  return words;
+      return fmt::format("{}: {}{}", name, std::string_view(key) == "peer" ? "peer " : "",
+                         one_line(value, kMaxLabelLength));
+  return name;
 }
 
 std::string lane_of(const Event& e) {
@@ -210,9 +213,9 @@ std::string lane_of(const Event& e) {
       e.is(event_type::kNetworkFaultOver))
     return "wire";
   if (e.source == event_source::kDisk) return "disk";
-  const bool of_case =
+  const bool belongs_to_case =
       e.source == event_source::kCase || (e.source == event_source::kJudge && !e.is(event_type::kDeath));
-  return e.node > 0 && !of_case ? fmt::format("node{}", e.node) : "case";
+  return e.node > 0 && !belongs_to_case ? fmt::format("node{}", e.node) : "case";
 }
 
 }  // namespace o2lab

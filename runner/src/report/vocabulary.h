@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Defines how each event is displayed in a timeline: its mark, its label and its lane.
 #pragma once
 
 #include <string>
@@ -7,14 +8,14 @@
 
 namespace o2lab {
 
-/// How an event is marked in the timeline. hidden: not shown, to keep the timeline readable.
+/// The symbol of an event in the timeline. Hidden events are left out to keep the timeline readable.
 enum class Mark { hidden, step, fault, bad, good, info };
 
-/// From the rules in vocabulary.cc, otherwise from keywords in its kind.
+/// Returns the mark from the event's display rule. For an event without a rule, keywords in its kind decide.
 Mark mark_of(const Event& event);
 
-/// Short description of an event: the text of a step, the label from the rules, otherwise its kind and most
-/// important field.
+/// Returns a short description of an event: the label from its display rule, the text of a step, or else its
+/// kind and most important field.
 std::string label_of(const Event& event);
 
 /// Lane in which an event is drawn: "node2", "wire", "disk" or "case".

@@ -26,10 +26,10 @@ void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& part
   read_case_files(run, run_dir, extras);
   constexpr size_t kPageBytes = 8 << 20;
   size_t pages = 1;
-  const FurtherPages further{kPageBytes, [&](const std::string& name, const std::string& text) {
-                               write_file(run_dir / name, text);
-                               ++pages;
-                             }};
+  const OverflowPages further{kPageBytes, [&](const std::string& name, const std::string& text) {
+                                write_file(run_dir / name, text);
+                                ++pages;
+                              }};
   const std::vector<std::pair<const char*, std::function<std::string()>>> files = {
       {"run.json", [&] { return run_json(run); }},
       {"results.json", [&] { return results_json(run); }},
@@ -46,7 +46,7 @@ void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& part
     }
   }
   // An earlier report of this run may have had more pages.
-  for (std::error_code none; fs::remove(run_dir / html_page_name(pages + 1), none);) ++pages;
+  for (std::error_code ignored; fs::remove(run_dir / html_page_name(pages + 1), ignored);) ++pages;
   if (!errors.empty()) fail(ErrorKind::infra, "reports of the run are incomplete: {}", errors);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Writes the report files of a case or a run to the run directory.
 #pragma once
 
 #include <vector>
@@ -10,13 +11,13 @@
 
 namespace o2lab {
 
-/// Writes verdict.json and timing.json to the folder of the case (CaseResult::folder()), which it creates.
+/// Creates the directory of the case (CaseResult::folder()) and writes verdict.json and timing.json to it.
 /// Throws an infra error.
 void write_case_reports(const CaseResult& result, const fs::path& run_dir);
 
-/// Writes run.json, results.json, results.ktap, junit.xml and index.html of a run, and cases-N.html of a
-/// large one. If a file cannot be written, writes the others and then throws an infra error that names all
-/// that failed. `parts`: from split_events(); `extras`: files of the cases are added.
+/// Writes run.json, results.json, results.ktap, junit.xml and index.html. A large run also gets cases-N.html.
+/// If a file cannot be written, writes the others and then throws an infra error that names all failed files.
+/// `parts` comes from split_events(). `extras` is completed by read_case_files().
 void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& parts, const fs::path& run_dir,
                        ReportExtras extras = {});
 

@@ -12,19 +12,19 @@
 namespace o2lab {
 namespace {
 
-struct Side {
+struct CaseSamples {
   int ran = 0;
   int failed = 0;
   std::map<std::string, std::vector<double>> seconds;
 };
 
-using Sides = std::map<CaseKey, Side>;
+using SamplesByCase = std::map<CaseKey, CaseSamples>;
 
-Sides sides_of(const std::vector<Sample>& samples) {
-  Sides out;
+SamplesByCase group_by_case(const std::vector<Sample>& samples) {
+  SamplesByCase out;
   for (const Sample& s : samples) {
     if (s.verdict == "skip" || s.verdict == "error") continue;  // no verdict on the kernel
-    Side& side = out[{s.name, s.flavour, s.topology}];
+    CaseSamples& side = out[{s.name, s.flavour, s.topology}];
     ++side.ran;
     if (s.verdict != "pass") {
       ++side.failed;
@@ -40,47 +40,48 @@ CaseKey without_name(CaseKey key) {
   return key;
 }
 
-std::set<CaseKey> environments_of(const Sides& sides) {
+std::set<CaseKey> environments_of(const SamplesByCase& sides) {
   std::set<CaseKey> out;
   for (const auto& [key, side] : sides) out.insert(without_name(key));
   return out;
 }
 
-/// Finds the case of the first set that a case of the second is compared with.
+/// Finds the case in the first set that corresponds to a case in the second set. An environment is a kernel
+/// flavour together with a topology.
 class Pairing {
  public:
-  Pairing(const Sides& a, const Sides& b)
-      : a_(a), b_(b), of_a_(environments_of(a)), of_b_(environments_of(b)) {}
+  Pairing(const SamplesByCase& a, const SamplesByCase& b)
+      : a_(a), b_(b), environments_a_(environments_of(a)), environments_b_(environments_of(b)) {}
 
-  Sides::const_iterator before(const CaseKey& after) const {
+  SamplesByCase::const_iterator find_baseline(const CaseKey& after) const {
     const auto same = a_.find(after);
-    if (same != a_.end() || of_a_.count(without_name(after)) > 0) return same;
-    // If the sets ran on different kernels or topologies, compare those.
-    const auto only = only_one(a_, after.name);
-    if (only == a_.end() || of_b_.count(without_name(only->first)) > 0) return a_.end();
-    return only_one(b_, after.name) == b_.end() ? a_.end() : only;
+    if (same != a_.end() || environments_a_.count(without_name(after)) > 0) return same;
+    // If the two sets ran in different environments, pair the case across those environments.
+    const auto only = find_unique(a_, after.name);
+    if (only == a_.end() || environments_b_.count(without_name(only->first)) > 0) return a_.end();
+    return find_unique(b_, after.name) == b_.end() ? a_.end() : only;
   }
-  std::string on(const CaseKey& before, const CaseKey& after) const {
+  std::string environment_label(const CaseKey& before, const CaseKey& after) const {
     const std::string one = label_of(without_name(before)), other = label_of(without_name(after));
     if (one != other) return one + " against " + other;
-    return of_a_.size() == 1 && of_b_.size() == 1 ? "" : one;
+    return environments_a_.size() == 1 && environments_b_.size() == 1 ? "" : one;
   }
 
  private:
-  static Sides::const_iterator only_one(const Sides& sides, const std::string& name) {
+  static SamplesByCase::const_iterator find_unique(const SamplesByCase& sides, const std::string& name) {
     const auto first = sides.lower_bound({name, "", ""});
     if (first == sides.end() || first->first.name != name) return sides.end();
     const auto next = std::next(first);
     return next != sides.end() && next->first.name == name ? sides.end() : first;
   }
-  const Sides& a_;
-  const Sides& b_;
-  std::set<CaseKey> of_a_, of_b_;
+  const SamplesByCase& a_;
+  const SamplesByCase& b_;
+  std::set<CaseKey> environments_a_, environments_b_;
 };
 
-/// For each case, the median change of its intervals, as a logarithm. Intervals of one case depend on each
-/// other, so they count as one value.
-std::vector<double> changes(const std::vector<ComparedInterval>& all, bool whole) {
+/// Returns the median change of the intervals of each case, as a logarithm. The intervals of one case are not
+/// independent, so they count as one value.
+std::vector<double> log_changes_by_case(const std::vector<ComparedInterval>& all, bool whole) {
   std::map<std::string, std::vector<double>> by_case;
   for (const ComparedInterval& i : all)
     if (const double before = median(i.a), after = median(i.b);
@@ -123,7 +124,7 @@ std::string ComparedInterval::text() const {
                      slower ? shift.interval.high : -shift.interval.low);
 }
 
-std::string Overall::text() const {
+std::string OverallChange::text() const {
   const auto percent = [](double logarithm) { return 100 * (std::exp(logarithm) - 1); };
   if (!shift.known) return fmt::format("too few pairs to tell ({}; 6 are enough)", pairs);
   const double low = percent(shift.interval.low), high = percent(shift.interval.high);
@@ -145,19 +146,19 @@ std::string Comparison::together() const {
 
 Comparison compare(const std::vector<Sample>& a, const std::vector<Sample>& b) {
   Comparison out;
-  const Sides one = sides_of(a), other = sides_of(b);
+  const SamplesByCase one = group_by_case(a), other = group_by_case(b);
   const Pairing pairing(one, other);
   std::set<CaseKey> paired;
   for (const auto& [key, after] : other) {
-    const auto found = pairing.before(key);
+    const auto found = pairing.find_baseline(key);
     if (found == one.end()) {
-      out.only_b.push_back(ComparedOn{key.name, pairing.on(key, key)}.label());
+      out.only_b.push_back(ComparedCase{key.name, pairing.environment_label(key, key)}.label());
       continue;
     }
     paired.insert(found->first);
-    const Side& before = found->second;
+    const CaseSamples& before = found->second;
     ++out.in_both;
-    const ComparedOn what{key.name, pairing.on(found->first, key)};
+    const ComparedCase what{key.name, pairing.environment_label(found->first, key)};
     const ComparedVerdict verdict{what,          before.ran,
                                   before.failed, after.ran,
                                   after.failed,  fisher(before.failed, before.ran, after.failed, after.ran)};
@@ -166,12 +167,14 @@ Comparison compare(const std::vector<Sample>& a, const std::vector<Sample>& b) {
     for (const auto& [name, seconds] : after.seconds)
       if (const auto earlier = before.seconds.find(name); earlier != before.seconds.end())
         out.intervals.push_back({what, name, earlier->second, seconds, shift_of(earlier->second, seconds),
-                                 shift_p(earlier->second, seconds)});
+                                 shift_p_value(earlier->second, seconds)});
   }
   for (const auto& [key, before] : one)
-    if (paired.count(key) == 0) out.only_a.push_back(ComparedOn{key.name, pairing.on(key, key)}.label());
+    if (paired.count(key) == 0)
+      out.only_a.push_back(ComparedCase{key.name, pairing.environment_label(key, key)}.label());
   correct_for_multiple_tests(out);
-  const std::vector<double> whole = changes(out.intervals, true), others = changes(out.intervals, false);
+  const std::vector<double> whole = log_changes_by_case(out.intervals, true),
+                            others = log_changes_by_case(out.intervals, false);
   out.overall = {{kWholeCase, whole.size(), shift_of_pairs(whole)},
                  {"other intervals", others.size(), shift_of_pairs(others)}};
   return out;

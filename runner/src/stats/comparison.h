@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Compares the verdicts and durations of two sets of results, a and b, for `o2lab compare`.
 #pragma once
 
 #include <string>
@@ -17,42 +18,44 @@ struct Sample {
   std::string topology = {};                            ///< topology, which sets the timeouts
 };
 
-/// A case that both sets have, on the same kernel flavour and topology or, if the sets have none in common,
-/// on the one that each set used.
-struct ComparedOn {
+/// A case that occurs in both sets. Both ran it on the same kernel flavour and topology, unless the sets have
+/// none in common.
+struct ComparedCase {
   std::string test;
-  std::string on;  ///< "debug, kernel-defaults" or "lab against debug"; empty if each set used only one
+  /// The kernel flavour and topology, such as "debug, kernel-defaults" or "lab against debug". Empty if both
+  /// sets used the same single one.
+  std::string on;
   std::string label() const { return on.empty() ? test : test + " on " + on; }
 };
 
 /// An interval of a case, measured in both sets.
-struct ComparedInterval : ComparedOn {
+struct ComparedInterval : ComparedCase {
   std::string name;
   std::vector<double> a, b;
   Shift shift;
-  double p = 1;        ///< p-value of the shift: shift_p()
+  double p = 1;        ///< p-value of the shift: shift_p_value()
   bool holds = false;  ///< still significant after correction for multiple tests: benjamini_hochberg()
-  /// "slower by 0.8 s, 95 % CI 0.3 to 1.4 s", "no difference shown (…)", or "too few to tell …".
+  /// Returns "slower by 0.8 s, 95 % CI 0.3 to 1.4 s", "no difference shown (…)" or "too few to tell …".
   std::string text() const;
 };
 
-struct ComparedVerdict : ComparedOn {
+struct ComparedVerdict : ComparedCase {
   int a_ran = 0, a_failed = 0, b_ran = 0, b_failed = 0;
   double p = 1;  ///< fisher(): probability of such a difference if both rates are equal
 };
 
-/// Change of one kind of duration over all cases that both sets have. Each case counts once, with its
-/// relative change; for several intervals, their median change.
-struct Overall {
+/// The change of one kind of duration over all cases that occur in both sets. Each case contributes one
+/// relative change. For a case with several intervals, that is their median change.
+struct OverallChange {
   std::string name;  ///< "whole case", "other intervals"
   size_t pairs = 0;
-  Shift shift;  ///< of ln(b / a)
-  /// "slower by 3.1 %, 95 % CI 1.0 to 5.2 % (84 pairs)"
+  Shift shift;  ///< shift of ln(b / a)
+  /// Returns a text such as "slower by 3.1 %, 95 % CI 1.0 to 5.2 % (84 pairs)".
   std::string text() const;
 };
 
 struct Comparison {
-  std::vector<Overall> overall;
+  std::vector<OverallChange> overall;
   std::vector<ComparedInterval> intervals;
   std::vector<ComparedVerdict> new_failures;  ///< never failed in a, failed in b
   std::vector<ComparedVerdict> mended;        ///< failed in a, never in b
@@ -61,7 +64,8 @@ struct Comparison {
   size_t looked_at = 0;                       ///< number of intervals with enough values to compare
   size_t differ = 0;                          ///< how many of them differ, each tested alone
   size_t hold = 0;                            ///< how many still differ after correction for multiple tests
-  /// "12 of 240 intervals differ …", with the number expected by chance; empty for fewer than two intervals.
+  /// Returns "12 of 240 intervals differ …" with the number that is expected by chance. Returns an empty
+  /// string for fewer than two intervals.
   std::string together() const;
 };
 

@@ -94,7 +94,7 @@ TEST(Comparison, SeparatesKernelsAndTopologies) {
   EXPECT_THAT(part.only_a, ElementsAre("A.B on lab, own"));
 }
 
-TEST(Comparison, ComparesTwoKernelsIfNothingIsCommon) {
+TEST(Comparison, ComparesAcrossKernelsIfTheSetsShareNone) {
   std::vector<Sample> lab = {on({"A.B", "pass", {}}, "lab", "own"), on({"A.D", "pass", {}}, "debug", "own")};
   std::vector<Sample> none = {on({"A.B", "fail", {}}, "lab@none", "own"), lab[1]};
   const Comparison c = compare(lab, none);
@@ -113,7 +113,7 @@ TEST(Comparison, IntervalsOfACaseCountOnce) {
     }
     return out;
   };
-  const Overall all = compare(side(10), side(20)).overall.at(1);
+  const OverallChange all = compare(side(10), side(20)).overall.at(1);
   EXPECT_EQ(all.pairs, 6U) << "one pair per case, not 55 intervals";
 }
 

@@ -16,8 +16,8 @@ void FailureRate::add(const CaseResult& result) {
   failed += result.counts_as_failure() ? 1 : 0;
 }
 
-std::string percent(double share) {
-  const double value = 100 * share;
+std::string percent(double fraction) {
+  const double value = 100 * fraction;
   return value >= 9.95 || value == 0 ? fmt::format("{:.0f}", value) : fmt::format("{:.2g}", value);
 }
 
@@ -45,11 +45,11 @@ std::string text_of(const FailureRate& rate, Sampling sampling) {
 
 std::vector<CaseRate> repeated_case_rates(const std::vector<CaseResult>& cases) {
   std::vector<CaseRate> out;
-  std::map<std::pair<std::string, std::string>, size_t> places;
+  std::map<std::pair<std::string, std::string>, size_t> indices;
   for (const CaseResult& one : cases) {
-    const auto [place, is_new] = places.try_emplace({one.full_name(), one.flavour}, out.size());
+    const auto [index, is_new] = indices.try_emplace({one.full_name(), one.flavour}, out.size());
     if (is_new) out.push_back({one.full_name(), one.flavour, {}});
-    out[place->second].rate.add(one);
+    out[index->second].rate.add(one);
   }
   std::erase_if(out, [](const CaseRate& one) { return one.rate.ran < 2; });
   return out;
@@ -90,13 +90,13 @@ const char* name_of(RateQuestion::Answer answer) {
 }
 
 void RateQuestion::add(const CaseResult& result) {
-  Case& one = asked_[result.full_name()];
+  Case& one = cases_[result.full_name()];
   one.rate.add(result);
-  one.without = result.has_verdict() ? 0 : one.without + 1;
+  one.runs_without_verdict = result.has_verdict() ? 0 : one.runs_without_verdict + 1;
 }
 
-RateQuestion::Answer RateQuestion::of(const Case& one) const {
-  if (should_give_up(one.without, one.rate.ran > 0)) return Answer::no_verdict;
+RateQuestion::Answer RateQuestion::answer_for(const Case& one) const {
+  if (should_give_up(one.runs_without_verdict, one.rate.ran > 0)) return Answer::no_verdict;
   const Range range = confidence_sequence(one.rate.failed, one.rate.ran, options_.confidence);
   if (options_.rate)
     return range.high < *options_.rate  ? Answer::below
@@ -106,7 +106,7 @@ RateQuestion::Answer RateQuestion::of(const Case& one) const {
 }
 
 RateQuestion::Answer RateQuestion::answer(const std::string& test) const {
-  return of(asked_.at(test));
+  return answer_for(cases_.at(test));
 }
 
 std::string RateQuestion::text(const Case& one) const {
@@ -114,13 +114,13 @@ std::string RateQuestion::text(const Case& one) const {
   const Range range = confidence_sequence(one.rate.failed, one.rate.ran, options_.confidence);
   std::string between = fmt::format("{} of {} failed, between {} and {} % {}", one.rate.failed, one.rate.ran,
                                     percent(range.low), percent(range.high), at);
-  switch (of(one)) {
+  switch (answer_for(one)) {
     case Answer::no_verdict:
-      return fmt::format("given up after {} runs in a row without a verdict", one.without);
+      return fmt::format("given up after {} runs in a row without a verdict", one.runs_without_verdict);
     case Answer::below:
     case Answer::above:
-      return fmt::format("{} of {} failed, {} {} % {}", one.rate.failed, one.rate.ran, name_of(of(one)),
-                         percent(*options_.rate), at);
+      return fmt::format("{} of {} failed, {} {} % {}", one.rate.failed, one.rate.ran,
+                         name_of(answer_for(one)), percent(*options_.rate), at);
     case Answer::narrow:
       return between;
     case Answer::open:
@@ -131,7 +131,7 @@ std::string RateQuestion::text(const Case& one) const {
 
 std::vector<std::string> RateQuestion::texts() const {
   std::vector<std::string> out;
-  for (const auto& [test, one] : asked_) out.push_back(test + ": " + text(one));
+  for (const auto& [test, one] : cases_) out.push_back(test + ": " + text(one));
   return out;
 }
 
@@ -141,13 +141,13 @@ nlohmann::json RateQuestion::json() const {
     out["rate"] = *options_.rate;
   else
     out["within"] = options_.within;
-  for (const auto& [test, one] : asked_) {
+  for (const auto& [test, one] : cases_) {
     const Range range = confidence_sequence(one.rate.failed, one.rate.ran, options_.confidence);
     out["cases"].push_back({{"case", test},
                             {"ran", one.rate.ran},
                             {"failed", one.rate.failed},
                             {"interval", {range.low, range.high}},
-                            {"answer", name_of(of(one))}});
+                            {"answer", name_of(answer_for(one))}});
   }
   return out;
 }

@@ -105,7 +105,7 @@ TEST(FailureRate, ShowsRepeatedCasesByKernel) {
   EXPECT_EQ(stored.get<RunResult>().answers, run.answers) << "a rewritten report has them as well";
 }
 
-TEST(ShouldGiveUp, LaterIfAnEarlierRunGaveInformation) {
+TEST(ShouldGiveUp, WaitsLongerAfterAConclusiveRun) {
   EXPECT_FALSE(should_give_up(2, false));
   EXPECT_TRUE(should_give_up(3, false));
   EXPECT_FALSE(should_give_up(9, true));
@@ -118,7 +118,7 @@ std::vector<std::string> unmet_by(const RateQuestion& question) {
   return unmet_conditions(run, false);
 }
 
-TEST(RateQuestion, BelowAndAbove) {
+TEST(RateEstimator, DecidesWhetherTheRateIsBelowOrAboveTheLimit) {
   RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
   question.expect("Fencing.Hung");
   int trials = 0;
@@ -134,7 +134,7 @@ TEST(RateQuestion, BelowAndAbove) {
   EXPECT_EQ(other.json()["cases"][0]["answer"], "above");
 }
 
-TEST(RateQuestion, Narrow) {
+TEST(RateEstimator, StopsWhenTheIntervalIsNarrow) {
   RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = {}});
   int trials = 0;
   for (; trials == 0 || !question.answered("Fencing.Hung"); ++trials) question.add(result(Verdict::pass));
@@ -144,7 +144,7 @@ TEST(RateQuestion, Narrow) {
   EXPECT_THAT(unmet_by(question), testing::IsEmpty()) << "without a rate, failures decide";
 }
 
-TEST(RateQuestion, AnswersEachCaseSeparately) {
+TEST(RateEstimator, DecidesEachCaseSeparately) {
   RateQuestion question({.confidence = 0.95, .within = 0.49, .rate = {}});
   question.expect("Fencing.Hung");
   question.expect("Fencing.Other");
@@ -153,7 +153,7 @@ TEST(RateQuestion, AnswersEachCaseSeparately) {
   EXPECT_FALSE(question.answered("Fencing.Other"));
 }
 
-TEST(RateQuestion, GivesUpCasesWithoutVerdict) {
+TEST(RateEstimator, GivesUpCasesWithoutVerdict) {
   RateQuestion question({.confidence = 0.95, .within = 0.1, .rate = 0.05});
   question.add(result(Verdict::error));
   question.add(result(Verdict::error));

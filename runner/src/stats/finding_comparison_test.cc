@@ -9,7 +9,7 @@ namespace o2lab::finding_comparison_test {
 
 using testing::ElementsAre;
 
-TEST(FindingComparison, KernelsThatAlwaysFailDifferByAFurtherFinding) {
+TEST(FindingComparison, DetectsAnExtraFindingIfBothKernelsAlwaysFail) {
   FindingComparison comparison({.a = "new", .b = "old"});
   for (int pair = 0; pair < 5; ++pair) {
     comparison.add(0, pair, recorded("A.a", [](CaseRecord& record) {
@@ -24,7 +24,7 @@ TEST(FindingComparison, KernelsThatAlwaysFailDifferByAFurtherFinding) {
               ElementsAre("A.a only on new (5 of 5 runs): KASAN: slab-use-after-free Write in dlm_put_lkb"));
 }
 
-TEST(FindingComparison, ARetriedAttemptIsNamedAndProvesNothing) {
+TEST(FindingComparison, RetriedAttemptIsReportedButIsNotEvidence) {
   FindingComparison comparison({.a = "new", .b = "old"});
   for (int pair = 0; pair < 9; ++pair) {
     comparison.add(0, pair, recorded("A.a"));
@@ -35,7 +35,7 @@ TEST(FindingComparison, ARetriedAttemptIsNamedAndProvesNothing) {
               ElementsAre("A.a only on old (9 retried attempts): hung task: cp in ocfs2_cluster_lock"));
 }
 
-TEST(KernelComparison, AKernelWithoutAVerdictIsNoPass) {
+TEST(KernelComparison, KernelWithoutAVerdictDoesNotCountAsPassing) {
   const auto exit_code_with = [](Verdict on_new) {
     std::vector<CaseResult> results(2, recorded("A.a"));
     results.resize(4, recorded("B.b"));

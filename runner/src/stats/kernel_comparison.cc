@@ -12,8 +12,8 @@ namespace o2lab {
 
 namespace {
 
-/// In percent, rounded down, so that it never shows "100 %".
-double percent_sure(double confidence) {
+/// Converts a confidence to percent. Rounds down, so that the result is never 100.
+double confidence_percent(double confidence) {
   return std::min(std::floor(1000 * confidence) / 10, 99.9);
 }
 
@@ -30,28 +30,30 @@ size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half) {
 int exit_code_without_difference(const std::vector<CaseResult>& results) {
   if (std::ranges::none_of(results, &CaseResult::has_verdict)) return 4;
   std::set<std::string> kernels, with_errors;
-  std::map<std::string, std::set<std::string>> kernels_with_verdict;  // by case; none that was always skipped
+  // Keyed by case. Cases that were always skipped have no entry.
+  std::map<std::string, std::set<std::string>> kernels_with_verdict;
   for (const CaseResult& result : results) {
     kernels.insert(result.flavour);
     if (result.verdict == Verdict::skip) continue;
-    std::set<std::string>& of_case = kernels_with_verdict[result.full_name()];
+    std::set<std::string>& judged_on = kernels_with_verdict[result.full_name()];
     if (result.has_verdict())
-      of_case.insert(result.flavour);
+      judged_on.insert(result.flavour);
     else
       with_errors.insert(result.full_name());
   }
   int code = 0;
-  for (const auto& [name, of_case] : kernels_with_verdict)
-    if (of_case != kernels && code != 3) code = with_errors.contains(name) ? 3 : 4;
+  for (const auto& [name, judged_on] : kernels_with_verdict)
+    if (judged_on != kernels && code != 3) code = with_errors.contains(name) ? 3 : 4;
   return code;
 }
 
 void KernelComparison::add(int64_t pair, size_t kernel, const CaseResult& result) {
   rates_[kernel].add(result);
-  Pair& there = waiting_[pair];
-  there.outcomes[kernel] =
+  Pair& entry = waiting_[pair];
+  entry.outcomes[kernel] =
       result.has_verdict() ? (result.counts_as_failure() ? Trial::failed : Trial::passed) : Trial::no_verdict;
-  // Process the pairs in order: which one finishes first may depend on its results.
+  // Process the pairs in their planned order. The order in which they finish may depend on their results,
+  // which would bias the test.
   for (auto at = waiting_.find(next_pair_); at != waiting_.end() && at->second.complete();
        at = waiting_.find(next_pair_)) {
     pairs_without_verdict_ = at->second.has_verdict() ? 0 : pairs_without_verdict_ + 1;
@@ -69,16 +71,16 @@ double KernelComparison::confidence() const {
 
 bool KernelComparison::similar() const {
   if (!options_.until_confident) return false;
-  const double each = (1 + options_.confidence) / 2;
-  const Range a = confidence_sequence(rates_[0].failed, rates_[0].ran, each);
-  const Range b = confidence_sequence(rates_[1].failed, rates_[1].ran, each);
+  const double confidence_per_side = (1 + options_.confidence) / 2;
+  const Range a = confidence_sequence(rates_[0].failed, rates_[0].ran, confidence_per_side);
+  const Range b = confidence_sequence(rates_[1].failed, rates_[1].ran, confidence_per_side);
   return std::max(a.high - b.low, b.high - a.low) <= options_.within;
 }
 
 std::string KernelComparison::text() const {
   std::string out = fmt::format("{} of {} failed on {}, {} of {} on {}; {:.4g} % sure that the rates differ",
                                 rates_[0].failed, rates_[0].ran, options_.a, rates_[1].failed, rates_[1].ran,
-                                options_.b, percent_sure(confidence()));
+                                options_.b, confidence_percent(confidence()));
   if (similar())
     out += fmt::format("; {} % sure that they differ by at most {} points", percent(options_.confidence),
                        percent(options_.within));
@@ -109,7 +111,7 @@ std::string KernelComparison::answer() const {
   const std::string out = fmt::format("fails {}{} {}", on(worse),
                                       rates_[1 - worse].failed == 0 ? ", not" : " and", on(1 - worse));
   if (differ())
-    return fmt::format("{}; {:.4g} % sure that the rates differ", out, percent_sure(confidence()));
+    return fmt::format("{}; {:.4g} % sure that the rates differ", out, confidence_percent(confidence()));
   const int64_t pairs = similar() ? 0 : pairs_needed();
   if (pairs == 0) return out + "; no difference shows";
   return out + "; too few to be sure" + (options_.until_confident ? "" : fmt::format(": --repeat {}", pairs));

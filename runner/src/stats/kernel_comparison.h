@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Tests whether a case fails at different rates on two kernels, from pairs of trials with one trial on each
+// kernel.
 #pragma once
 
 #include <array>
@@ -14,22 +16,22 @@
 
 namespace o2lab {
 
-/// Kernel (0 or 1) for the first or second trial (`half` 0 or 1) of a pair. The order is random by seed, so
-/// that neither kernel always comes first.
+/// Returns the kernel (0 or 1) for the first or second trial (`half` 0 or 1) of a pair. The order is
+/// pseudo-random, so that neither kernel always comes first.
 size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half);
 
-/// The exit code of a comparison of two kernels that found no difference in these results: 0 if every case
-/// that ran has a verdict on both kernels; otherwise 3 if the lab failed, and 4 if it did not or if no case
-/// has any verdict.
+/// Returns the exit code of a comparison of two kernels that found no difference. The code is 0 if every case
+/// that ran has a verdict on both kernels, and 4 if no case has any verdict. Otherwise it is 3 if an
+/// infrastructure error caused a missing verdict, and 4 if not.
 int exit_code_without_difference(const std::vector<CaseResult>& results);
 
-/// Runs a case on two kernels in turn to find out whether its failure rates differ.
+/// Collects the results of a case on two kernels and tests whether the failure rates differ.
 class KernelComparison {
  public:
   struct Options {
     std::string a, b;  ///< names of the kernels
-    /// True: check after every pair and stop when the answer is known, by a sequential test. False: Fisher's
-    /// test after a fixed number of pairs.
+    /// If true, a sequential test is applied after every pair, so that the run can stop as soon as the result
+    /// is known. If false, Fisher's exact test is applied after a fixed number of pairs.
     bool until_confident = false;
     double confidence = 0.95;
     double within = 0.1;  ///< rates that differ by at most this count as equal
@@ -38,19 +40,21 @@ class KernelComparison {
 
   /// Adds the result of a trial on kernel 0 or 1. `pair` counts from 0; pairs may finish in any order.
   void add(int64_t pair, size_t kernel, const CaseResult& result);
-  /// Confidence that the rates differ.
+  /// Returns the confidence that the rates differ.
   double confidence() const;
   bool differ() const { return confidence() >= options_.confidence; }
-  /// True if the rates differ by at most `within`, by two confidence sequences.
+  /// Returns whether the confidence sequences of the two rates show that they differ by at most `within`.
   bool similar() const;
   /// True if too many pairs in a row lacked a verdict.
   bool given_up() const {
     return should_give_up(pairs_without_verdict_, next_pair_ > pairs_without_verdict_);
   }
   bool answered() const { return differ() || similar() || given_up(); }
-  /// "3 of 200 failed on lab@none, 0 of 600 on lab; 99.9 % sure that the rates differ".
+  /// Returns a text such as "3 of 200 failed on lab@none, 0 of 600 on lab; 99.9 % sure that the rates
+  /// differ".
   std::string text() const;
-  /// "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat 4".
+  /// Returns a summary such as "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat
+  /// 4".
   std::string answer() const;
   /// True if both kernels have verdicts, and none is a failure.
   bool all_passed() const { return has_both() && rates_[0].failed + rates_[1].failed == 0; }
@@ -58,7 +62,8 @@ class KernelComparison {
 
  private:
   bool has_both() const { return rates_[0].ran > 0 && rates_[1].ran > 0; }
-  /// Pairs that would show a difference if the rates stayed as they are; 0 if a thousand would not.
+  /// Returns how many pairs would make the difference significant if the rates stayed the same, or 0 if 1000
+  /// pairs would not be enough.
   int64_t pairs_needed() const;
 
   const Options options_;

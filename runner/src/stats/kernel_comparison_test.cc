@@ -20,13 +20,13 @@ CaseResult result(Verdict verdict) {
   return out;
 }
 
-KernelComparison made(bool until_confident, double confidence = 0.95) {
+KernelComparison make_comparison(bool until_confident, double confidence = 0.95) {
   return KernelComparison(
       {.a = "lab@none", .b = "lab", .until_confident = until_confident, .confidence = confidence});
 }
 
 TEST(KernelComparison, ShowsRatesAndConfidence) {
-  KernelComparison comparison = made(false);
+  KernelComparison comparison = make_comparison(false);
   for (int i = 0; i < 600; ++i) {
     if (i < 200) comparison.add(i, 0, result(i < 3 ? Verdict::fail : Verdict::pass));
     comparison.add(i, 1, result(Verdict::pass));
@@ -39,7 +39,7 @@ TEST(KernelComparison, ShowsRatesAndConfidence) {
 }
 
 std::string answer_of(int pairs, int failed_on_a, int failed_on_b) {
-  KernelComparison comparison = made(false);
+  KernelComparison comparison = make_comparison(false);
   for (int i = 0; i < pairs; ++i) {
     comparison.add(i, 0, result(i < failed_on_a ? Verdict::fail : Verdict::pass));
     comparison.add(i, 1, result(i < failed_on_b ? Verdict::fail : Verdict::pass));
@@ -47,7 +47,7 @@ std::string answer_of(int pairs, int failed_on_a, int failed_on_b) {
   return comparison.answer();
 }
 
-TEST(KernelComparison, AnswersWhereItFailsAndHowOftenToRepeat) {
+TEST(KernelComparison, SummaryNamesTheFailingKernelAndTheRepetitionsNeeded) {
   EXPECT_EQ(answer_of(2, 2, 0),
             "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat 4");
   EXPECT_EQ(answer_of(4, 0, 4),
@@ -58,7 +58,7 @@ TEST(KernelComparison, AnswersWhereItFailsAndHowOftenToRepeat) {
 }
 
 TEST(KernelComparison, NeverShowsHundredPercent) {
-  KernelComparison comparison = made(false);
+  KernelComparison comparison = make_comparison(false);
   for (int i = 0; i < 60; ++i) {
     comparison.add(i, 0, result(Verdict::fail));
     comparison.add(i, 1, result(Verdict::pass));
@@ -68,7 +68,7 @@ TEST(KernelComparison, NeverShowsHundredPercent) {
 }
 
 TEST(KernelComparison, StopsIfTheyDiffer) {
-  KernelComparison comparison = made(true);
+  KernelComparison comparison = make_comparison(true);
   int pairs = 0;
   for (; !comparison.answered(); ++pairs) {
     comparison.add(pairs, 1, result(Verdict::pass));
@@ -80,7 +80,7 @@ TEST(KernelComparison, StopsIfTheyDiffer) {
 }
 
 TEST(KernelComparison, StopsIfTheyAreSimilar) {
-  KernelComparison comparison = made(true);
+  KernelComparison comparison = make_comparison(true);
   int pairs = 0;
   for (; !comparison.answered(); ++pairs)
     for (const size_t kernel : {0U, 1U}) comparison.add(pairs, kernel, result(Verdict::pass));
@@ -92,9 +92,9 @@ TEST(KernelComparison, StopsIfTheyAreSimilar) {
               HasSubstr("0 % sure that the rates differ; 95 % sure that they differ by at most 10 points"));
 }
 
-TEST(KernelComparison, EvidenceIsIndependentOfTheOrderOfEnds) {
-  KernelComparison in_turn = made(true);
-  KernelComparison mixed = made(true);
+TEST(KernelComparison, ResultDoesNotDependOnTheOrderInWhichTrialsFinish) {
+  KernelComparison in_turn = make_comparison(true);
+  KernelComparison mixed = make_comparison(true);
   std::mt19937_64 random(4);
   std::vector<std::pair<int64_t, size_t>> trials;
   std::vector<Verdict> verdicts;
@@ -112,7 +112,7 @@ TEST(KernelComparison, EvidenceIsIndependentOfTheOrderOfEnds) {
 }
 
 TEST(KernelComparison, IgnoresPairsWithoutVerdict) {
-  KernelComparison comparison = made(true);
+  KernelComparison comparison = make_comparison(true);
   comparison.add(0, 0, result(Verdict::error));
   comparison.add(0, 1, result(Verdict::pass));
   for (int pair = 1; pair < 9; ++pair) {
@@ -123,7 +123,7 @@ TEST(KernelComparison, IgnoresPairsWithoutVerdict) {
 }
 
 TEST(KernelComparison, GivesUpAKernelWithoutVerdicts) {
-  KernelComparison comparison = made(true);
+  KernelComparison comparison = make_comparison(true);
   for (int pair = 0; pair < 3; ++pair) {
     EXPECT_FALSE(comparison.answered()) << pair;
     comparison.add(pair, 0, result(Verdict::error));

@@ -11,9 +11,9 @@ namespace o2lab {
 
 namespace {
 
-/// Part of the allowed error probability that is used. In simulations with a real culprit and a low rate, up
-/// to 1.6 times as many answers were wrong as calculated, because the prior also covers "never fails",
-/// "always fails" and all rates.
+/// The fraction of the allowed error probability that the search uses. In simulations with a real culprit and
+/// a low failure rate, up to 1.6 times as many results were wrong as calculated. The reason is that the prior
+/// also covers "never fails", "always fails" and all rates.
 constexpr double kMargin = 0.5;
 
 double entropy(double weight) {
@@ -46,9 +46,9 @@ NoisyBisect::Tally NoisyBisect::tally_from(size_t fails) const {
   return out;
 }
 
-std::vector<NoisyBisect::Place> NoisyBisect::places() const {
+std::vector<NoisyBisect::Hypothesis> NoisyBisect::hypotheses() const {
   constexpr double jeffreys = 0.5;
-  std::vector<Place> out;
+  std::vector<Hypothesis> out;
   Tally before;
   Tally after = tally_from(0);
   int64_t passes = -1;
@@ -59,7 +59,7 @@ std::vector<NoisyBisect::Place> NoisyBisect::places() const {
     double log = std::log(steps) + log_beta(f, p) +
                  static_cast<double>(before.passed) * std::log1p(-options_.background);
     if (before.failed > 0)
-      // -inf if `background` is 0.
+      // The logarithm is -inf if `background_rate` is 0, which rules this hypothesis out.
       log += static_cast<double>(before.failed) * std::log(options_.background);
     out.push_back({passes, fails, log, f / (f + p)});
   };
@@ -73,15 +73,15 @@ std::vector<NoisyBisect::Place> NoisyBisect::places() const {
     after.failed -= tallies_[step].failed;
   }
   add(testable_.size());
-  double most = out.front().weight;
-  for (const Place& place : out) most = std::max(most, place.weight);
-  double all = 0;
-  for (Place& place : out) all += place.weight = std::exp(place.weight - most);
-  for (Place& place : out) place.weight /= all;
+  double max_log_weight = out.front().weight;
+  for (const Hypothesis& place : out) max_log_weight = std::max(max_log_weight, place.weight);
+  double total = 0;
+  for (Hypothesis& place : out) total += place.weight = std::exp(place.weight - max_log_weight);
+  for (Hypothesis& place : out) place.weight /= total;
   return out;
 }
 
-NoisyBisect::Answer NoisyBisect::answer_of(const Place& place) const {
+NoisyBisect::Answer NoisyBisect::answer_of(const Hypothesis& place) const {
   const Found found = place.fails > options_.last ? Found::never_fails
                       : place.passes < 0          ? Found::fails_everywhere
                                                   : Found::place;
@@ -90,9 +90,9 @@ NoisyBisect::Answer NoisyBisect::answer_of(const Place& place) const {
 }
 
 NoisyBisect::Answer NoisyBisect::best() const {
-  const std::vector<Place> all = places();
-  return answer_of(*std::max_element(all.begin(), all.end(),
-                                     [](const Place& a, const Place& b) { return a.weight < b.weight; }));
+  const std::vector<Hypothesis> all = hypotheses();
+  return answer_of(*std::max_element(
+      all.begin(), all.end(), [](const Hypothesis& a, const Hypothesis& b) { return a.weight < b.weight; }));
 }
 
 NoisyBisect::Answer NoisyBisect::answer() const {
@@ -110,25 +110,25 @@ NoisyBisect::Answer NoisyBisect::answer() const {
 std::optional<size_t> NoisyBisect::next(const std::function<double(size_t)>& cost) const {
   if (answer().found != Found::nothing_yet) return std::nullopt;
   if (tallies_.back().failed < failures_before_search) return options_.last;
-  const std::vector<Place> all = places();
+  const std::vector<Hypothesis> all = hypotheses();
   std::optional<size_t> out;
-  double most = -1;
-  double now = 0;
-  for (const Place& place : all) now += entropy(place.weight);
-  // Step all[i].fails fails if the culprit is at one of the places 0 to i.
+  double best_gain = -1;
+  double current_entropy = 0;
+  for (const Hypothesis& place : all) current_entropy += entropy(place.weight);
+  // The step all[i].fails is affected by the culprit under the hypotheses 0 to i.
   for (size_t i = 0; i + 1 < all.size(); ++i) {
     double fails = 0;
     for (size_t j = 0; j < all.size(); ++j)
-      fails += all[j].weight * (j <= i ? all[j].fails_at : options_.background);
-    double left = 0;
+      fails += all[j].weight * (j <= i ? all[j].failure_rate : options_.background);
+    double expected_entropy = 0;
     for (size_t j = 0; j < all.size(); ++j) {
-      const double here = j <= i ? all[j].fails_at : options_.background;
-      if (fails > 0) left += fails * entropy(all[j].weight * here / fails);
-      if (fails < 1) left += (1 - fails) * entropy(all[j].weight * (1 - here) / (1 - fails));
+      const double rate = j <= i ? all[j].failure_rate : options_.background;
+      if (fails > 0) expected_entropy += fails * entropy(all[j].weight * rate / fails);
+      if (fails < 1) expected_entropy += (1 - fails) * entropy(all[j].weight * (1 - rate) / (1 - fails));
     }
-    const double told = (now - left) / (cost ? cost(all[i].fails) : 1);
-    if (told > most) {
-      most = told;
+    const double gain = (current_entropy - expected_entropy) / (cost ? cost(all[i].fails) : 1);
+    if (gain > best_gain) {
+      best_gain = gain;
       out = all[i].fails;
     }
   }

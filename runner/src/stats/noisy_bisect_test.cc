@@ -14,22 +14,22 @@ namespace place_search_test {
 using Found = NoisyBisect::Found;
 using Random = std::mt19937_64;
 
-struct Line {
+struct SimulatedSteps {
   size_t place = 1;  ///< first step that fails
   double rate = 1;
   double background = 0;
   std::set<size_t> broken;
 };
 
-struct Ran {
+struct SearchResult {
   NoisyBisect::Answer answer;
   int trials = 0;
   std::set<size_t> tried;
 };
 
-Ran search(const NoisyBisect::Options& options, const Line& line, Random& random) {
+SearchResult search(const NoisyBisect::Options& options, const SimulatedSteps& line, Random& random) {
   NoisyBisect search(options);
-  Ran out;
+  SearchResult out;
   while (const auto step = search.next()) {
     out.tried.insert(*step);
     if (line.broken.count(*step) > 0) {
@@ -44,10 +44,10 @@ Ran search(const NoisyBisect::Options& options, const Line& line, Random& random
   return out;
 }
 
-TEST(NoisyBisect, FindsEveryPlaceIfTheFailureIsReliable) {
+TEST(NoisyBisect, FindsTheCulpritAtEveryPositionIfTheFailureIsReliable) {
   Random random(1);
   for (size_t place = 1; place <= 20; ++place) {
-    const Ran ran = search({.last = 20}, {.place = place, .broken = {}}, random);
+    const SearchResult ran = search({.last = 20}, {.place = place, .broken = {}}, random);
     EXPECT_EQ(ran.answer.found, Found::place);
     EXPECT_EQ(ran.answer.passes, place - 1);
     EXPECT_EQ(ran.answer.fails, place);
@@ -55,15 +55,16 @@ TEST(NoisyBisect, FindsEveryPlaceIfTheFailureIsReliable) {
   }
 }
 
-/// Share of wrong answers for random numbers of steps and places.
+/// Returns the fraction of wrong results for random numbers of steps and culprit positions.
 double wrong(double confidence, double rate, double background, int runs) {
   Random random(3);
   int out = 0;
   for (int run = 0; run < runs; ++run) {
     const size_t last = 1 + random() % 16;
     const size_t place = 1 + random() % last;
-    const Ran ran = search({.last = last, .confidence = confidence, .background = background, .give_up = 300},
-                           {place, rate, background, {}}, random);
+    const SearchResult ran =
+        search({.last = last, .confidence = confidence, .background = background, .give_up = 300},
+               {place, rate, background, {}}, random);
     out += ran.answer.found == Found::place && ran.answer.fails == place && ran.answer.passes + 1 == place
                ? 0
                : 1;
@@ -81,7 +82,7 @@ TEST(NoisyBisect, ErrorRateMatchesTheConfidence) {
 
 TEST(NoisyBisect, ToleratesBackgroundFailures) {
   EXPECT_LE(wrong(0.9, 0.6, 0.05, 200), 0.1);
-  // Without `background`, it takes the first failure for the culprit.
+  // Without a background rate, the search mistakes the first failure for the culprit.
   Random random(5);
   int misled = 0;
   for (int run = 0; run < 50; ++run)
@@ -91,24 +92,24 @@ TEST(NoisyBisect, ToleratesBackgroundFailures) {
 
 TEST(NoisyBisect, AvoidsUntestableSteps) {
   Random random(7);
-  const Ran inside = search({.last = 12}, {.place = 6, .broken = {5, 6, 7}}, random);
+  const SearchResult inside = search({.last = 12}, {.place = 6, .broken = {5, 6, 7}}, random);
   EXPECT_EQ(inside.answer.found, Found::place);
   EXPECT_EQ(inside.answer.passes, 4u);
   EXPECT_EQ(inside.answer.fails, 8u);
-  const Ran beside = search({.last = 12}, {.place = 9, .rate = 0.5, .broken = {5, 6, 7}}, random);
+  const SearchResult beside = search({.last = 12}, {.place = 9, .rate = 0.5, .broken = {5, 6, 7}}, random);
   EXPECT_EQ(beside.answer.passes, 8u);
   EXPECT_EQ(beside.answer.fails, 9u);
 }
 
-TEST(NoisyBisect, DetectsWrongEnds) {
+TEST(NoisyBisect, DetectsAFailingFirstStepOrPassingLastStep) {
   Random random(9);
   EXPECT_EQ(search({.last = 8}, {.place = 0, .broken = {}}, random).answer.found, Found::fails_everywhere);
-  const Ran never = search({.last = 8, .give_up = 40}, {.place = 9, .broken = {}}, random);
+  const SearchResult never = search({.last = 8, .give_up = 40}, {.place = 9, .broken = {}}, random);
   EXPECT_EQ(never.answer.found, Found::never_fails);
   EXPECT_EQ(never.trials, 40);
   EXPECT_EQ(search({.last = 8}, {.place = 3, .broken = {8}}, random).answer.found, Found::cannot_tell);
   // Step 0 cannot be tested and step 1 fails, so the culprit may be either.
-  const Ran low = search({.last = 8}, {.place = 1, .broken = {0}}, random);
+  const SearchResult low = search({.last = 8}, {.place = 1, .broken = {0}}, random);
   EXPECT_EQ(low.answer.found, Found::fails_everywhere);
   EXPECT_EQ(low.answer.fails, 1u);
 }

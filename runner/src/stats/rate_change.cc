@@ -9,7 +9,7 @@ namespace o2lab {
 namespace {
 
 /// Logarithm of the maximum likelihood of these results under one constant rate.
-double likelihood(const FailureRate& rate) {
+double max_log_likelihood(const FailureRate& rate) {
   const auto term = [&](int64_t n) {
     return n == 0 ? 0
                   : static_cast<double>(n) * std::log(static_cast<double>(n) / static_cast<double>(rate.ran));
@@ -23,7 +23,7 @@ struct SharpestChange {
 };
 
 SharpestChange find_sharpest_change(const std::vector<FailureRate>& runs, const FailureRate& all,
-                                    RateMoved direction) {
+                                    RateDirection direction) {
   SharpestChange out;
   FailureRate before;
   for (size_t first = 1; first < runs.size(); ++first) {
@@ -32,8 +32,8 @@ SharpestChange find_sharpest_change(const std::vector<FailureRate>& runs, const 
     const FailureRate after{all.ran - before.ran, all.failed - before.failed};
     if (before.ran == 0 || after.ran == 0) continue;
     const double rise = after.share() - before.share();
-    if (direction == RateMoved::up ? rise <= 0 : rise >= 0) continue;
-    const double ratio = likelihood(before) + likelihood(after) - likelihood(all);
+    if (direction == RateDirection::up ? rise <= 0 : rise >= 0) continue;
+    const double ratio = max_log_likelihood(before) + max_log_likelihood(after) - max_log_likelihood(all);
     if (ratio > out.ratio) out = {first, ratio};
   }
   return out;
@@ -41,42 +41,42 @@ SharpestChange find_sharpest_change(const std::vector<FailureRate>& runs, const 
 
 /// Distributes the same number of failures randomly over all trials.
 void shuffle_failures(std::vector<FailureRate>& runs, const FailureRate& all, std::mt19937_64& random) {
-  int64_t trials = all.ran, left = all.failed;
+  int64_t trials = all.ran, failures_left = all.failed;
   for (FailureRate& run : runs) {
     run.failed = 0;
     for (int64_t i = 0; i < run.ran; ++i, --trials) {
-      const bool hit = random() % static_cast<uint64_t>(trials) < static_cast<uint64_t>(left);
+      const bool hit = random() % static_cast<uint64_t>(trials) < static_cast<uint64_t>(failures_left);
       run.failed += hit ? 1 : 0;
-      left -= hit ? 1 : 0;
+      failures_left -= hit ? 1 : 0;
     }
   }
 }
 
 }  // namespace
 
-RateChange rate_change(const std::vector<FailureRate>& runs, RateMoved direction) {
+RateChange rate_change(const std::vector<FailureRate>& runs, RateDirection direction) {
   FailureRate all;
   for (const FailureRate& run : runs) {
     all.ran += run.ran;
     all.failed += run.failed;
   }
   RateChange out;
-  const SharpestChange seen = find_sharpest_change(runs, all, direction);
-  if (seen.first == 0) return out;
-  out.first = seen.first;
+  const SharpestChange observed = find_sharpest_change(runs, all, direction);
+  if (observed.first == 0) return out;
+  out.first = observed.first;
   for (size_t i = 0; i < runs.size(); ++i) {
-    FailureRate& side = i < seen.first ? out.before : out.after;
+    FailureRate& side = i < observed.first ? out.before : out.after;
     side.ran += runs[i].ran;
     side.failed += runs[i].failed;
   }
   constexpr int shuffles = 9999;
-  constexpr double equal = 1e-9;  // tolerance for rounding errors
+  constexpr double tolerance = 1e-9;  // tolerance for rounding errors
   std::mt19937_64 random(1);
   std::vector<FailureRate> shuffled = runs;
   int as_sharp = 1;  // the observed order counts as one
   for (int i = 0; i < shuffles; ++i) {
     shuffle_failures(shuffled, all, random);
-    as_sharp += find_sharpest_change(shuffled, all, direction).ratio >= seen.ratio - equal ? 1 : 0;
+    as_sharp += find_sharpest_change(shuffled, all, direction).ratio >= observed.ratio - tolerance ? 1 : 0;
   }
   out.probability = static_cast<double>(as_sharp) / (shuffles + 1);
   return out;

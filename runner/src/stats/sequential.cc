@@ -22,40 +22,42 @@ Range confidence_sequence(int64_t hits, int64_t trials, double confidence) {
   if (trials <= 0) return {0, 1};
   const auto k = static_cast<double>(hits);
   const auto misses = static_cast<double>(trials - hits);
-  const double least = log_beta(k + 0.5, misses + 0.5) - log_beta(0.5, 0.5) + std::log1p(-confidence);
-  // The likelihood falls on both sides of the observed share, so search each edge by bisection.
-  const auto edge = [&](double inside, double outside) {
-    if (log_likelihood(outside, k, misses) >= least) return outside;
+  const double min_log_likelihood =
+      log_beta(k + 0.5, misses + 0.5) - log_beta(0.5, 0.5) + std::log1p(-confidence);
+  // The likelihood falls on both sides of the observed rate, so each bound can be found by bisection.
+  const auto find_bound = [&](double inside, double outside) {
+    if (log_likelihood(outside, k, misses) >= min_log_likelihood) return outside;
     while (std::abs(inside - outside) > 1e-9) {
       const double middle = (inside + outside) / 2;
-      (log_likelihood(middle, k, misses) >= least ? inside : outside) = middle;
+      (log_likelihood(middle, k, misses) >= min_log_likelihood ? inside : outside) = middle;
     }
     return outside;
   };
-  const double share = k / static_cast<double>(trials);
-  return {edge(share, 0), edge(share, 1)};
+  const double observed_rate = k / static_cast<double>(trials);
+  return {find_bound(observed_rate, 0), find_bound(observed_rate, 1)};
 }
 
 void RatesDiffer::add_pair(bool a, bool b) {
-  // Estimates from the pairs so far, plus half a hit and half a miss, so that none is 0 or 1.
-  const auto guess = [&](int64_t failed) {
+  // The rates are estimated from the earlier pairs. Half a failure and half a pass are added, so that no
+  // estimate is 0 or 1.
+  const auto estimate = [&](int64_t failed) {
     return (static_cast<double>(failed) + 0.5) / (static_cast<double>(pairs_) + 1);
   };
-  const double rate_a = guess(failed_a_);
-  const double rate_b = guess(failed_b_);
-  const double both = (rate_a + rate_b) / 2;
+  const double rate_a = estimate(failed_a_);
+  const double rate_b = estimate(failed_b_);
+  const double mean_rate = (rate_a + rate_b) / 2;
   const auto log_ratio = [&](bool failed, double rate) {
-    return std::log(failed ? rate / both : (1 - rate) / (1 - both));
+    return std::log(failed ? rate / mean_rate : (1 - rate) / (1 - mean_rate));
   };
   log_evidence_ += log_ratio(a, rate_a) + log_ratio(b, rate_b);
-  most_ = std::max(most_, log_evidence_);
+  max_log_evidence_ = std::max(max_log_evidence_, log_evidence_);
   ++pairs_;
   failed_a_ += a ? 1 : 0;
   failed_b_ += b ? 1 : 0;
 }
 
 double RatesDiffer::confidence() const {
-  return 1 - std::exp(-most_);
+  return 1 - std::exp(-max_log_evidence_);
 }
 
 }  // namespace o2lab

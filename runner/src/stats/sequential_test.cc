@@ -15,7 +15,7 @@ bool happens(Random& random, double rate) {
   return std::generate_canonical<double, 53>(random) < rate;
 }
 
-TEST(ConfidenceSequence, ByHand) {
+TEST(ConfidenceSequence, MatchesManualCalculation) {
   EXPECT_EQ(confidence_sequence(0, 0, 0.95).low, 0);
   EXPECT_EQ(confidence_sequence(0, 0, 0.95).high, 1);
   // 0 of 1: the mixture gives a pass probability 1/2, so rates with (1 - r) < 1/2 / 20 are excluded.
@@ -41,7 +41,7 @@ TEST(ConfidenceSequence, IsWiderThanWilsonAndNarrowsWithTrials) {
 
 /// How many of 1000 sequences, checked after each of 1000 trials, ever exclude the true rate.
 template <class Interval>
-int ever_wrong(double rate, const Interval& interval) {
+int count_ever_wrong(double rate, const Interval& interval) {
   Random random(1);
   int wrong = 0;
   for (int run = 0; run < 1000; ++run) {
@@ -60,9 +60,10 @@ int ever_wrong(double rate, const Interval& interval) {
 
 TEST(ConfidenceSequence, IsRarelyWrongIfCheckedAfterEachTrial) {
   for (const double rate : {0.01, 0.2, 0.5})
-    EXPECT_LE(ever_wrong(rate, [](int64_t k, int64_t n) { return confidence_sequence(k, n, 0.95); }), 50)
+    EXPECT_LE(count_ever_wrong(rate, [](int64_t k, int64_t n) { return confidence_sequence(k, n, 0.95); }),
+              50)
         << rate;
-  EXPECT_GT(ever_wrong(0.2, [](int64_t k, int64_t n) { return wilson(k, n, 0.95); }), 200)
+  EXPECT_GT(count_ever_wrong(0.2, [](int64_t k, int64_t n) { return wilson(k, n, 0.95); }), 200)
       << "an interval for fixed trials must fail this test";
 }
 
@@ -79,17 +80,17 @@ int found(double rate_a, double rate_b, int runs, int pairs) {
   return out;
 }
 
-TEST(RatesDiffer, RarelyReportsADifferenceOfEqualRates) {
+TEST(SequentialRateTest, RarelyReportsADifferenceOfEqualRates) {
   for (const double rate : {0.02, 0.2, 0.5, 1.0}) EXPECT_LE(found(rate, rate, 2000, 500), 100) << rate;
 }
 
-TEST(RatesDiffer, FindsDifferentRates) {
+TEST(SequentialRateTest, FindsDifferentRates) {
   EXPECT_EQ(found(0.2, 0, 500, 300), 500);
   EXPECT_EQ(found(0, 0.5, 500, 50), 500);
   EXPECT_GE(found(0.3, 0.1, 500, 300), 450);
 }
 
-TEST(RatesDiffer, FirstPairIsNoEvidence) {
+TEST(SequentialRateTest, FirstPairIsNoEvidence) {
   RatesDiffer test;
   EXPECT_EQ(test.confidence(), 0);
   test.add_pair(true, false);

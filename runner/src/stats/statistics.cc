@@ -15,12 +15,12 @@ namespace {
 constexpr double z = 1.959963984540054;  // 97.5 % quantile of the normal distribution
 
 /// Quantile of the standard normal distribution.
-double normal_quantile(double part) {
+double normal_quantile(double probability) {
   double low = -40;
   double high = 40;
   while (high - low > 1e-12) {
     const double middle = (low + high) / 2;
-    (std::erfc(-middle / std::numbers::sqrt2) / 2 < part ? low : high) = middle;
+    (std::erfc(-middle / std::numbers::sqrt2) / 2 < probability ? low : high) = middle;
   }
   return low;
 }
@@ -32,7 +32,7 @@ double rank_sum_deviation(size_t m, size_t n) {
 }
 
 // Largest m * n for the exact distribution; above, the normal approximation is good enough.
-constexpr size_t most_counted = 2500;
+constexpr size_t max_exact_product = 2500;
 
 /// P(U <= u) for u from 0 to m * n / 2, where U is the Mann-Whitney statistic of m and n values.
 std::vector<double> rank_sum_below(size_t m, size_t n) {
@@ -55,7 +55,7 @@ std::vector<double> rank_sum_below(size_t m, size_t n) {
 /// Number of sorted differences to leave out at each end to get the confidence interval of the shift: the
 /// largest k with P(U < k) <= `tail`.
 size_t trimmed_count(size_t m, size_t n, double tail) {
-  if (m * n > most_counted)
+  if (m * n > max_exact_product)
     return static_cast<size_t>(
         std::max(0.0, static_cast<double>(m * n) / 2 + normal_quantile(tail) * rank_sum_deviation(m, n)));
   const std::vector<double> below = rank_sum_below(m, n);
@@ -63,8 +63,9 @@ size_t trimmed_count(size_t m, size_t n, double tail) {
   return k == below.end() ? m * n / 2 : static_cast<size_t>(k - below.begin());
 }
 
-/// The same for n paired differences and the signed rank sum W: the largest k with P(W < k) <= 2.5 %. The
-/// number of ways to get W = w is the number of subsets of 1 to n with the sum w.
+/// The counterpart of trimmed_count() for n paired differences and the signed rank sum W. Returns the largest
+/// k with P(W < k) <= 2.5 %. The number of ways to get W = w is the number of subsets of 1 to n with the sum
+/// w.
 size_t trimmed_pair_count(size_t n) {
   if (n > 50) {
     const auto d = static_cast<double>(n);
@@ -84,8 +85,9 @@ size_t trimmed_pair_count(size_t n) {
   return half;
 }
 
-/// Of the means of all pairs of the sorted values (a value also pairs with itself), returns the one at
-/// `rank`, from 0. Bisects by value, as listing the means would take quadratic time and memory.
+/// Returns the Walsh average at `rank` (from 0) in ascending order. The Walsh averages are the means of all
+/// pairs of values, including each value with itself. Bisects by value, because listing the means would take
+/// quadratic time and memory.
 double pair_mean_at(const std::vector<double>& sorted, size_t rank) {
   const auto count_up_to = [&](double limit) {
     size_t count = 0, end = sorted.size();
@@ -104,13 +106,13 @@ double pair_mean_at(const std::vector<double>& sorted, size_t rank) {
 }
 
 /// The median of `all`, and the interval that remains with k values left out at each end.
-Shift from_sorted(std::vector<double> all, size_t k) {
+Shift shift_from_differences(std::vector<double> all, size_t k) {
   Shift out;
   std::sort(all.begin(), all.end());
   out.median = median(all);
   out.known = k > 0;
-  constexpr double far = std::numeric_limits<double>::infinity();
-  out.interval = out.known ? Range{all[k - 1], all[all.size() - k]} : Range{-far, far};
+  constexpr double infinity = std::numeric_limits<double>::infinity();
+  out.interval = out.known ? Range{all[k - 1], all[all.size() - k]} : Range{-infinity, infinity};
   return out;
 }
 
@@ -120,10 +122,10 @@ double log_beta(double a, double b) {
   return std::lgamma(a) + std::lgamma(b) - std::lgamma(a + b);
 }
 
-double quantile(std::vector<double> values, double part) {
-  if (values.empty()) fail(ErrorKind::infra, "the median of no values");
+double quantile(std::vector<double> values, double probability) {
+  if (values.empty()) fail(ErrorKind::infra, "cannot compute a median or quantile of an empty list");
   std::sort(values.begin(), values.end());
-  const double at = part * static_cast<double>(values.size() - 1);
+  const double at = probability * static_cast<double>(values.size() - 1);
   const auto below = static_cast<size_t>(at);
   if (below + 1 >= values.size()) return values.back();
   return values[below] + (at - static_cast<double>(below)) * (values[below + 1] - values[below]);
@@ -142,12 +144,12 @@ double fisher(int64_t hits_a, int64_t trials_a, int64_t hits_b, int64_t trials_b
   const auto log_of = [&](int64_t in_a) {
     return log_choose(trials_a, in_a) + log_choose(trials_b, hits - in_a);
   };
-  const double here = log_of(hits_a);
+  const double observed = log_of(hits_a);
   const double all = log_choose(trials_a + trials_b, hits);
-  constexpr double equal = 1e-7;  // tolerance for rounding errors
+  constexpr double tolerance = 1e-7;  // tolerance for rounding errors
   double out = 0;
   for (int64_t in_a = std::max<int64_t>(0, hits - trials_b); in_a <= std::min(hits, trials_a); ++in_a)
-    if (const double one = log_of(in_a); one <= here + equal) out += std::exp(one - all);
+    if (const double one = log_of(in_a); one <= observed + tolerance) out += std::exp(one - all);
   return std::min(out, 1.0);
 }
 
@@ -167,10 +169,11 @@ Shift shift_of(const std::vector<double>& a, const std::vector<double>& b, doubl
   differences.reserve(a.size() * b.size());
   for (const double x : a)
     for (const double y : b) differences.push_back(y - x);
-  return from_sorted(std::move(differences), trimmed_count(a.size(), b.size(), (1 - confidence) / 2));
+  return shift_from_differences(std::move(differences),
+                                trimmed_count(a.size(), b.size(), (1 - confidence) / 2));
 }
 
-double shift_p(const std::vector<double>& a, const std::vector<double>& b) {
+double shift_p_value(const std::vector<double>& a, const std::vector<double>& b) {
   if (a.empty() || b.empty()) return 1;
   size_t not_above = 0, not_below = 0;  // equal values count against both directions
   for (const double x : a)
@@ -180,25 +183,25 @@ double shift_p(const std::vector<double>& a, const std::vector<double>& b) {
     }
   const size_t against = std::min(not_above, not_below), all = a.size() * b.size();
   if (against >= all / 2) return 1;
-  if (all > most_counted)
+  if (all > max_exact_product)
     return std::erfc((static_cast<double>(all) / 2 - static_cast<double>(against + 1)) /
                      rank_sum_deviation(a.size(), b.size()) / std::numbers::sqrt2);
   return std::min(1.0, 2 * rank_sum_below(a.size(), b.size())[against]);
 }
 
-std::vector<bool> benjamini_hochberg(const std::vector<double>& p, double false_share) {
+std::vector<bool> benjamini_hochberg(const std::vector<double>& p, double false_discovery_rate) {
   std::vector<double> sorted = p;
   std::sort(sorted.begin(), sorted.end());
   double limit = -1;
   for (size_t i = 0; i < sorted.size(); ++i)
-    if (sorted[i] <= false_share * static_cast<double>(i + 1) / static_cast<double>(sorted.size()))
+    if (sorted[i] <= false_discovery_rate * static_cast<double>(i + 1) / static_cast<double>(sorted.size()))
       limit = sorted[i];
   std::vector<bool> out;
   for (const double one : p) out.push_back(one <= limit);
   return out;
 }
 
-size_t shift_slack(size_t m, size_t n, double confidence) {
+size_t tolerated_outliers(size_t m, size_t n, double confidence) {
   return m == 0 || n == 0 ? 0 : trimmed_count(m, n, (1 - confidence) / 2);
 }
 
@@ -207,12 +210,12 @@ Shift shift_of_pairs(const std::vector<double>& differences) {
   std::vector<double> sorted = differences;
   std::sort(sorted.begin(), sorted.end());
   const size_t means = sorted.size() * (sorted.size() + 1) / 2, k = trimmed_pair_count(sorted.size());
-  constexpr double far = std::numeric_limits<double>::infinity();
+  constexpr double infinity = std::numeric_limits<double>::infinity();
   Shift out;
   out.median = median({pair_mean_at(sorted, (means - 1) / 2), pair_mean_at(sorted, means / 2)});
   out.known = k > 0;
-  out.interval =
-      out.known ? Range{pair_mean_at(sorted, k - 1), pair_mean_at(sorted, means - k)} : Range{-far, far};
+  out.interval = out.known ? Range{pair_mean_at(sorted, k - 1), pair_mean_at(sorted, means - k)}
+                           : Range{-infinity, infinity};
   return out;
 }
 

@@ -22,7 +22,7 @@ TEST(Statistics, MedianAndQuantiles) {
   EXPECT_DOUBLE_EQ(quantile({10, 20, 30, 40, 50}, 1), 50);
 }
 
-TEST(Statistics, WilsonByHand) {
+TEST(Statistics, WilsonMatchesManualCalculation) {
   // z^2 = 3.841459; 0 of 10: upper = z^2 / (10 + z^2) = 3.841459 / 13.841459.
   EXPECT_EQ(wilson(0, 10).low, 0);
   EXPECT_NEAR(wilson(0, 10).high, 0.277533, 1e-5);
@@ -44,7 +44,7 @@ TEST(Statistics, WilsonAtOtherConfidences) {
   EXPECT_NEAR(wilson(3, 20).high, 0.360418, 1e-4);
 }
 
-TEST(Statistics, FisherByHand) {
+TEST(Statistics, FisherMatchesManualCalculation) {
   // 3 of 3 against 0 of 3: two of the C(6,3) = 20 tables are that extreme.
   EXPECT_NEAR(fisher(3, 3, 0, 3), 0.1, 1e-9);
   // Lady tasting tea: all four of eight cups right has probability 1/70 one-sided, 2/70 two-sided; three of
@@ -82,11 +82,11 @@ TEST(Statistics, FiveAndFiveValuesTrimTwoOnEachSide) {
 
 TEST(Statistics, HigherConfidenceNeedsMoreValues) {
   // One of C(10,5) = 252 arrangements is 0.4 % on each side: enough for 99 %, not for 99.9 %.
-  EXPECT_EQ(shift_slack(5, 5, 0.99), 1U);
-  EXPECT_EQ(shift_slack(5, 5, 0.999), 0U);
+  EXPECT_EQ(tolerated_outliers(5, 5, 0.99), 1U);
+  EXPECT_EQ(tolerated_outliers(5, 5, 0.999), 0U);
   // 5 of C(24,4) = 10626 arrangements are allowed on each side; 1, 1, 2 and 3 have U = 0 to 3.
-  EXPECT_EQ(shift_slack(20, 4, 0.999), 3U);
-  EXPECT_EQ(shift_slack(0, 4, 0.95), 0U);
+  EXPECT_EQ(tolerated_outliers(20, 4, 0.999), 3U);
+  EXPECT_EQ(tolerated_outliers(0, 4, 0.95), 0U);
   const std::vector<double> a = {0, 1, 2, 3, 4}, b = {10, 20, 30, 40, 50};
   EXPECT_EQ(shift_of(a, b, 0.99).interval.low, 6);
   EXPECT_FALSE(shift_of(a, b, 0.999).known);
@@ -100,7 +100,7 @@ TEST(Statistics, SameValuesDoNotDiffer) {
   EXPECT_FALSE(shift.differs());
 }
 
-TEST(Statistics, UnequalNumbersAndSigns) {
+TEST(Statistics, HandlesUnequalSampleSizesAndNegativeShifts) {
   // One of C(10,2) = 45 arrangements has U = 0: 2.2 %.
   const Shift shift = shift_of({100, 101}, {1, 2, 3, 4, 5, 6, 7, 8});
   EXPECT_TRUE(shift.known);
@@ -111,7 +111,7 @@ TEST(Statistics, UnequalNumbersAndSigns) {
   EXPECT_FALSE(shift_of({1}, {2}).known);
 }
 
-TEST(Statistics, PairsByHand) {
+TEST(Statistics, PairedShiftMatchesManualCalculation) {
   // With five ranks, one of 32 sign combinations has the sum 0: 3.1 %; with six, one of 64: 1.6 %.
   EXPECT_FALSE(shift_of_pairs({1, 2, 3, 4, 5}).known);
   const Shift six = shift_of_pairs({1, 2, 3, 4, 5, 6});
@@ -160,20 +160,20 @@ TEST(Statistics, ShiftPMatchesTheInterval) {
       a.push_back(static_cast<double>(i * 7 % n));
       b.push_back(static_cast<double>(i * 5 % n) + static_cast<double>(n) * (n < 10 ? 0.6 : 0.15));
     }
-    const double p = shift_p(a, b);
+    const double p = shift_p_value(a, b);
     ASSERT_GT(p, 0);
     ASSERT_LT(p, 0.5);
     EXPECT_TRUE(shift_of(a, b, 1 - p * 1.001).differs()) << n;
     EXPECT_FALSE(shift_of(a, b, 1 - p * 0.96).differs()) << n;
-    EXPECT_EQ(p, shift_p(b, a));
+    EXPECT_EQ(p, shift_p_value(b, a));
   }
-  EXPECT_EQ(shift_p({1, 1, 1, 1}, {1, 1, 1, 1}), 1);
-  EXPECT_EQ(shift_p({}, {1}), 1);
+  EXPECT_EQ(shift_p_value({1, 1, 1, 1}, {1, 1, 1, 1}), 1);
+  EXPECT_EQ(shift_p_value({}, {1}), 1);
 }
 
 TEST(Statistics, CorrectsForMultipleTests) {
   EXPECT_EQ(benjamini_hochberg({0.04}), std::vector<bool>{true});
-  // The example of Benjamini and Hochberg (1995), 3.2: 15 tests, of which 4 hold.
+  // The example of Benjamini and Hochberg (1995), 3.2: 15 tests, of which 4 are significant.
   const std::vector<bool> held =
       benjamini_hochberg({0.0459, 0.0001, 0.0004, 0.0019, 0.0095, 0.0201, 0.0278, 0.0298, 0.0344, 0.3240,
                           0.4262, 0.5719, 0.6528, 0.7590, 1.0});

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The records that are read from the history database: runs, case results and kernel reports.
 #pragma once
 
 #include <compare>
@@ -30,6 +31,7 @@ struct StoredRun {
   bool finished = true;  ///< always true for runs stored by older versions
 };
 
+/// A kernel report of a stored case.
 struct StoredReport {
   int node = 0;  ///< from 1
   std::string kind;
@@ -74,10 +76,11 @@ struct CaseKey {
   std::string name;
   std::string flavour;
   std::string topology;
-  auto operator<=>(const CaseKey&) const = default;  // NOLINT: a null pointer is the compiler's
+  auto operator<=>(const CaseKey&) const = default;  // NOLINT: the null pointer is in generated code
 };
 CaseKey key_of(const StoredCase& one);
-/// "Suite.Name on debug, kernel-defaults". The topology is left out if each case has its own.
+/// Returns a label such as "Suite.Name on debug, kernel-defaults". The topology is left out if each case
+/// chose its own.
 std::string label_of(const CaseKey& key);
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Distributes the cases of a nightly run over shards so that all shards take about the same time.
 #pragma once
 
 #include <vector>
@@ -7,9 +8,9 @@
 
 namespace o2lab {
 
-/// Assigns each case to one of `shards` shards (from 0) by its expected duration: the longest first, each to
-/// the shard with the smallest sum so far. The largest sum is at most 4/3 of the optimum (Graham). Ties go by
-/// order, so the same input always gives the same result.
-std::vector<int> balance(const std::vector<Duration>& lengths, int shards);
+/// Returns the shard (counted from 0) of each case. The longest case is assigned first, always to the shard
+/// with the smallest total duration so far. The largest total is then at most 4/3 of the optimum (Graham's
+/// bound). Ties are broken by position, so the same input always gives the same result.
+std::vector<int> balance(const std::vector<Duration>& durations, int shards);
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab merge: combines the run directories of several shards or legs into one run directory.
 #include "report/merge.h"
 
 #include <fmt/format.h>
@@ -26,10 +27,10 @@ struct MergeOptions {
   fs::path results = default_run_options().results;
 };
 
-/// Copies the folder of a case to another name, by hard links if both are on the same file system.
-void take_over(const fs::path& from, const fs::path& to) {
+/// Copies the directory of a case. Uses hard links if both paths are on the same file system.
+void link_or_copy_case_dir(const fs::path& from, const fs::path& to) {
   std::error_code error;
-  if (!fs::exists(from, error)) return;  // a skipped case has no folder
+  if (!fs::exists(from, error)) return;  // a skipped case has no directory
   fs::create_directories(to.parent_path(), error);
   fs::copy(from, to, fs::copy_options::recursive | fs::copy_options::create_hard_links, error);
   if (error) {
@@ -39,10 +40,10 @@ void take_over(const fs::path& from, const fs::path& to) {
   if (error) fail(ErrorKind::infra, "{} to {}: {}", from.native(), to.native(), error.message());
 }
 
-/// Returns the runs in the history that this run replaces: itself, its parts, and what the parts were merged
-/// into before (if a shard came late).
-std::vector<std::string> replaced_rows(RunHistory& history, const std::vector<MergePart>& parts,
-                                       const std::string& id) {
+/// Returns the IDs of the stored runs that the merged run replaces: an earlier version of itself, its parts,
+/// and any run that the parts were merged into before a late shard arrived.
+std::vector<std::string> replaced_run_ids(RunHistory& history, const std::vector<MergePart>& parts,
+                                          const std::string& id) {
   std::vector<std::string> out;
   const auto add = [&](const std::string& merged) {
     for (const std::string& pattern : {merged, merged + "-*"})
@@ -56,21 +57,22 @@ std::vector<std::string> replaced_rows(RunHistory& history, const std::vector<Me
   return out;
 }
 
-void remember_merged(const MergedRun& merged, const std::vector<MergePart>& parts, const fs::path& dir,
-                     const std::vector<CaseEvents>& events, ReportExtras& extras) {
+void store_merged_in_history(const MergedRun& merged, const std::vector<MergePart>& parts,
+                             const fs::path& dir, const std::vector<CaseEvents>& events,
+                             ReportExtras& extras) {
   try {
     RunHistory history;
     extras.past = history.before(merged.run);
-    add_merged(history, merged.run, dir, events, replaced_rows(history, parts, merged.run.id));
+    add_merged(history, merged.run, dir, events, replaced_run_ids(history, parts, merged.run.id));
   } catch (const std::exception& error) {
-    fmt::print(stderr, "o2lab: this run is not in the history: {}\n", error.what());
+    fmt::print(stderr, "o2lab: this run could not be stored in the history: {}\n", error.what());
   }
 }
 
 }  // namespace
 
 static int run_merge(const MergeOptions& options) {
-  // The event files of all parts stay open.
+  // The event files of all parts stay open during the merge, so raise the limit of open files.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     files.rlim_cur = files.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &files);
@@ -82,7 +84,7 @@ static int run_merge(const MergeOptions& options) {
     const NightPlan plan = read_plan(options.plan);
     for (const MergePart& part : parts)
       if (part.asked.plan != plan.id)
-        fail(ErrorKind::input, "{}: not a part of that plan", part.dir.native());
+        fail(ErrorKind::input, "{}: not a part of the plan given with --plan", part.dir.native());
     expected = expected_of(plan);
   }
   MergedRun merged = merge_runs(parts, expected);
@@ -91,14 +93,14 @@ static int run_merge(const MergeOptions& options) {
   fs::remove_all(dir, error);
   fs::create_directories(dir / "cases", error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
-  for (const auto& [from, to] : merged.folders) take_over(from, dir / to);
+  for (const auto& [from, to] : merged.folders) link_or_copy_case_dir(from, dir / to);
   write_merged_verdicts(merged.run, dir);
   merged.events.write(dir / "events.jsonl", merged.run.wall_offset);
   const std::vector<CaseEvents> events = split_events(merged.run, std::move(merged.events));
   ReportExtras extras;
-  remember_merged(merged, parts, dir, events, extras);
+  store_merged_in_history(merged, parts, dir, events, extras);
   write_run_reports(merged.run, events, dir, std::move(extras));
-  for (const MergePart& part : parts) write_file(part.dir / kMergedName, dump({{"into", merged.run.id}}));
+  for (const MergePart& part : parts) write_file(part.dir / kMergedFileName, dump({{"into", merged.run.id}}));
   link_latest(options.results, merged.run.id);
 
   fmt::print("{}", console_summary(merged.run, dir, ::isatty(STDOUT_FILENO) == 1));
@@ -108,16 +110,20 @@ static int run_merge(const MergeOptions& options) {
 
 int merge_command(Args& args) {
   MergeOptions options;
-  args.add("RUN", options.runs, "Run directories, ended or not").required().takes(1, -1);
-  args.add("--plan", options.plan, "What should be in them; else what each was asked for").existing_file();
-  add_results_option(args, options.results, "Folder for the new run directory");
+  args.add("RUN", options.runs, "Run directories to merge, finished or not").required().takes(1, -1);
+  args.add("--plan", options.plan,
+           "Plan that lists the expected cases; default: the cases that each run selected")
+      .existing_file();
+  add_results_option(args, options.results, "Directory in which the merged run directory is created");
   args.footer(
-      "Runs on one kernel and topology are shards of a leg, which may hold a case once: cases that two of\n"
-      "them have are named, and nothing is written. A case or a round of --repeat that should be there and\n"
-      "is not is lost: it is named and has the verdict error. The exit code is 1 if a result is lost, a part\n"
-      "did not finish, or a part failed, also by --no-skips or --rate. Parts that are still running can be\n"
-      "merged too, and again with those that come late: the history has each case once. Files of cases are\n"
-      "linked into the new directory, or copied from another file system; the parts may be removed afterwards.");
+      R"(Runs on the same kernel and topology are shards of one leg. A case may occur in only one shard of a leg:
+duplicates are listed, and nothing is written. An expected case or --repeat round without a result is
+reported as lost and gets the verdict error. The exit code is 1 if a result is lost, if a part did not
+finish, or if a part failed, including failures due to --no-skips or --rate.
+
+Parts that are still running can be merged, and the merge can be repeated when late parts arrive: the
+history stores each case once. The files of the cases are hard-linked into the new directory, or copied
+if they are on another file system, so the parts may be removed afterwards.)");
   if (!args.parse()) return 0;
   return run_merge(options);
 }

@@ -9,32 +9,33 @@
 namespace o2lab {
 namespace {
 
-constexpr int64_t recent_ns = int64_t{7} * 24 * 3600 * 1'000'000'000;
+constexpr int64_t kOneWeekNs = int64_t{7} * 24 * 3600 * 1'000'000'000;
 
-void add_once(std::vector<std::string>& all, const std::string& one) {
+void append_if_absent(std::vector<std::string>& all, const std::string& one) {
   if (std::find(all.begin(), all.end(), one) == all.end()) all.push_back(one);
 }
 
-/// Finds cases, or whole flavours, that had a verdict in the week before but did not run tonight.
-void find_missing(Morning& out, const std::vector<StoredCase>& tonight,
+/// Finds cases, or whole flavours, that had a verdict in the previous week but are missing from the latest
+/// nightly run.
+void find_missing(NightlyReport& out, const std::vector<StoredCase>& tonight,
                   const std::vector<StoredCase>& earlier) {
-  using Arm = std::pair<std::string, std::string>;
-  std::set<Arm> arms;
+  using FlavourAndTopology = std::pair<std::string, std::string>;
+  std::set<FlavourAndTopology> configurations;
   std::set<CaseKey> ran;
   std::map<CaseKey, std::string> skipped;
   for (const StoredCase& one : tonight) {
-    arms.insert({one.flavour, one.topology});
+    configurations.insert({one.flavour, one.topology});
     if (one.verdict == "skip")
       skipped[key_of(one)] = one.reason;
     else
       ran.insert(key_of(one));
   }
-  const int64_t from = out.night.empty() ? 0 : out.night.front().started_ns - recent_ns;
-  std::map<CaseKey, MorningMissing> missing, not_run;
+  const int64_t from = out.night.empty() ? 0 : out.night.front().started_ns - kOneWeekNs;
+  std::map<CaseKey, MissingCase> missing, not_run;
   for (const StoredCase& one : earlier) {  // later entries overwrite earlier ones
     if (!one.has_verdict() || one.started_ns < from) continue;
     CaseKey key = key_of(one);
-    if (arms.count({key.flavour, key.topology}) == 0)
+    if (configurations.count({key.flavour, key.topology}) == 0)
       not_run[{"", key.flavour, key.topology}] = {{"", key.flavour, key.topology}, one.run, one.started, ""};
     else if (ran.count(key) == 0)
       missing[key] = {key, one.run, one.started, skipped.count(key) == 0 ? "" : skipped.at(key)};
@@ -45,31 +46,31 @@ void find_missing(Morning& out, const std::vector<StoredCase>& tonight,
 
 }  // namespace
 
-std::vector<MorningReport> morning_reports(const std::vector<StoredCase>& tonight,
-                                           const std::vector<SeenReport>& seen) {
-  std::vector<MorningReport> out;
+std::vector<NightlyKernelReport> group_kernel_reports(const std::vector<StoredCase>& tonight,
+                                                      const std::vector<SeenReport>& seen) {
+  std::vector<NightlyKernelReport> out;
   for (const StoredCase& one : tonight)
     for (const StoredReport& report : one.reports) {
-      auto known = std::find_if(out.begin(), out.end(), [&](const MorningReport& r) {
+      auto known = std::find_if(out.begin(), out.end(), [&](const NightlyKernelReport& r) {
         return is_same_report(r.fingerprint, report.fingerprint);
       });
       if (known == out.end()) {
-        MorningReport made;
-        made.fingerprint = report.fingerprint;
-        made.kind = report.kind;
-        made.shown_run = made.first_run = one.run;
-        made.shown_folder = one.folder;
-        made.first_started = one.started;
-        known = out.insert(out.end(), std::move(made));
+        NightlyKernelReport added;
+        added.fingerprint = report.fingerprint;
+        added.kind = report.kind;
+        added.linked_run = added.first_run = one.run;
+        added.linked_folder = one.folder;
+        added.first_started = one.started;
+        known = out.insert(out.end(), std::move(added));
       }
       if (known->fingerprint.frames.size() < report.fingerprint.frames.size())
         known->fingerprint = report.fingerprint;
       ++known->count;
-      add_once(known->cases, one.name);
-      add_once(known->nodes, "node" + std::to_string(report.node));
-      add_once(known->runs, one.run);
+      append_if_absent(known->cases, one.name);
+      append_if_absent(known->nodes, "node" + std::to_string(report.node));
+      append_if_absent(known->runs, one.run);
     }
-  for (MorningReport& report : out) {
+  for (NightlyKernelReport& report : out) {
     const auto before = std::find_if(seen.begin(), seen.end(), [&](const SeenReport& one) {
       return is_same_report(one.fingerprint, report.fingerprint);
     });
@@ -78,42 +79,43 @@ std::vector<MorningReport> morning_reports(const std::vector<StoredCase>& tonigh
     report.first_run = before->run;
     report.first_started = before->started;
   }
-  std::stable_sort(out.begin(), out.end(), [](const MorningReport& a, const MorningReport& b) {
+  std::stable_sort(out.begin(), out.end(), [](const NightlyKernelReport& a, const NightlyKernelReport& b) {
     return std::pair(!a.is_new, b.count) < std::pair(!b.is_new, a.count);
   });
   return out;
 }
 
-std::vector<const MorningCase*> Morning::of(Standing standing) const {
-  std::vector<const MorningCase*> out;
-  for (const MorningCase& one : cases)
-    if (one.standing == standing) out.push_back(&one);
+std::vector<const NightlyCase*> NightlyReport::of(CaseStatus status) const {
+  std::vector<const NightlyCase*> out;
+  for (const NightlyCase& one : cases)
+    if (one.status == status) out.push_back(&one);
   return out;
 }
 
-bool Morning::anything_new() const {
+bool NightlyReport::has_anything_new() const {
   const auto is_new = [](const auto& one) { return one.is_new; };
   return !unfinished.empty() || std::any_of(cases.begin(), cases.end(), is_new) ||
          std::any_of(times.slower.begin(), times.slower.end(), is_new) ||
          std::any_of(reports.begin(), reports.end(), is_new);
 }
 
-std::vector<StoredRun> last_night(std::vector<StoredRun> runs, int64_t now_ns, Duration max_age) {
+std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t now_ns, Duration max_age) {
   const auto newest = std::ranges::max_element(runs, {}, &StoredRun::ended_ns);
   if (newest == runs.end() || now_ns - newest->ended_ns > max_age.count()) return {};
-  // A run of more than a day belongs to its own night.
+  // A run that took more than a day must still be selected.
   const int64_t begin = std::min(newest->started_ns, newest->ended_ns - Duration(24h).count());
   std::erase_if(runs, [&](const StoredRun& run) { return run.started_ns < begin; });
   return runs;
 }
 
-Morning morning_of(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
-                   const std::vector<StoredCase>& earlier, const std::vector<SeenReport>& seen) {
-  Morning out;
+NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
+                                   const std::vector<StoredCase>& earlier,
+                                   const std::vector<SeenReport>& seen) {
+  NightlyReport out;
   out.night = std::move(night);
-  out.cases = morning_cases(tonight, earlier);
-  out.times = morning_times(tonight, earlier);
-  out.reports = morning_reports(tonight, seen);
+  out.cases = classify_cases(tonight, earlier);
+  out.times = find_duration_changes(tonight, earlier);
+  out.reports = group_kernel_reports(tonight, seen);
   find_missing(out, tonight, earlier);
   return out;
 }

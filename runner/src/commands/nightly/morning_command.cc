@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab morning: writes the nightly report as HTML and prints it as text, a mail body or JSON.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -30,24 +31,25 @@ struct MorningOptions {
 };
 
 /// Returns the runs with these IDs or directories, oldest first.
-std::vector<StoredRun> runs_asked_for(RunHistory& history, const std::vector<std::string>& asked) {
+std::vector<StoredRun> requested_runs(RunHistory& history, const std::vector<std::string>& arguments) {
   std::set<std::string> ids;
-  for (const std::string& one : asked)
-    for (const std::string& id : known_runs(history, pattern_of(history, one))) ids.insert(id);
+  for (const std::string& one : arguments)
+    for (const std::string& id : matching_run_ids(history, resolve_run_argument(history, one)))
+      ids.insert(id);
   std::vector<StoredRun> all = history.stored_runs();
   std::erase_if(all, [&](const StoredRun& run) { return ids.count(run.id) == 0; });
   return all;
 }
 
-/// Explains why there is no night to report on. `all`: every stored run.
-std::string why_nothing_ran(const std::vector<StoredRun>& all, bool night_is_there) {
-  if (all.empty() || night_is_there)
+/// Explains why there is no nightly run to report on. `all` holds every stored run.
+std::string nothing_ran_message(const std::vector<StoredRun>& all, bool has_recent_runs) {
+  if (all.empty() || has_recent_runs)
     return fmt::format(
-        "nothing ran: no stored run has a case with a verdict: `{0} run` stores its own, `{0} history --import results/*` those of another machine; for runs made with --results give the same here",
+        "nothing ran: no stored run has a case with a verdict: `{0} run` stores its results itself, and `{0} history --import results/*` imports runs from another machine; if the runs used --results, pass the same option here",
         typed_program());
   const StoredRun& newest = *std::ranges::max_element(all, {}, &StoredRun::ended_ns);
   return fmt::format(
-      "nothing ran since {}, when run {} ended: was the nightly started? Older runs: --max-age HOURS or --night",
+      "nothing ran since {}, when run {} ended: check that the nightly run was started, or select older runs with --max-age HOURS or --night",
       wall_time(from_ns(newest.ended_ns - wall_offset_ns())).substr(0, 16) + "Z", newest.id);
 }
 
@@ -63,49 +65,51 @@ std::vector<std::string> unfinished_tonight(const std::vector<StoredRun>& night,
   return {ids.begin(), ids.end()};
 }
 
-void write_page(const fs::path& file, const std::string& text) {
+void write_html_file(const fs::path& file, const std::string& text) {
   std::error_code error;
   fs::create_directories(fs::absolute(file).parent_path(), error);
   if (error)
     fail(ErrorKind::environment, "{}: cannot be created: {}: use --out", file.native(), error.message());
   try {
     write_output(file, text);
-  } catch (const Error& bad) {
-    fail(ErrorKind::environment, "{}: use --out", bad.what());
+  } catch (const Error& failure) {
+    fail(ErrorKind::environment, "{}: use --out", failure.what());
   }
 }
 
 }  // namespace
 
 static int run_morning(const MorningOptions& options) {
-  RunHistory history = history_with(options.runs.empty() ? "" : options.runs.front(), options.results);
+  RunHistory history =
+      open_history_for_run(options.runs.empty() ? "" : options.runs.front(), options.results);
   const std::vector<StoredRun> all = history.stored_runs();
-  const std::vector<StoredRun> night =
-      options.runs.empty()
-          ? last_night(all, to_ns(Clock::now()) + wall_offset_ns(), std::chrono::hours(options.max_age))
-          : runs_asked_for(history, options.runs);
+  const std::vector<StoredRun> night = options.runs.empty()
+                                           ? latest_nightly_runs(all, to_ns(Clock::now()) + wall_offset_ns(),
+                                                                 std::chrono::hours(options.max_age))
+                                           : requested_runs(history, options.runs);
   std::vector<StoredCase> tonight;
   for (const StoredRun& run : night)
     for (StoredCase& one : history.cases("*", run.id)) tonight.push_back(std::move(one));
   if (std::ranges::all_of(tonight, [](const StoredCase& one) { return one.verdict == "skip"; })) {
-    // With --mail to stdout, so that the text is in the mail even if the output is piped into one.
-    fmt::print(options.mail ? stdout : stderr, "o2lab: {}\n", why_nothing_ran(all, !night.empty()));
+    // With --mail, the message goes to stdout so that it reaches a mail program that reads from a pipe.
+    fmt::print(options.mail ? stdout : stderr, "o2lab: {}\n", nothing_ran_message(all, !night.empty()));
     return 4;
   }
   const int64_t begin = night.front().started_ns;
-  Morning morning = morning_of(night, tonight, history.earlier_cases(begin, options.against_runs),
-                               history.reports_before(begin));
-  morning.unfinished = unfinished_tonight(night, options);
+  NightlyReport nightly = build_nightly_report(
+      night, tonight, history.earlier_cases(begin, options.against_runs), history.reports_before(begin));
+  nightly.unfinished = unfinished_tonight(night, options);
   const fs::path page =
       fs::absolute(options.page.empty() ? options.results / "morning.html" : fs::path(options.page));
-  write_page(page, morning_html(morning, MorningLinks(all, page)));
+  write_html_file(page, nightly_report_html(nightly, RunFileLinks(all, page)));
   if (options.json)
-    fmt::print("{}", dump(morning_json(morning)));
+    fmt::print("{}", dump(nightly_report_json(nightly)));
   else if (options.mail)
-    fmt::print("{}", morning_mail(morning, page.native()));
+    fmt::print("{}", nightly_report_mail(nightly, page.native()));
   else
-    fmt::print("{}\n{}page          {}\n", morning_headline(morning), morning_lines(morning), page.native());
-  return morning.anything_new() ? 1 : 0;
+    fmt::print("{}\n{}page          {}\n", nightly_report_headline(nightly), nightly_report_text(nightly),
+               page.native());
+  return nightly.has_anything_new() ? 1 : 0;
 }
 
 int morning_command(Args& args) {
@@ -113,44 +117,47 @@ int morning_command(Args& args) {
   const Args::Option night =
       args.add(
               "--night", options.runs,
-              "Run directories, ids of stored runs or patterns of ids; default: what began in the 24 hours before the newest run ended")
+              "Run directories, IDs of stored runs or ID patterns; default: the runs that began in the 24 hours before the newest run ended")
           .takes(1, -1);
-  args.add("--max-age", options.max_age,
-           "Hours since the newest run ended after which no night ran: more for nights that are not daily")
+  args.add(
+          "--max-age", options.max_age,
+          "Report that nothing ran if the newest run ended more than this many hours ago; raise it if runs are not daily")
       .from(1, 10000)
       .shows_default()
       .excludes(night);
   args.add("--against", options.against_runs,
-           "Compare each case with the last N runs before that had it, on the same flavour and topology")
+           "Compare each case with its previous N runs on the same flavour and topology")
       .from(1, 1000)
       .shows_default();
   add_history_option(args, options.results);
-  args.add("--out", options.page, "The page; default: morning.html in the folder for run directories");
+  args.add("--out", options.page, "HTML file to write; default: morning.html in the results directory");
   const Args::Option mail =
-      args.flag("--mail", options.mail, "Print one paragraph of plain text, and nothing else: for cron");
-  args.flag("--json", options.json, "Machine-readable").excludes(mail);
+      args.flag("--mail", options.mail, "Print only one paragraph of plain text, for cron to send by mail");
+  args.flag("--json", options.json, "Print JSON").excludes(mail);
   args.footer(
-      "Runs made with `o2lab run --results DIR` have a history in DIR: `o2lab morning --results DIR`.\n"
-      "Every run is in the history, so this needs no run directory to be kept; the page links to those that are.\n"
-      "\n"
-      "  new failure    failed tonight and never in the runs before; or failed before now and then, and since some\n"
-      "                 run so often that no constant rate explains it\n"
-      "  flaky          failed and passed in no order that a change gives: its rate, with an interval\n"
-      "  slower         a time of a case (or the whole of it) that moved by a tenth and 0.1 s at least, by a rank test\n"
-      "                 that bears how many are looked at. One measurement a night takes 3 to 6 nights to tell; a\n"
-      "                 nightly with `o2lab run --repeat 4` tells in one, and only then: later nights\n"
-      "                 have slow ones before them. What moved no more than the other cases is not named: a busy host,\n"
-      "                 or a kernel that is slower everywhere, is said at the head of the page alone\n"
-      "  kernel report  counted once by title and first functions, whichever case, node or run had it\n"
-      "  fixed, still failing, failing as expected, did not run: known, and no reason for exit 1\n"
-      "\n"
-      "Of nights in which nothing changed, at most 2 in 100 name a time or a rate all the same.\n"
-      "Exit: 0 nothing new; 1 a new failure, slower time or kernel report, a case that lost a verdict, or a\n"
-      "run that did not finish; 4 nothing ran, or nothing for a day (--max-age).\n"
-      "\n"
-      "  0 7 * * *  o2lab morning --mail --out /srv/www/o2lab.html       in a crontab: mails the paragraph\n"
-      "  o2lab morning --night results/latest --against 50\n"
-      "  o2lab morning --night '20261122T*' --json | jq '.cases[] | select(.new)'");
+      R"(Compares the latest nightly run with the history. Run directories need not be kept; the HTML report links
+to those that still exist. For runs made with `o2lab run --results DIR`, use `o2lab morning --results DIR`.
+
+  new failure    the case failed for the first time, or it used to fail occasionally and its failure rate
+                 has risen significantly
+  flaky          the case both passes and fails, with no sign of a change; its failure rate is shown with
+                 a confidence interval
+  slower         a measured interval or the whole case takes at least 10 % and 0.1 s longer, by a rank test
+                 corrected for the number of comparisons. With one measurement per night, detection takes
+                 3 to 6 nights. With `o2lab run --repeat 4` it takes one night, and only that night reports
+                 it, because the slow results then become part of the baseline. A case that slowed down no
+                 more than the others is not listed: a busy host, or a kernel that is slower everywhere,
+                 appears only in the header of the HTML report
+  kernel report  reports with the same title and top stack frames count as one, across cases, nodes and runs
+  fixed, still failing, failing as expected, did not run: listed, but do not cause exit code 1
+
+If nothing has changed, at most 2 in 100 reports still show a changed duration or failure rate.
+Exit: 0 nothing new; 1 a new failure, slowdown or kernel report, a case that no longer gets a verdict, or a
+run that did not finish; 4 nothing ran, or nothing within the last day (--max-age).
+
+  0 7 * * *  o2lab morning --mail --out /srv/www/o2lab.html       in a crontab: mails the paragraph
+  o2lab morning --night results/latest --against 50
+  o2lab morning --night '20261122T*' --json | jq '.cases[] | select(.new)')");
   if (!args.parse()) return 0;
   return run_morning(options);
 }

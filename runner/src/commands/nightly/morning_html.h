@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Renders the nightly report as HTML.
 #pragma once
 
 #include <map>
@@ -11,15 +12,15 @@
 
 namespace o2lab {
 
-/// Makes links from a page to files of runs. Paths are relative, so that page and runs can be moved together.
-/// Missing files are not linked.
-class MorningLinks {
+/// Creates links from the nightly report to files in run directories. The paths are relative, so that the
+/// report and the runs can be moved together.
+class RunFileLinks {
  public:
-  /// `page`: the file that will contain the links.
-  MorningLinks(const std::vector<StoredRun>& runs, const fs::path& page);
-  /// Returns "<a href=…>words</a>" for a file or folder of a run, optionally at an anchor; only the words if
-  /// it does not exist.
-  std::string link(const std::string& run, const std::string& path, const std::string& words,
+  /// `page` is the HTML file that will contain the links.
+  RunFileLinks(const std::vector<StoredRun>& runs, const fs::path& page);
+  /// Returns "<a href=…>text</a>" for a file or directory of a run, with an optional anchor. Returns only the
+  /// text if the file does not exist.
+  std::string link(const std::string& run, const std::string& path, const std::string& text,
                    const std::string& anchor = "") const;
   bool exists(const std::string& run, const std::string& path) const;
 
@@ -28,8 +29,8 @@ class MorningLinks {
   std::map<std::string, fs::path> dirs_;
 };
 
-/// Returns the page of the morning report: a single file that works offline, light or dark by the system
-/// setting. Sections that need action come first.
-std::string morning_html(const Morning& morning, const MorningLinks& links);
+/// Returns the nightly report as a single HTML file that works offline and follows the system's light or dark
+/// theme. Sections that need action come first.
+std::string nightly_report_html(const NightlyReport& nightly, const RunFileLinks& links);
 
 }  // namespace o2lab

@@ -19,23 +19,28 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-/// A report with one of everything that a page can show.
-Morning eventful() {
-  Nights nights;
-  nights.story("A.New", "pppF").story("A.Still", "ppFF").story("A.Flaky", "pFpF").story("A.Lost", "pppE");
-  nights.story("A.Fixed", "p", "k0").story("A.Fixed", "-FF", "k1").story("A.Fixed", "---p", "k2");
-  nights.story("A.Gone", "ppp-").ending("A.Known", 3, 'F').expected = "known since long";
+/// Returns a report with an entry in every section.
+NightlyReport report_with_everything() {
+  NightlyHistory history;
+  history.add_verdicts("A.New", "pppF")
+      .add_verdicts("A.Still", "ppFF")
+      .add_verdicts("A.Flaky", "pFpF")
+      .add_verdicts("A.Lost", "pppE");
+  history.add_verdicts("A.Fixed", "p", "k0")
+      .add_verdicts("A.Fixed", "-FF", "k1")
+      .add_verdicts("A.Fixed", "---p", "k2");
+  history.add_verdicts("A.Gone", "ppp-").add_result("A.Known", 3, 'F').expected = "known since long";
   for (int run = 0; run < 4; ++run)
-    for (int i = 0; i < 6; ++i) nights.ending("A.Slow", run, 'p', 10 + 0.1 * i + (run == 3 ? 3 : 0));
-  StoredCase& splat = nights.ending("A.Splat", 3, 'F');
+    for (int i = 0; i < 6; ++i) history.add_result("A.Slow", run, 'p', 10 + 0.1 * i + (run == 3 ? 3 : 0));
+  StoredCase& splat = history.add_result("A.Splat", 3, 'F');
   splat.reason = "KERNEL: <script>alert(1)</script> & \"x\" \x01";
   splat.failure = "KERNEL";
   splat.reports = {{2, "warning", {"WARNING in <o2x>", {"a", "b"}}}};
-  return nights.morning();
+  return history.build_report();
 }
 
-std::string page_of(const Morning& morning) {
-  return morning_html(morning, MorningLinks({}, "/nowhere/morning.html"));
+std::string html_of(const NightlyReport& nightly) {
+  return nightly_report_html(nightly, RunFileLinks({}, "/nowhere/morning.html"));
 }
 
 size_t longest_line(const std::string& text) {
@@ -45,18 +50,18 @@ size_t longest_line(const std::string& text) {
   return out;
 }
 
-TEST(MorningHtml, HeadlineCountsErrorsBesideAnOldFailure) {
-  Nights nights;
-  nights.story("A.a", "FFF").story("A.a", "--E");
-  EXPECT_EQ(morning_headline(nights.morning()), "1 case lost its verdict");
+TEST(NightlyReportHtml, HeadlineCountsNewErrorsOfACaseThatAlreadyFailed) {
+  NightlyHistory history;
+  history.add_verdicts("A.a", "FFF").add_verdicts("A.a", "--E");
+  EXPECT_EQ(nightly_report_headline(history.build_report()), "1 case lost its verdict");
 }
 
-TEST(MorningHtml, MostUrgentFirst) {
-  const std::string page = page_of(eventful());
+TEST(NightlyReportHtml, MostUrgentFirst) {
+  const std::string page = html_of(report_with_everything());
   size_t last = 0;
   for (const char* title :
-       {"<h1>2 new failures, 1 case lost its verdict, 1 time slower, 1 new kernel report</h1>",
-        "New failures", "Without a verdict", ">Slower", "Kernel reports", "Still failing", ">Fixed", ">Flaky",
+       {"<h1>2 new failures, 1 case lost its verdict, 1 slowdown, 1 new kernel report</h1>", "New failures",
+        "Without a verdict", ">Slower", "Kernel reports", "Still failing", ">Fixed", ">Flaky",
         "Failing as expected", "Did not run", "What ran"}) {
     const size_t at = page.find(title, last);
     ASSERT_NE(at, std::string::npos) << title;
@@ -65,8 +70,8 @@ TEST(MorningHtml, MostUrgentFirst) {
   EXPECT_THAT(page, HasSubstr("a &lt; b<br>1 on node2, in A.Splat"));
 }
 
-TEST(MorningHtml, EscapesTextsAndLoadsNothing) {
-  const std::string page = page_of(eventful());
+TEST(NightlyReportHtml, EscapesTextsAndLoadsNothing) {
+  const std::string page = html_of(report_with_everything());
   EXPECT_THAT(page,
               AllOf(Not(HasSubstr("<script")), Not(HasSubstr("<o2x>")), Not(HasSubstr("http:")),
                     Not(HasSubstr("https:")), HasSubstr("default-src 'none'"), HasSubstr("&lt;script&gt;")));
@@ -74,7 +79,7 @@ TEST(MorningHtml, EscapesTextsAndLoadsNothing) {
     ASSERT_FALSE(static_cast<unsigned char>(c) < 0x20 && c != '\n' && c != '\t') << int{c};
 }
 
-TEST(MorningHtml, LinksExistingFilesByRelativePaths) {
+TEST(NightlyReportHtml, LinksExistingFilesByRelativePaths) {
   const fs::path dir = make_runtime_dir();
   const fs::path folder = dir / "results" / "run03" / "cases" / "A.New";
   fs::create_directories(folder);
@@ -85,24 +90,24 @@ TEST(MorningHtml, LinksExistingFilesByRelativePaths) {
   there.dir = (dir / "results" / "run03").native();
   gone.id = "run02";
   gone.dir = (dir / "results" / "run02").native();
-  const std::string page =
-      morning_html(eventful(), MorningLinks({there, gone}, dir / "page" / "morning.html"));
-  EXPECT_THAT(page, AllOf(HasSubstr("<a href=\"../results/run03/index.html#A.New\">page</a>"),
-                          HasSubstr("<a href=\"../results/run03/cases/A.New\">folder</a>"),
+  const std::string page = nightly_report_html(report_with_everything(),
+                                               RunFileLinks({there, gone}, dir / "page" / "morning.html"));
+  EXPECT_THAT(page, AllOf(HasSubstr("<a href=\"../results/run03/index.html#A.New\">report</a>"),
+                          HasSubstr("<a href=\"../results/run03/cases/A.New\">files</a>"),
                           HasSubstr("<a href=\"../results/run03/cases/A.New/bundle.tar.zst\">bundle</a>"),
                           Not(HasSubstr("href=\"../results/run02")), HasSubstr("<br>run02<")));
   fs::remove_all(dir);
 }
 
-TEST(MorningHtml, ReportsANightWithoutNews) {
-  const Morning morning = Nights().story("A.B", "pppp").morning();
-  EXPECT_THAT(page_of(morning), HasSubstr("<header class=\"pass\"><h1>Nothing new</h1>"));
-  EXPECT_EQ(morning_lines(morning), "");
-  EXPECT_THAT(morning_mail(morning, "/x/morning.html"), testing::StartsWith("Nothing new. 0 passed"));
+TEST(NightlyReportHtml, ReportsThatNothingIsNew) {
+  const NightlyReport nightly = NightlyHistory().add_verdicts("A.B", "pppp").build_report();
+  EXPECT_THAT(html_of(nightly), HasSubstr("<header class=\"pass\"><h1>Nothing new</h1>"));
+  EXPECT_EQ(nightly_report_text(nightly), "");
+  EXPECT_THAT(nightly_report_mail(nightly, "/x/morning.html"), testing::StartsWith("Nothing new. 0 passed"));
 }
 
-TEST(MorningText, MailIsOneWrappedParagraph) {
-  const std::string mail = morning_mail(eventful(), "/srv/www/o2lab.html");
+TEST(NightlyReportText, MailIsOneWrappedParagraph) {
+  const std::string mail = nightly_report_mail(report_with_everything(), "/srv/www/o2lab.html");
   EXPECT_LE(longest_line(mail), 78U);
   EXPECT_THAT(mail, Not(HasSubstr("\n\n")));
   EXPECT_EQ(mail.back(), '\n');
@@ -113,14 +118,14 @@ TEST(MorningText, MailIsOneWrappedParagraph) {
                           HasSubstr("1 flaky"), HasSubstr("Page: /srv/www/o2lab.html")));
 }
 
-TEST(MorningText, WrapsAtWords) {
+TEST(NightlyReportText, WrapsAtWords) {
   EXPECT_EQ(wrap_words("aa bb  cc\ndd", 5), "aa bb\ncc dd\n");
   EXPECT_EQ(wrap_words("aaaaaaaa b", 5), "aaaaaaaa\nb\n");
   EXPECT_EQ(wrap_words("", 5), "\n");
 }
 
-TEST(MorningText, HasALineForEachItem) {
-  const std::string lines = morning_lines(eventful());
+TEST(NightlyReportText, HasALineForEachItem) {
+  const std::string lines = nightly_report_text(report_with_everything());
   for (const char* start :
        {"new failure   A.New on lab: 1 of 1 failed", "no verdict    A.Lost", "slower        A.Slow",
         "new report    WARNING in <o2x>: 1 on node2, in A.Splat", "still failing A.Still",
@@ -128,8 +133,8 @@ TEST(MorningText, HasALineForEachItem) {
     EXPECT_THAT("\n" + lines, HasSubstr(std::string("\n") + start));
 }
 
-TEST(MorningJson, HasTheSameContent) {
-  const auto json = morning_json(eventful());
+TEST(NightlyReportJson, HasTheSameContent) {
+  const auto json = nightly_report_json(report_with_everything());
   EXPECT_TRUE(json.at("new").get<bool>());
   std::map<std::string, std::string> standings;
   for (const auto& one : json.at("cases")) standings[one.at("case")] = one.at("standing");

@@ -21,9 +21,9 @@ ordered_json json_of(const FailureRate& rate) {
   return {{"ran", rate.ran}, {"failed", rate.failed}, {"wilson_95", {range.low, range.high}}};
 }
 
-ordered_json json_of(const MorningCase& c) {
+ordered_json json_of(const NightlyCase& c) {
   ordered_json out = json_of(c.key);
-  out["standing"] = name_of(c.standing);
+  out["standing"] = name_of(c.status);
   out["new"] = c.is_new;
   out["tonight"] = json_of(c.tonight);
   out["before"] = json_of(c.before);
@@ -37,7 +37,7 @@ ordered_json json_of(const MorningCase& c) {
   return out;
 }
 
-ordered_json json_of(const MorningTime& t) {
+ordered_json json_of(const DurationChange& t) {
   ordered_json out = json_of(t.key);
   out["interval"] = t.name;
   out["new"] = t.is_new;
@@ -49,7 +49,7 @@ ordered_json json_of(const MorningTime& t) {
   return out;
 }
 
-ordered_json json_of(const MorningReport& r) {
+ordered_json json_of(const NightlyKernelReport& r) {
   return {{"title", r.fingerprint.title},
           {"frames", r.fingerprint.frames},
           {"kind", r.kind},
@@ -59,10 +59,10 @@ ordered_json json_of(const MorningReport& r) {
           {"nodes", r.nodes},
           {"runs", r.runs},
           {"first_run", r.first_run},
-          {"folder", r.shown_folder}};
+          {"folder", r.linked_folder}};
 }
 
-ordered_json json_of(const MorningMissing& m) {
+ordered_json json_of(const MissingCase& m) {
   ordered_json out = json_of(m.key);
   out["last_run"] = m.run;
   if (!m.reason.empty()) out["skipped"] = m.reason;
@@ -92,25 +92,25 @@ ordered_json array_of(const std::vector<T>& all) {
 
 }  // namespace
 
-ordered_json morning_json(const Morning& morning) {
+ordered_json nightly_report_json(const NightlyReport& nightly) {
   ordered_json cases = ordered_json::array();
-  for (const MorningCase& one : morning.cases)
-    if (one.standing != Standing::passes) cases.push_back(json_of(one));
-  return {{"new", morning.anything_new()},
-          {"runs", array_of(morning.night)},
-          {"unfinished", morning.unfinished},
-          {"ran", morning.cases.size()},
+  for (const NightlyCase& one : nightly.cases)
+    if (one.status != CaseStatus::passes) cases.push_back(json_of(one));
+  return {{"new", nightly.has_anything_new()},
+          {"runs", array_of(nightly.night)},
+          {"unfinished", nightly.unfinished},
+          {"ran", nightly.cases.size()},
           {"cases", std::move(cases)},
           {"times",
-           {{"looked_at", morning.times.looked_at},
-            {"too_few", morning.times.too_few},
-            {"confidence_of_each", morning.times.confidence},
-            {"overall", morning.times.overall.text()},
-            {"slower", array_of(morning.times.slower)},
-            {"faster", array_of(morning.times.faster)}}},
-          {"reports", array_of(morning.reports)},
-          {"missing", array_of(morning.missing)},
-          {"flavours_not_run", array_of(morning.not_run)}};
+           {{"looked_at", nightly.times.looked_at},
+            {"too_few", nightly.times.too_few},
+            {"confidence_of_each", nightly.times.confidence},
+            {"overall", nightly.times.overall.text()},
+            {"slower", array_of(nightly.times.slower)},
+            {"faster", array_of(nightly.times.faster)}}},
+          {"reports", array_of(nightly.reports)},
+          {"missing", array_of(nightly.missing)},
+          {"flavours_not_run", array_of(nightly.not_run)}};
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Renders the nightly report as JSON, for `o2lab morning --json`.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -7,9 +8,8 @@
 
 namespace o2lab {
 
-/// The morning report for programs:
-/// {"new","runs","cases":[{"case","flavour","topology","standing",…}],"times", "reports","missing"}. Cases
-/// that only passed are left out.
-nlohmann::ordered_json morning_json(const Morning& morning);
+/// Returns {"new", "runs", "cases": [{"case", "flavour", "topology", "standing", …}], "times", "reports",
+/// "missing", …}. Cases with the status `passes` are left out.
+nlohmann::ordered_json nightly_report_json(const NightlyReport& nightly);
 
 }  // namespace o2lab

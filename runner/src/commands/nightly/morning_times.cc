@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds durations that changed, by rank tests corrected for the number of comparisons, and only if they
-// changed more than those of the other cases did.
+// Finds the durations that changed, for the nightly report. It uses rank tests that are corrected for the
+// number of comparisons. A change is reported only if it is larger than the change of the other cases.
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -12,40 +12,40 @@
 namespace o2lab {
 namespace {
 
-constexpr double min_relative_change = 0.1;  // smallest change to report, relative to the median before
-constexpr double min_change_seconds = 0.1;   // smallest change to report, in seconds
-constexpr size_t min_slack = 3;              // outliers that the comparison should tolerate on each side
-constexpr size_t few_runs = 3;               // with fewer runs, a slow host may explain the change
+constexpr double min_relative_change = 0.1;   // smallest change to report, relative to the median before
+constexpr double min_change_seconds = 0.1;    // smallest change to report, in seconds
+constexpr size_t min_tolerated_outliers = 3;  // outliers that the comparison should tolerate on each side
+constexpr size_t few_runs = 3;                // with fewer runs, a slow host may explain the change
 
-using Runs = std::vector<MorningTime::Run>;
+using Runs = std::vector<DurationChange::Run>;
 /// Case, accelerator and interval name. The accelerator matters because QEMU is many times slower without
 /// KVM.
 using TimeKey = std::tuple<CaseKey, std::string, std::string>;
 
-struct Measured {
+struct TimeSeries {
   Runs runs;
   size_t first_tonight = 0;
   const StoredCase* last = nullptr;
 };
-using AllTimes = std::map<TimeKey, Measured>;
+using AllTimes = std::map<TimeKey, TimeSeries>;
 
-void add(AllTimes& all, const StoredCase& one, bool tonight) {
+void add_measurements(AllTimes& all, const StoredCase& one, bool tonight) {
   if (one.verdict != "pass") return;
-  const auto put = [&](const std::string& name, Duration took) {
+  const auto record = [&](const std::string& name, Duration took) {
     const TimeKey key{key_of(one), one.accel, name};
     if (tonight && all.count(key) == 0) return;
-    Measured& m = all[key];
+    TimeSeries& m = all[key];
     if (m.runs.empty() || m.runs.back().id != one.run) m.runs.push_back({one.run, one.started, {}});
     m.runs.back().seconds.push_back(to_seconds(took));
     if (!tonight) m.first_tonight = m.runs.size();
     m.last = &one;
   };
-  put(kWholeCase, one.duration);
+  record(kWholeCase, one.duration);
   for (const Interval& i : one.intervals)
-    if (i.measured) put(i.name, *i.measured);
+    if (i.measured) record(i.name, *i.measured);
 }
 
-std::vector<double> values(const Runs& runs, size_t from, size_t to) {
+std::vector<double> measurements_in(const Runs& runs, size_t from, size_t to) {
   std::vector<double> out;
   for (size_t i = from; i < to; ++i) out.insert(out.end(), runs[i].seconds.begin(), runs[i].seconds.end());
   return out;
@@ -55,42 +55,43 @@ std::vector<double> values(const Runs& runs, size_t from, size_t to) {
 /// few measurements. Uses only the number of measurements, so that the values themselves cannot bias the
 /// choice.
 size_t first_compared_run(const Runs& runs, size_t first_tonight, double confidence) {
-  size_t best = runs.size(), most = 0;
+  size_t best = runs.size(), max_outliers = 0;
   for (size_t first = first_tonight; first > 0; --first) {
-    const size_t left =
-        shift_slack(values(runs, 0, first).size(), values(runs, first, runs.size()).size(), confidence);
-    if (left > most) {
-      most = left;
+    const size_t outliers = tolerated_outliers(measurements_in(runs, 0, first).size(),
+                                               measurements_in(runs, first, runs.size()).size(), confidence);
+    if (outliers > max_outliers) {
+      max_outliers = outliers;
       best = first;
     }
-    if (most >= min_slack || (most > 0 && best == first_tonight)) break;
+    if (max_outliers >= min_tolerated_outliers || (max_outliers > 0 && best == first_tonight)) break;
   }
   return best;
 }
 
-/// Change of the duration of each case from the runs before `from` to those up to `until` (both start times),
-/// as logarithms.
+/// Returns the logarithm of the factor by which the duration of each case changed. Runs that started before
+/// `from` are compared with runs that started between `from` and `until`.
 std::map<CaseKey, double> changes_of_cases(const AllTimes& all, const std::string& accel,
                                            const std::string& from, const std::string& until) {
   std::map<CaseKey, double> out;
   for (const auto& [key, m] : all) {
     if (std::get<2>(key) != kWholeCase || std::get<1>(key) != accel) continue;
     std::vector<double> before, now;
-    for (const MorningTime::Run& run : m.runs) {
+    for (const DurationChange::Run& run : m.runs) {
       if (run.started > until) continue;
       std::vector<double>& side = run.started < from ? before : now;
       side.insert(side.end(), run.seconds.begin(), run.seconds.end());
     }
     if (before.empty() || now.empty()) continue;
-    const double was = median(before), is = median(now);
-    if (was > 0 && is > 0) out[std::get<0>(key)] = std::log(is / was);
+    const double median_before = median(before), median_now = median(now);
+    if (median_before > 0 && median_now > 0) out[std::get<0>(key)] = std::log(median_now / median_before);
   }
   return out;
 }
 
-/// Factor by which the host alone may have slowed (or sped up) a case: the median change of the other cases.
-/// In fewer than `few_runs` runs, the largest change except outliers, because a busy host does not slow all
-/// cases evenly. At least 1 for slower, at most 1 for faster.
+/// Estimates the factor by which the host alone slowed down or sped up a case. The estimate is the median
+/// change of the other cases. With fewer than `few_runs` runs, it is their largest change apart from
+/// outliers, because a busy host does not slow down all cases evenly. The result is at least 1 if `slower` is
+/// set, otherwise at most 1.
 double host_factor(const std::vector<double>& others, size_t runs, bool slower) {
   if (others.empty()) return 1;
   double out = median(others);
@@ -98,25 +99,28 @@ double host_factor(const std::vector<double>& others, size_t runs, bool slower) 
     out = slower ? *std::max_element(others.begin(), others.end())
                  : *std::min_element(others.begin(), others.end());
   } else if (runs < few_runs) {
-    std::vector<double> off;
-    for (const double one : others) off.push_back(std::abs(one - out));
-    const double spread = 3 * 1.4826 * median(off);  // three standard deviations of a normal distribution
+    std::vector<double> deviations;
+    for (const double one : others) deviations.push_back(std::abs(one - out));
+    const double spread =
+        3 * 1.4826 * median(deviations);  // three standard deviations of a normal distribution
     out += slower ? spread : -spread;
   }
   return std::exp(slower ? std::max(out, 0.0) : std::min(out, 0.0));
 }
 
-/// Caches host_factor(). On a busy host every case needs it, and each call looks at all cases.
+/// Caches host_factor(). On a busy host the factor is needed for every case, and each calculation reads all
+/// cases.
 class HostFactors {
  public:
   explicit HostFactors(const AllTimes& all) : all_(all) {}
 
-  double of(const TimeKey& key, const std::string& from, const std::string& until, size_t runs, bool slower) {
+  double factor_for(const TimeKey& key, const std::string& from, const std::string& until, size_t runs,
+                    bool slower) {
     const std::string& accel = std::get<1>(key);
     const auto [at, is_new] = periods_.try_emplace({accel, from, until});
     Period& period = at->second;
     if (is_new) period.changes = changes_of_cases(all_, accel, from, until);
-    // Among many cases, one more does not move a median, so they share their factor.
+    // With many cases, leaving one out hardly changes the median, so all cases share one factor.
     const bool shared = period.changes.size() > kManyCases;
     const std::pair<bool, bool> kind{runs < few_runs, slower};
     if (shared && period.factors.contains(kind)) return period.factors[kind];
@@ -140,7 +144,7 @@ struct RunComparison {
   size_t first;
   std::vector<double> before, now;
   Shift shift;
-  bool moved = false;
+  bool changed = false;
 };
 
 bool is_relevant(const Shift& shift, const std::vector<double>& before) {
@@ -154,34 +158,35 @@ std::optional<RunComparison> compare_runs(HostFactors& hosts, const TimeKey& key
                                           size_t first_tonight, double confidence) {
   const size_t first = first_compared_run(runs, first_tonight, confidence);
   if (first == runs.size()) return std::nullopt;
-  RunComparison out{first, values(runs, 0, first), values(runs, first, runs.size()), {}};
+  RunComparison out{first, measurements_in(runs, 0, first), measurements_in(runs, first, runs.size()), {}};
   out.shift = shift_of(out.before, out.now, confidence);
   if (!is_relevant(out.shift, out.before)) return out;
   const bool slower = out.shift.median > 0;
-  const double host = hosts.of(key, runs[first].started, runs.back().started, runs.size() - first, slower);
+  const double host =
+      hosts.factor_for(key, runs[first].started, runs.back().started, runs.size() - first, slower);
   std::vector<double> without_host = out.now;
   for (double& seconds : without_host) seconds /= host;
-  const Shift own = shift_of(out.before, without_host, confidence);
-  out.moved = is_relevant(own, out.before) && (own.median > 0) == slower;
+  const Shift adjusted = shift_of(out.before, without_host, confidence);
+  out.changed = is_relevant(adjusted, out.before) && (adjusted.median > 0) == slower;
   return out;
 }
 
-/// True if the report of the morning before could already show this change.
-bool was_reported_before(HostFactors& hosts, const TimeKey& key, const Measured& m, double confidence,
+/// Returns whether the previous nightly report could already show this change.
+bool was_reported_before(HostFactors& hosts, const TimeKey& key, const TimeSeries& m, double confidence,
                          bool slower) {
   if (m.first_tonight < 2) return false;
   const Runs runs(m.runs.begin(), m.runs.begin() + static_cast<std::ptrdiff_t>(m.first_tonight));
-  const std::optional<RunComparison> seen = compare_runs(hosts, key, runs, runs.size() - 1, confidence);
-  return seen && seen->moved && (seen->shift.median > 0) == slower;
+  const std::optional<RunComparison> comparison = compare_runs(hosts, key, runs, runs.size() - 1, confidence);
+  return comparison && comparison->changed && (comparison->shift.median > 0) == slower;
 }
 
-/// Change of the duration of whole cases from earlier runs to tonight.
-Overall overall_of(const AllTimes& all) {
+/// Returns the change of the total duration of the cases between earlier runs and tonight.
+OverallChange overall_change(const AllTimes& all) {
   std::vector<double> ratios;
   for (const auto& [key, m] : all) {
     if (std::get<2>(key) != kWholeCase) continue;
-    const double before = median(values(m.runs, 0, m.first_tonight));
-    const double now = median(values(m.runs, m.first_tonight, m.runs.size()));
+    const double before = median(measurements_in(m.runs, 0, m.first_tonight));
+    const double now = median(measurements_in(m.runs, m.first_tonight, m.runs.size()));
     if (before > 0 && now > 0) ratios.push_back(std::log(now / before));
   }
   return {kWholeCase, ratios.size(), shift_of_pairs(ratios)};
@@ -189,32 +194,34 @@ Overall overall_of(const AllTimes& all) {
 
 }  // namespace
 
-MorningTimes morning_times(const std::vector<StoredCase>& tonight, const std::vector<StoredCase>& earlier) {
+DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
+                                      const std::vector<StoredCase>& earlier) {
   AllTimes all;
-  for (const StoredCase& one : earlier) add(all, one, false);
-  for (const StoredCase& one : tonight) add(all, one, true);
+  for (const StoredCase& one : earlier) add_measurements(all, one, false);
+  for (const StoredCase& one : tonight) add_measurements(all, one, true);
   std::erase_if(all, [](const auto& one) { return one.second.first_tonight == one.second.runs.size(); });
 
-  MorningTimes out;
+  DurationChanges out;
   out.looked_at = all.size();
-  out.confidence = 1 - (1 - kMorningConfidence) / static_cast<double>(std::max<size_t>(all.size(), 1));
-  out.overall = overall_of(all);
+  out.confidence = 1 - (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(all.size(), 1));
+  out.overall = overall_change(all);
   HostFactors hosts(all);
   for (const auto& [key, m] : all) {
-    std::optional<RunComparison> seen = compare_runs(hosts, key, m.runs, m.first_tonight, out.confidence);
-    if (!seen) ++out.too_few;
-    if (!seen || !seen->moved) continue;
-    const bool slower = seen->shift.median > 0;
-    MorningTime found;
+    std::optional<RunComparison> comparison =
+        compare_runs(hosts, key, m.runs, m.first_tonight, out.confidence);
+    if (!comparison) ++out.too_few;
+    if (!comparison || !comparison->changed) continue;
+    const bool slower = comparison->shift.median > 0;
+    DurationChange found;
     found.key = std::get<0>(key);
     found.name = std::get<2>(key);
     found.runs = m.runs;
-    found.since = seen->first;
-    found.before = std::move(seen->before);
-    found.now = std::move(seen->now);
-    found.shift = seen->shift;
-    found.shown_run = m.last->run;
-    found.shown_folder = m.last->folder;
+    found.since = comparison->first;
+    found.before = std::move(comparison->before);
+    found.now = std::move(comparison->now);
+    found.shift = comparison->shift;
+    found.linked_run = m.last->run;
+    found.linked_folder = m.last->folder;
     found.is_new = !was_reported_before(hosts, key, m, out.confidence, slower);
     (slower ? out.slower : out.faster).push_back(std::move(found));
   }

@@ -32,33 +32,33 @@ struct PlanOptions : CaseChoice {
   std::vector<std::string> legs;  ///< KERNEL:SELECTION
   int shards = 1;
   std::string out;   ///< empty: stdout
-  std::string plan;  ///< to check
+  std::string plan;  ///< plan file given with --check
 };
 
 /// Assumed duration of a case that was never measured.
 constexpr double kUnknownSeconds = 40;
 
 /// Converts "stock:all" to a leg without cases.
-PlannedLeg leg_from(const std::string& text) {
+PlannedLeg parse_leg(const std::string& text) {
   const size_t colon = text.find(':');
   PlannedLeg out;
   out.kernel = text.substr(0, colon);
   out.selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
   if (out.selection != "all" && out.selection != "lab-test" && out.selection != "nightly")
-    fail(ErrorKind::input, "--leg {}: no such selection: KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
+    fail(ErrorKind::input, "--leg {}: no such selection: use KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
          text);
   out.name = out.kernel + "-" + out.selection;
   if (out.selection == "nightly") out.topology = "kernel-defaults";
   return out;
 }
 
-/// Durations of cases: the median of their last runs on the same kernel and topology.
-class Known {
+/// Looks up the expected duration of a case: the median of its last runs on the same kernel and topology.
+class KnownDurations {
  public:
   double seconds(const std::string& name, const std::string& flavour, const std::string& topology) {
-    const std::string shown = topology.empty() ? kTopologyPerCase : topology;
-    auto& table = tables_[{flavour, shown}];
-    if (!table) table = history_.durations(flavour, shown);
+    const std::string stored_topology = topology.empty() ? kTopologyPerCase : topology;
+    auto& table = tables_[{flavour, stored_topology}];
+    if (!table) table = history_.durations(flavour, stored_topology);
     const auto known = table->find(name);
     return known == table->end() ? 0 : to_seconds(known->second);
   }
@@ -68,7 +68,8 @@ class Known {
   std::map<std::pair<std::string, std::string>, std::optional<std::map<std::string, Duration>>> tables_;
 };
 
-/// A plan records the hash of each kernel, so one that a run would build on demand must exist now.
+/// Builds the Debian kernels that a run would otherwise build on demand, because the plan records the hash of
+/// each kernel.
 void build_debian_kernels(const RunOptions& run, const std::vector<const RegisteredCase*>& cases) {
   std::set<std::string> kernels{run.flavour};
   for (const RegisteredCase* one : cases) kernels.merge(flavours_of(run, one->spec));
@@ -77,41 +78,42 @@ void build_debian_kernels(const RunOptions& run, const std::vector<const Registe
 }
 
 void add_cases(NightPlan& plan, const PlanOptions& options) {
-  Known known;
+  KnownDurations known;
   // Skip a case that an earlier leg runs on the same kernel and topology.
-  std::set<std::tuple<std::string, std::string, std::string>> taken;
+  std::set<std::tuple<std::string, std::string, std::string>> planned;
   for (PlannedLeg& leg : plan.legs) {
-    PlanOptions of_leg = options;
-    of_leg.selection = leg.selection;
-    of_leg.run.flavour = leg.kernel;
-    refuse_invalid_scripts(of_leg);
+    PlanOptions leg_options = options;
+    leg_options.selection = leg.selection;
+    leg_options.run.flavour = leg.kernel;
+    refuse_invalid_scripts(leg_options);
     std::vector<const RegisteredCase*> cases;
     for (const RegisteredCase& one : all_cases()) {
       const std::string& flavour = flavour_in(one.spec, leg.kernel);
-      // Without nodes it is the same on any topology.
+      // A case without nodes behaves the same on every topology.
       const std::string topology = one.spec.nodes == 0 ? "" : leg.topology;
-      if (!is_wanted(of_leg, one) || !taken.emplace(one.full_name(), flavour, topology).second) continue;
+      if (!is_wanted(leg_options, one) || !planned.emplace(one.full_name(), flavour, topology).second)
+        continue;
       cases.push_back(&one);
       leg.cases.push_back({one.full_name(), 0, known.seconds(one.full_name(), flavour, leg.topology)});
     }
-    build_debian_kernels(of_leg.run, cases);
-    leg.inputs = run_inputs(of_leg.run, cases);
+    build_debian_kernels(leg_options.run, cases);
+    leg.inputs = run_inputs(leg_options.run, cases);
   }
 }
 
-void deal(NightPlan& plan) {
+void assign_shards(NightPlan& plan) {
   std::vector<double> measured;
   for (const PlannedLeg& leg : plan.legs)
     for (const PlannedCase& one : leg.cases)
       if (one.seconds > 0) measured.push_back(one.seconds);
   const double unknown = measured.empty() ? kUnknownSeconds : median(measured);
-  std::vector<Duration> lengths;
+  std::vector<Duration> durations;
   for (PlannedLeg& leg : plan.legs)
     for (PlannedCase& one : leg.cases) {
       if (one.seconds <= 0) one.seconds = unknown;
-      lengths.push_back(one.length());
+      durations.push_back(one.length());
     }
-  const std::vector<int> shards = balance(lengths, plan.shards);
+  const std::vector<int> shards = balance(durations, plan.shards);
   size_t next = 0;
   for (PlannedLeg& leg : plan.legs)
     for (PlannedCase& one : leg.cases) one.shard = shards[next++];
@@ -119,8 +121,8 @@ void deal(NightPlan& plan) {
 
 int check_plan(const PlanOptions& options) {
   for (const PlannedLeg& leg : read_plan(options.plan).legs)
-    if (const std::string what = outdated_leg_error(leg, options.run); !what.empty()) {
-      fmt::print("{}: leg {}: {}\n", options.plan, leg.name, what);
+    if (const std::string error = outdated_leg_error(leg, options.run); !error.empty()) {
+      fmt::print("{}: leg {}: {}\n", options.plan, leg.name, error);
       return 1;
     }
   return 0;
@@ -134,11 +136,11 @@ static int run_plan(const PlanOptions& options) {
   NightPlan plan{new_run_id(), options.run.seed, options.shards, {}};
   for (const std::string& text :
        options.legs.empty() ? std::vector<std::string>{options.run.flavour + ":all"} : options.legs)
-    if (PlannedLeg leg = leg_from(text); std::none_of(
+    if (PlannedLeg leg = parse_leg(text); std::none_of(
             plan.legs.begin(), plan.legs.end(), [&](const PlannedLeg& one) { return one.name == leg.name; }))
       plan.legs.push_back(std::move(leg));
   add_cases(plan, options);
-  deal(plan);
+  assign_shards(plan);
   std::vector<double> load(static_cast<size_t>(plan.shards));
   std::vector<int> cases(load.size());
   for (const PlannedLeg& leg : plan.legs)
@@ -158,29 +160,32 @@ static int run_plan(const PlanOptions& options) {
 
 int plan_command(Args& args) {
   PlanOptions options;
-  args.add("PATTERN", options.patterns, "Names, * and ? allowed; default: the selection of each leg");
+  args.add("PATTERN", options.patterns,
+           "Case names, with the wildcards * and ?; default: the selection of each leg");
   args.add("--leg", options.legs,
-           "KERNEL:SELECTION, one run of the night; may be repeated; default: stock:all")
+           "KERNEL:SELECTION, a kernel and the cases to run on it; may be repeated; default: stock:all")
       .repeatable();
-  args.add("--shards", options.shards, "Hosts that share the night").from(1, 1000).shows_default();
-  args.add("--seed", options.run.seed, "Seed of all runs of the night; default: from the clock");
+  args.add("--shards", options.shards, "Number of hosts that share the nightly run")
+      .from(1, 1000)
+      .shows_default();
+  args.add("--seed", options.run.seed, "Seed for all runs of the plan; default: derived from the clock");
   args.add("--out", options.out, "File to write; default: standard output");
   args.add(
           "--check", options.plan,
-          "Make none, but say whether this one still holds: exit 0, or 1 when kernels, image or cases are others by now, and its night cannot go on")
+          "Check an existing plan instead of creating one: exit 0 if it is still valid, or 1 if the kernels, the image or the cases have changed, so that its nightly run cannot continue")
       .existing_file();
   args.footer(
-      "A plan names every case with its shard, so that all hosts go by one partition, a shard that starts\n"
-      "anew has what it had, and `o2lab merge --plan` knows what is lost. The longest cases are dealt first,\n"
-      "each to the shard with the least so far; a duration is the median of the last five on the same kernel\n"
-      "and topology in the history. A case that an earlier leg runs on the same kernel and topology is left\n"
-      "out of a later one.\n"
-      "\n"
-      "  o2lab plan --leg stock:all --leg debug:all --leg stock:nightly --shards 3 --out night.json\n"
-      "  GTEST_TOTAL_SHARDS=3 GTEST_SHARD_INDEX=0 o2lab run --plan night.json --leg stock-all\n"
-      "  o2lab merge --plan night.json shard-*/*/latest\n"
-      "\n"
-      "lab/nightly/ does this on one host and on a fleet.");
+      R"(A plan assigns every case to a shard. All hosts therefore use the same partition, a restarted shard gets
+the same cases again, and `o2lab merge --plan` can detect lost cases. The longest cases are assigned first,
+each to the shard with the smallest total so far. The duration of a case is the median of its last five
+runs on the same kernel and topology in the history. A leg omits the cases that an earlier leg runs on the
+same kernel and topology.
+
+  o2lab plan --leg stock:all --leg debug:all --leg stock:nightly --shards 3 --out night.json
+  GTEST_TOTAL_SHARDS=3 GTEST_SHARD_INDEX=0 o2lab run --plan night.json --leg stock-all
+  o2lab merge --plan night.json shard-*/*/latest
+
+The scripts in lab/nightly/ run these steps on one host or on several.)");
   if (!args.parse()) return 0;
   load_cases();
   expand_suites(options.patterns);

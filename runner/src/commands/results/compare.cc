@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab compare: compares the verdicts and measured durations of two runs or two sets of runs.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -20,7 +21,7 @@ namespace {
 
 struct CompareOptions {
   std::vector<std::string> runs;
-  std::vector<std::string> patterns;  ///< of cases
+  std::vector<std::string> patterns;  ///< patterns for case names
   fs::path results = default_run_options().results;
   bool json = false;
 };
@@ -29,7 +30,7 @@ using nlohmann::ordered_json;
 
 std::vector<Sample> samples_of(RunHistory& history, const std::string& pattern, const std::string& cases,
                                std::vector<std::string>& ids) {
-  ids = known_runs(history, pattern);
+  ids = matching_run_ids(history, pattern);
   std::vector<Sample> out;
   for (const StoredCase& one : history.cases(cases, pattern)) {
     Sample sample{one.name, one.verdict, {{kWholeCase, to_seconds(one.duration)}}, one.flavour, one.topology};
@@ -70,7 +71,7 @@ ordered_json json_of(const Comparison& c, const std::vector<std::string>& a,
     intervals.push_back(std::move(one));
   }
   ordered_json overall = ordered_json::array();
-  for (const Overall& o : c.overall)
+  for (const OverallChange& o : c.overall)
     overall.push_back({{"name", o.name},
                        {"pairs", o.pairs},
                        {"ratio", std::exp(o.shift.median)},
@@ -102,45 +103,49 @@ void print(const Comparison& c, size_t a, size_t b) {
   if (!c.only_a.empty() || !c.only_b.empty())
     fmt::print(", {} only in the first, {} only in the second", c.only_a.size(), c.only_b.size());
   fmt::print("\n");
-  for (const Overall& o : c.overall) fmt::print("{}: {}\n", o.name, o.text());
+  for (const OverallChange& o : c.overall) fmt::print("{}: {}\n", o.name, o.text());
   print_verdicts("new failures", c.new_failures);
-  print_verdicts("mended", c.mended);
+  print_verdicts("fixed", c.mended);
   if (const std::string text = c.together(); !text.empty()) fmt::print("{}\n", text);
-  enum class Told { holds, differs, rest };
-  const auto told = [](const ComparedInterval& i) {
-    return i.holds ? Told::holds : i.shift.differs() ? Told::differs : Told::rest;
+  enum class Significance { after_correction, before_correction, none };
+  const auto significance_of = [](const ComparedInterval& i) {
+    return i.holds             ? Significance::after_correction
+           : i.shift.differs() ? Significance::before_correction
+                               : Significance::none;
   };
   size_t same = 0, unknown = 0;
-  for (const Told now : {Told::holds, Told::differs, Told::rest}) {
+  for (const Significance group :
+       {Significance::after_correction, Significance::before_correction, Significance::none}) {
     std::string test;
     for (const ComparedInterval& i : c.intervals) {
-      if (told(i) != now) continue;
-      if (now == Told::rest && c.in_both > 5) {
+      if (significance_of(i) != group) continue;
+      if (group == Significance::none && c.in_both > 5) {
         ++(i.shift.known ? same : unknown);
         continue;
       }
       if (test != i.label()) fmt::print("{}\n", i.label());
       test = i.label();
-      fmt::print("  {}: {}{}\n", i.name, i.text(),
-                 now == Told::differs ? fmt::format("; p = {:.2g}, may be chance", i.p) : "");
+      fmt::print(
+          "  {}: {}{}\n", i.name, i.text(),
+          group == Significance::before_correction ? fmt::format("; p = {:.2g}, may be chance", i.p) : "");
     }
   }
   if (same + unknown > 0)
-    fmt::print("no difference shown in {} further intervals, too few measurements to tell in {}\n", same,
-               unknown);
+    fmt::print("no difference shown in {} further intervals, too few measurements for a comparison in {}\n",
+               same, unknown);
 }
 
 }  // namespace
 
 static int run_compare(const CompareOptions& options) {
-  RunHistory a_history = history_with(options.runs.at(0), options.results);
-  RunHistory b_history = history_with(options.runs.at(1), options.results);
+  RunHistory a_history = open_history_for_run(options.runs.at(0), options.results);
+  RunHistory b_history = open_history_for_run(options.runs.at(1), options.results);
   const std::string cases = options.patterns.empty() ? "*" : options.patterns.front();
   std::vector<std::string> a_ids, b_ids;
   const std::vector<Sample> a =
-      samples_of(a_history, pattern_of(a_history, options.runs.at(0)), cases, a_ids);
+      samples_of(a_history, resolve_run_argument(a_history, options.runs.at(0)), cases, a_ids);
   const std::vector<Sample> b =
-      samples_of(b_history, pattern_of(b_history, options.runs.at(1)), cases, b_ids);
+      samples_of(b_history, resolve_run_argument(b_history, options.runs.at(1)), cases, b_ids);
   const Comparison c = compare(a, b);
   std::vector<StoredRun> b_runs = b_history.stored_runs();
   std::erase_if(b_runs,
@@ -161,19 +166,22 @@ static int run_compare(const CompareOptions& options) {
 
 int compare_command(Args& args) {
   CompareOptions options;
-  args.add("RUNS", options.runs, "Two of: a run directory, the id of a stored run, a pattern of ids")
+  args.add("RUNS", options.runs,
+           "The two sides; each is a run directory, the ID of a stored run or an ID pattern")
       .required()
       .takes(2, 2);
-  args.add("--case", options.patterns, "Only cases with such names, * and ? allowed").takes(1, 1);
+  args.add("--case", options.patterns, "Compare only cases with this name; the wildcards * and ? are allowed")
+      .takes(1, 1);
   add_history_option(args, options.results);
-  args.flag("--json", options.json, "Machine-readable");
+  args.flag("--json", options.json, "Print JSON");
   args.footer(
-      "Exit: 0 no case fails in the second that never failed in the first, 1 one does, 4 no case is in both,\nor there is no new failure but the second did not finish.\n"
-      "The interval is that of Hodges and Lehmann at 95 %; it needs 4 measurements on each side, which\n"
-      "`o2lab run --repeat 4 CASE` makes.\n"
-      "\n"
-      "  o2lab compare results/20261122T155003Z-3f9a results/latest\n"
-      "  o2lab compare '20261121T*' '20261122T*' --case 'Fencing.*'");
+      R"(Exit: 0 no new failure; 1 a case that never failed on the first side fails on the second; 4 the sides have
+no case in common, or there is no new failure but the second side did not finish.
+A change of a duration is shown with its 95 % Hodges-Lehmann confidence interval. That needs 4 measurements
+on each side, which `o2lab run --repeat 4 CASE` provides.
+
+  o2lab compare results/20261122T155003Z-3f9a results/latest
+  o2lab compare '20261121T*' '20261122T*' --case 'Fencing.*')");
   if (!args.parse()) return 0;
   return run_compare(options);
 }

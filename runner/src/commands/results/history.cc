@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab history: prints the stored results and failure rates of cases, and imports run directories into the
+// history database.
 #include "report/history.h"
 
 #include <fmt/format.h>
@@ -22,7 +24,7 @@ namespace {
 
 struct HistoryOptions {
   std::vector<std::string> patterns;
-  std::vector<std::string> runs;  ///< to import
+  std::vector<std::string> runs;  ///< run directories to import
   fs::path results = default_run_options().results;
   bool json = false;
 };
@@ -42,7 +44,7 @@ FailureRate rate_of(const std::vector<const StoredCase*>& all) {
 struct IntervalHistory {
   std::vector<double> seconds;
   const Interval* last = nullptr;
-  int64_t broken = 0;  ///< out of bounds, or never seen
+  int64_t violations = 0;  ///< measurements that were out of bounds or missing
 };
 
 std::map<std::string, IntervalHistory> intervals_of(const std::vector<const StoredCase*>& all) {
@@ -52,7 +54,7 @@ std::map<std::string, IntervalHistory> intervals_of(const std::vector<const Stor
       IntervalHistory& m = out[i.name];
       m.last = &i;
       if (i.measured) m.seconds.push_back(to_seconds(*i.measured));
-      if (!i.ok) ++m.broken;
+      if (!i.ok) ++m.violations;
     }
   return out;
 }
@@ -83,15 +85,16 @@ ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& a
         {{"name", interval},
          {"seconds", m.seconds},
          {"median", m.seconds.empty() ? ordered_json() : ordered_json(median(m.seconds))},
-         {"out_of_bounds", m.broken}});
+         {"out_of_bounds", m.violations}});
   return out;
 }
 
-void print_one(const CaseKey& key, const std::vector<const StoredCase*>& all) {
-  constexpr size_t shown = 40;
+void print_case_history(const CaseKey& key, const std::vector<const StoredCase*>& all) {
+  constexpr size_t kMaxShown = 40;
   fmt::print("{}: {}\n", label_of(key), text_of(rate_of(all)));
-  if (all.size() > shown) fmt::print("  {} older ones are in --json\n", all.size() - shown);
-  for (size_t i = all.size() - std::min(all.size(), shown); i < all.size(); ++i)
+  if (all.size() > kMaxShown)
+    fmt::print("  {} older results are shown only with --json\n", all.size() - kMaxShown);
+  for (size_t i = all.size() - std::min(all.size(), kMaxShown); i < all.size(); ++i)
     fmt::print("  {}  {:<5} {:>8}  {}  {}{}\n", all[i]->started.substr(0, 16), all[i]->verdict,
                human(all[i]->duration), all[i]->run, all[i]->kernel,
                all[i]->failed() || all[i]->verdict == "skip" ? "  " + all[i]->reason : "");
@@ -106,31 +109,32 @@ void print_one(const CaseKey& key, const std::vector<const StoredCase*>& all) {
         "  {}: median {:.2f} s, middle half {:.2f} to {:.2f} s, all {:.2f} to {:.2f} s of {}; allowed {}{}\n",
         interval, median(m.seconds), quantile(m.seconds, 0.25), quantile(m.seconds, 0.75),
         quantile(m.seconds, 0), quantile(m.seconds, 1), m.seconds.size(), bounds_of(*m.last),
-        m.broken > 0 ? fmt::format("; {} out of bounds", m.broken) : "");
+        m.violations > 0 ? fmt::format("; {} out of bounds", m.violations) : "");
   }
 }
 
 }  // namespace
 
 static int run_history(const HistoryOptions& options) {
-  RunHistory history = history_of(options.results);
+  RunHistory history = open_history(options.results);
   if (!options.runs.empty()) {
     int added = 0;
     for (const std::string& dir : options.runs) {
-      std::string why = no_ordinary_run(dir);
-      if (why.empty() && is_a_part(dir)) why = "it counts where it is merged (o2lab merge)";
+      std::string reason = no_ordinary_run(dir);
+      if (reason.empty() && is_merge_part(dir))
+        reason = "it is part of a merged run, which is stored instead (o2lab merge)";
       bool is_new = false;
       try {
-        is_new = why.empty() && import_run(history, dir);
+        is_new = reason.empty() && import_run(history, dir);
       } catch (const Error& error) {
-        // results/* also matches folders that are no runs.
+        // A pattern such as results/* also matches directories that are not runs.
         if (options.runs.size() == 1 || error.kind() != ErrorKind::input) throw;
-        why = error.what();
+        reason = error.what();
       }
       added += is_new ? 1 : 0;
       if (options.json) continue;
-      if (!why.empty())
-        fmt::print("{}: left out: {}\n", dir, why);
+      if (!reason.empty())
+        fmt::print("{}: left out: {}\n", dir, reason);
       else
         fmt::print("{}: {}\n", dir, is_new ? "added" : "was there already");
     }
@@ -154,14 +158,14 @@ static int run_history(const HistoryOptions& options) {
   if (by_key.empty()) {
     fmt::print(
         stderr,
-        "o2lab: no stored run has such a case: `{} history --import results/*` reads runs made before the history was kept\n",
+        "o2lab: no stored run has such a case: `{} history --import results/*` imports runs that are not in the history yet\n",
         typed_program());
     return 4;
   }
   const bool one_case = by_key.begin()->first.name == by_key.rbegin()->first.name;
   for (const auto& [key, all] : by_key) {
     if (one_case)
-      print_one(key, all);
+      print_case_history(key, all);
     else
       fmt::print("{:<60} {}\n", label_of(key), text_of(rate_of(all)));
   }
@@ -170,12 +174,14 @@ static int run_history(const HistoryOptions& options) {
 
 int history_command(Args& args) {
   HistoryOptions options;
-  args.add("CASE", options.patterns, "Names, * and ? allowed; default: a line for each case");
-  args.add("--import", options.runs,
-           "First store these run directories; runs store themselves, and none is stored twice")
+  args.add("CASE", options.patterns,
+           "Case names, with the wildcards * and ?; default: one line for each case");
+  args.add(
+          "--import", options.runs,
+          "Import these run directories first; new runs are stored automatically, and no run is stored twice")
       .takes(1, -1);
   add_history_option(args, options.results);
-  args.flag("--json", options.json, "Machine-readable");
+  args.flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;
   return run_history(options);
 }
