@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checks of the nodes, the volumes and the host that the audits at the end of a case are built from. The
+// table of audits is in audits.cc.
 #pragma once
 
 #include <cstdint>
@@ -22,15 +24,16 @@ void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub);
 /// Unmounts every OCFS2 volume on all running nodes in parallel; throws a check error if an unmount fails.
 void unmount_all(Cluster& cluster);
 
-/// Lock resources by the node that leaks them: their migration came to a node that was leaving the domain and
-/// refused it ("not joined! lockres"), and dlm_migrate_lockres() then forgets them
-/// (fs/ocfs2/dlm/dlmmaster.c). It is a known fault of the source. `console`: of the nodes that refused.
+/// Returns the names of leaked lock resources, keyed by the node that leaks them. If the target of a
+/// migration is leaving the domain, it refuses the migration ("not joined! lockres"), and
+/// dlm_migrate_lockres() in fs/ocfs2/dlm/dlmmaster.c then leaks the resource. This is a known kernel bug.
+/// `console` is the console output of the refusing nodes.
 std::map<int, std::set<std::string>> refused_migrations(const std::string& console);
-/// The same for the consoles in a folder.
+/// Applies refused_migrations() to all console logs in a directory.
 std::map<int, std::set<std::string>> refused_migrations_in(const fs::path& dir);
 
 /// Returns the entries of /sys/kernel/debug/kmemleak whose backtrace passes through a cluster module or
-/// configfs, except those of `refused` lock resources.
+/// configfs. Up to `refused` leaked lock resources are tolerated (see refused_migrations()).
 std::string leaks_of_cluster_modules(const std::string& kmemleak, size_t refused = 0);
 
 /// Checks nodes whose kernel has kmemleak (mm/kmemleak.c) for memory leaked by the cluster modules; throws a
@@ -44,21 +47,22 @@ struct VolumeFaults {
   /// One line per file in the orphan directories: deleted, but its space is not freed. Empty while a journal
   /// still needs a replay, because the replay deletes them. GFS2: one line about the unlinked inodes.
   std::string orphans;
-  /// Slots whose journal needs a replay. A node that unmounts leaves none, and first replays that of a dead
-  /// node.
+  /// Slots whose journal needs a replay. A clean unmount leaves no dirty journal, because the node first
+  /// replays the journals of dead nodes.
   std::set<int> dirty_journals;
-  /// GFS2 only: known faults that are excused after a journal replay, and damage without one.
+  /// GFS2 only: known inconsistencies that a node's death can leave. They are tolerated after a journal
+  /// replay, and count as damage otherwise.
   std::string left_by_death{};
 };
 /// Name of the audit that reports VolumeFaults::orphans.
 inline constexpr const char* kDeletedFilesGone = "deleted_files_gone";
-/// Slots of a volume whose journal needs a replay: a node has it mounted, or has died and nobody has
-/// recovered it. Empty if the disk has no OCFS2.
+/// Returns the slots whose journal needs a replay, because a node has the volume mounted, or has died and was
+/// not recovered. The result is empty if the disk has no OCFS2 volume.
 std::set<int> dirty_journals(const fs::path& image);
 /// Checks an unmounted volume from the host.
 VolumeFaults check_volume(const fs::path& image);
-/// Checks a volume whose nodes were cut off: replays the journals in a copy beside it and runs fsck.ocfs2 -fn
-/// on the copy. Throws a timeout error at `until`.
+/// Checks a volume whose nodes were powered off without unmounting. Replays the journals in a copy of the
+/// disk and runs fsck.ocfs2 -fn on the copy. Throws a timeout error at `until`.
 void audit_crashed_volume(const SharedDisk& disk, Deadline until);
 
 // Audits that run at the end of every case. Each records what it checked and what it found, or why it was
@@ -76,8 +80,8 @@ void audit_acknowledged(AuditResult& result, Cluster& cluster,
                         const std::vector<std::shared_ptr<const AckedFile>>& files, Deadline until);
 /// Name of the audit that audit_journals() makes.
 inline constexpr const char* kJournalsReplayed = "journals_replayed";
-/// Waits until only the journals of nodes that have a volume mounted are dirty: the others have recovered
-/// every dead node. Adds these volumes to `mounted`.
+/// Waits until every dead node has been recovered, so that only the nodes that have a volume mounted have a
+/// dirty journal. Adds the mounted volumes to `mounted`.
 void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
                     std::set<int>& mounted);
 /// Checks, after all volumes are unmounted, that no node has an o2dlm domain left, and so no lock resource.
@@ -91,22 +95,22 @@ inline constexpr Duration kLateAsking = 16s;
 inline constexpr Duration kLateEach = 6s;
 inline constexpr Duration kLateFsck = 12s;
 
-/// Runs one audit after the case has failed; `look` gets its deadline. Only proven problems become findings
-/// (a check error, or findings that `look` adds before it returns). If a node does not answer or its state
-/// does not settle in this short time, the result is "skip" with the reason. Never throws.
-AuditResult make_late_audit(const std::string& name, Deadline all,
-                            const std::function<void(AuditResult&, Deadline)>& look,
-                            Duration each = kLateEach);
+/// Runs one audit after the case has failed. `check` is called with its deadline. Only proven problems become
+/// findings: a check error, or findings that `check` adds before it returns. If a node does not answer or its
+/// state does not settle in time, the result is "skip" with the reason. Never throws.
+AuditResult make_late_audit(const std::string& name, Deadline round_deadline,
+                            const std::function<void(AuditResult&, Deadline)>& check,
+                            Duration audit_timeout = kLateEach);
 
 /// System files of a volume by inode; "." is their directory.
 using SystemFiles = std::map<uint64_t, std::string>;
 /// Parses the output of `debugfs.ocfs2 -R 'ls -l //'`.
 SystemFiles system_files_in(const std::string& listing);
 
-/// Returns the problems in the output of `fsck.ocfs2 -fn` that a crash does not explain, at most ten lines;
-/// empty if there are none. Orphaned files are ignored: a node that is cut off after deleting an open file
-/// leaves one. Without `files`, the result also has complaints about system files that are as mkfs.ocfs2 and
-/// the kernel create them.
+/// Returns the problems in the output of `fsck.ocfs2 -fn` that a crash does not explain, or an empty string.
+/// After ten lines, only new kinds of damage are listed. Orphaned files are ignored, because a node that
+/// crashes after deleting an open file leaves one. Without `files`, the result also includes fsck's false
+/// positives about system files.
 std::string damage_in(const std::string& fsck_output, const SystemFiles& files = {});
 
 }  // namespace o2lab

@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/strings.h"
 #include "stack/o2cb.h"
 
 namespace o2lab {
@@ -21,18 +22,17 @@ struct View {
 
 View parse_view(const std::string& text) {
   View view;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split_lines(text)) {
     std::istringstream words(line);
-    std::string what;
+    std::string keyword;
     std::string rest;
-    words >> what;
-    if (what == "mounted") {
+    words >> keyword;
+    if (keyword == "mounted") {
       words >> rest;
       view.mounted.insert(rest);
       continue;
     }
-    if (what == "domain") {
+    if (keyword == "domain") {
       std::string name;
       words >> name;
       std::getline(words, rest);
@@ -40,64 +40,64 @@ View parse_view(const std::string& text) {
       continue;
     }
     std::getline(words, rest);
-    (what == "live" ? view.live : view.connected) = parse_nodes(rest);
+    (keyword == "live" ? view.live : view.connected) = parse_nodes(rest);
   }
   return view;
 }
 
-std::string disagreement(const std::map<int, View>& views) {
+std::string view_mismatches(const std::map<int, View>& views) {
   std::map<std::string, NodeSet> members;
   for (const auto& [node, view] : views)
     for (const auto& [domain, map] : view.domains) members[domain].insert(node);
-  std::string wrong;
+  std::string mismatches;
   for (const auto& [node, view] : views)
     if (view.mounted.size() > view.domains.size())
-      wrong += fmt::format("node{} is in {} domains, but has {} mounted; ", node, view.domains.size(),
-                           fmt::join(view.mounted, ", "));
+      mismatches += fmt::format("node{} is in {} domains, but has {} mounted; ", node, view.domains.size(),
+                                fmt::join(view.mounted, ", "));
   for (const auto& [domain, joined] : members)
     for (const int node : joined) {
       const View& view = views.at(node);
       if (view.domains.at(domain) != joined)
-        wrong += fmt::format("node{} has nodes {} in its map of domain {}, but nodes {} are in it; ", node,
-                             text_of(view.domains.at(domain)), domain, text_of(joined));
+        mismatches += fmt::format("node{} has nodes {} in its map of domain {}, but nodes {} are in it; ",
+                                  node, text_of(view.domains.at(domain)), domain, text_of(joined));
       for (const int other : joined) {
         if (other == node) continue;
-        if (view.live.count(other) == 0) wrong += fmt::format("node{} does not see node{} up; ", node, other);
+        if (view.live.count(other) == 0)
+          mismatches += fmt::format("node{} does not see node{} up; ", node, other);
         if (view.connected.count(other) == 0)
-          wrong += fmt::format("node{} is not connected to node{}; ", node, other);
+          mismatches += fmt::format("node{} is not connected to node{}; ", node, other);
       }
     }
-  return wrong.empty() ? "" : wrong.substr(0, wrong.size() - 2);
+  return mismatches.empty() ? "" : mismatches.substr(0, mismatches.size() - 2);
 }
 
-/// What one node knows of a file: facts by name, in the order in which it prints them.
-using Facts = std::vector<std::pair<std::string, std::string>>;
-/// What one node knows of a volume, by path.
-using Tree = std::map<std::string, Facts>;
+/// The attributes of a file as one node sees them: names and values in the order of the node's output.
+using FileAttributes = std::vector<std::pair<std::string, std::string>>;
+/// The files of a volume as one node sees them, keyed by path.
+using Tree = std::map<std::string, FileAttributes>;
 
 constexpr const char* kMissing = "missing";
-/// A volume that has come apart would fill the report with its files.
-constexpr size_t kMostNamed = 10;
+/// Limits the files named in a finding. A badly inconsistent volume would otherwise fill the report.
+constexpr size_t kMaxListedFiles = 10;
 
 /// Reads "PATH<tab>NAME=VALUE<tab>NAME=VALUE…".
-std::pair<std::string, Facts> parse_entry(const std::string& line) {
+std::pair<std::string, FileAttributes> parse_entry(const std::string& line) {
   std::istringstream in(line);
   std::string path;
   std::getline(in, path, '\t');
-  Facts facts;
-  for (std::string fact; std::getline(in, fact, '\t');)
-    if (const size_t equals = fact.find('='); equals != std::string::npos)
-      facts.emplace_back(fact.substr(0, equals), fact.substr(equals + 1));
-  return {path, facts};
+  FileAttributes attributes;
+  for (std::string attribute; std::getline(in, attribute, '\t');)
+    if (const size_t equals = attribute.find('='); equals != std::string::npos)
+      attributes.emplace_back(attribute.substr(0, equals), attribute.substr(equals + 1));
+  return {path, attributes};
 }
 
-/// By mount point and node.
-std::map<std::string, std::map<int, Tree>> by_volume(const std::map<int, std::string>& answers) {
+/// Parses the nodes' output into file trees, keyed by mount point and node.
+std::map<std::string, std::map<int, Tree>> trees_by_volume(const std::map<int, std::string>& outputs) {
   std::map<std::string, std::map<int, Tree>> out;
-  for (const auto& [node, text] : answers) {
-    std::istringstream in(text);
+  for (const auto& [node, text] : outputs) {
     Tree* tree = nullptr;
-    for (std::string line; std::getline(in, line);)
+    for (const std::string& line : split_lines(text))
       if (line.starts_with("V "))
         tree = &out[line.substr(2)][node];
       else if (tree != nullptr)
@@ -106,19 +106,19 @@ std::map<std::string, std::map<int, Tree>> by_volume(const std::map<int, std::st
   return out;
 }
 
-std::string on(const NodeSet& nodes) {
+std::string on_nodes_text(const NodeSet& nodes) {
   return fmt::format("on node{} {}", nodes.size() > 1 ? "s" : "", text_of(nodes));
 }
 
-/// The values that nodes have for one fact.
+/// The distinct values of one attribute, each with the nodes that see it.
 using Values = std::vector<std::pair<std::string, NodeSet>>;
 
-Values values_of(const std::string& name, const std::map<int, const Facts*>& known) {
+Values values_of(const std::string& name, const std::map<int, const FileAttributes*>& by_node) {
   Values values;
-  for (const auto& [node, facts] : known) {
-    const auto fact =
-        std::find_if(facts->begin(), facts->end(), [&](const auto& f) { return f.first == name; });
-    const std::string value = fact == facts->end() ? kMissing : fact->second;
+  for (const auto& [node, attributes] : by_node) {
+    const auto attribute =
+        std::find_if(attributes->begin(), attributes->end(), [&](const auto& f) { return f.first == name; });
+    const std::string value = attribute == attributes->end() ? kMissing : attribute->second;
     auto same = std::find_if(values.begin(), values.end(), [&](const auto& v) { return v.first == value; });
     if (same == values.end()) same = values.insert(same, {value, {}});
     same->second.insert(node);
@@ -126,77 +126,81 @@ Values values_of(const std::string& name, const std::map<int, const Facts*>& kno
   return values;
 }
 
-/// Empty, or "mode is 0644 on nodes 1 3, 0600 on node 2; owner is …".
-std::string differences(const std::map<int, const Facts*>& known, FileTimes times) {
+/// Describes the attributes on which the nodes disagree: "mode is 0644 on nodes 1 3, 0600 on node 2; owner is
+/// …". Returns an empty string if they agree.
+std::string differences(const std::map<int, const FileAttributes*>& by_node, FileTimes times) {
   std::string out;
-  const std::string type = values_of("type", known).front().first;
+  const std::string type = values_of("type", by_node).front().first;
   const bool file = type == "file";
   std::set<std::string> compared;
-  for (const auto& [node, facts] : known)
-    for (const auto& [name, value] : *facts) {
+  for (const auto& [node, attributes] : by_node)
+    for (const auto& [name, value] : *attributes) {
       if (!compared.insert(name).second) continue;
       if (file && times == FileTimes::differ && (name == "mtime" || name == "ctime")) continue;
-      // Only the node that allocated a cluster of the index counts it, until it reads the inode again.
+      // A cluster of the directory index is counted only by the node that allocated it, until that node reads
+      // the inode again.
       if (type == "directory" && name == "blocks") continue;
-      const Values values = values_of(name, known);
+      const Values values = values_of(name, by_node);
       if (values.size() < 2) continue;
       out += fmt::format("{}{} is", out.empty() ? "" : "; ", name);
       for (const auto& [text, nodes] : values)
-        out += fmt::format("{} {} {}", &text == &values.front().first ? "" : ",", text, on(nodes));
-      // Two files of one name: nothing else has to be the same.
+        out += fmt::format("{} {} {}", &text == &values.front().first ? "" : ",", text, on_nodes_text(nodes));
+      // Different inodes are different files, so comparing further attributes is pointless.
       if (name == "inode") return out;
     }
   return out;
 }
 
-/// What is wrong with one path, or nothing.
-std::string wrong_with(const std::string& path, const std::map<int, Tree>& trees, FileTimes times) {
-  std::map<int, const Facts*> known;
+/// Describes how the nodes disagree about one path. Returns an empty string if they agree.
+std::string path_mismatch_error(const std::string& path, const std::map<int, Tree>& trees, FileTimes times) {
+  std::map<int, const FileAttributes*> by_node;
   NodeSet with, without;
   for (const auto& [node, tree] : trees) {
     const auto found = tree.find(path);
     (found == tree.end() ? without : with).insert(node);
-    if (found != tree.end()) known[node] = &found->second;
+    if (found != tree.end()) by_node[node] = &found->second;
   }
-  std::string wrong;
-  // A file that no node can read is wrong as well, so this is no comparison.
-  for (const auto& [error, nodes] : values_of("error", known))
+  std::string mismatches;
+  // A read error is reported even if all nodes get the same one.
+  for (const auto& [error, nodes] : values_of("error", by_node))
     if (error != kMissing)
-      wrong += fmt::format("{}cannot be read {}: {}", wrong.empty() ? "" : "; ", on(nodes), error);
-  if (wrong.empty() && !without.empty()) wrong = fmt::format("exists {}, but not {}", on(with), on(without));
-  if (wrong.empty()) wrong = differences(known, times);
-  return wrong.empty() ? "" : path + ": " + wrong;
+      mismatches +=
+          fmt::format("{}cannot be read {}: {}", mismatches.empty() ? "" : "; ", on_nodes_text(nodes), error);
+  if (mismatches.empty() && !without.empty())
+    mismatches = fmt::format("exists {}, but not {}", on_nodes_text(with), on_nodes_text(without));
+  if (mismatches.empty()) mismatches = differences(by_node, times);
+  return mismatches.empty() ? "" : path + ": " + mismatches;
 }
 
 }  // namespace
 
-Agreement compare_views(const std::map<int, std::string>& answers) {
+Agreement compare_views(const std::map<int, std::string>& outputs) {
   std::map<int, View> views;
   size_t domains = 0;
-  for (const auto& [node, text] : answers) {
+  for (const auto& [node, text] : outputs) {
     views[node] = parse_view(text);
     domains += views[node].domains.size();
   }
-  return {fmt::format("{} nodes, {} domain maps", views.size(), domains), disagreement(views)};
+  return {fmt::format("{} nodes, {} domain maps", views.size(), domains), view_mismatches(views)};
 }
 
-Agreement compare_contents(const std::map<int, std::string>& answers, FileTimes times) {
+Agreement compare_contents(const std::map<int, std::string>& outputs, FileTimes times) {
   Agreement out;
   size_t files = 0, readers = 0, wrong = 0;
-  const auto volumes = by_volume(answers);
+  const auto volumes = trees_by_volume(outputs);
   for (const auto& [volume, trees] : volumes) {
     readers += trees.size();
     std::set<std::string> paths;
     for (const auto& [node, tree] : trees)
-      for (const auto& [path, facts] : tree) paths.insert(path);
+      for (const auto& [path, attributes] : tree) paths.insert(path);
     files += paths.size();
     for (const std::string& path : paths) {
-      const std::string found = wrong_with(path, trees, times);
-      if (found.empty() || ++wrong > kMostNamed) continue;
+      const std::string found = path_mismatch_error(path, trees, times);
+      if (found.empty() || ++wrong > kMaxListedFiles) continue;
       out.wrong += (out.wrong.empty() ? "" : "; ") + found;
     }
   }
-  if (wrong > kMostNamed) out.wrong += fmt::format("; {} more files differ", wrong - kMostNamed);
+  if (wrong > kMaxListedFiles) out.wrong += fmt::format("; {} more files differ", wrong - kMaxListedFiles);
   if (readers > volumes.size() || !out.wrong.empty())
     out.looked_at = fmt::format("{} files, {} mounts{}", files, readers,
                                 times == FileTimes::differ ? ", without the times of regular files" : "");

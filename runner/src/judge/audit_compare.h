@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Compares the output of several nodes: their views of the cluster membership, and the files that they read.
 #pragma once
 
 #include <map>
@@ -6,25 +7,26 @@
 
 namespace o2lab {
 
-/// Result of comparing the answers of several nodes.
+/// Result of comparing the output of several nodes.
 struct Agreement {
-  std::string looked_at;  ///< empty: nothing to compare
-  std::string wrong;      ///< empty: they agree
+  std::string looked_at;  ///< what was compared; empty if there was nothing to compare
+  std::string wrong;      ///< the differences; empty if the nodes agree
   bool operator==(const Agreement&) const = default;
 };
 
-/// Compares answers by node number; each has lines "live 1 2 3", "connected 1 2", "domain UUID 1 2 3" and,
-/// for each volume that o2cb serves, "mounted DEVICE". All nodes that report a domain belong to it: each must
-/// have all of them in its map, see their heartbeat and be connected to them. Each mounted volume needs a
-/// domain.
-Agreement compare_views(const std::map<int, std::string>& answers);
+/// Compares the membership views in `outputs`, which is keyed by node number. Each output has the lines "live
+/// 1 2 3", "connected 1 2", "domain UUID 1 2 3" and, for each volume that o2cb serves, "mounted DEVICE".
+/// Every node that reports a domain is a member of it. Each member must have all members in its domain map,
+/// see their heartbeat and be connected to them. Each mounted volume needs a domain.
+Agreement compare_views(const std::map<int, std::string>& outputs);
 
-/// Whether all nodes must know the same mtime and ctime of regular files, as they must of all others.
+/// Whether the mtime and ctime of regular files must be the same on all nodes. The times of other file types
+/// are always compared.
 enum class FileTimes { same, differ };
 
-/// Compares answers by node number; each has a line "V MOUNTPOINT" for each volume, followed by what
-/// `o2work sums --facts` prints of it. All nodes with the same mount point must know the same of all files,
-/// and be able to read them.
-Agreement compare_contents(const std::map<int, std::string>& answers, FileTimes times = FileTimes::same);
+/// Compares the file listings in `outputs`, which is keyed by node number. Each output has a line "V
+/// MOUNTPOINT" for each volume, followed by the output of `o2work sums --facts`. All nodes with the same
+/// mount point must be able to read every file, and must see the same attributes.
+Agreement compare_contents(const std::map<int, std::string>& outputs, FileTimes times = FileTimes::same);
 
 }  // namespace o2lab

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "base/error.h"
+#include "base/strings.h"
 #include "judge/audit.h"
 #include "judge/audit_compare.h"
 #include "stack/stack.h"
@@ -14,7 +15,8 @@ namespace o2lab {
 
 namespace {
 
-std::map<int, std::string> ask_all(Cluster& cluster, const std::string& script, Duration limit = 60s) {
+std::map<int, std::string> run_on_running_nodes(Cluster& cluster, const std::string& script,
+                                                Duration limit = 60s) {
   std::map<int, std::string> out;
   const std::vector<Node*> nodes = cluster.running_nodes();
   for (const Node* node : nodes) out[node->number()];
@@ -23,7 +25,7 @@ std::map<int, std::string> ask_all(Cluster& cluster, const std::string& script, 
 }
 
 /// Time limit for one query.
-Duration query_limit(Deadline until) {
+Duration query_timeout(Deadline until) {
   return std::clamp<Duration>(until.left(), 1s, 60s);
 }
 
@@ -39,8 +41,8 @@ void audit_views(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline u
   hub.wait(
       "the nodes' views of each other to agree", until,
       [&] {
-        const Agreement views =
-            compare_views(ask_all(cluster, stack_of(cluster.topology()).views_script, query_limit(until)));
+        const Agreement views = compare_views(
+            run_on_running_nodes(cluster, stack_of(cluster.topology()).views_script, query_timeout(until)));
         result.looked_at = views.looked_at;
         return Seen{views.wrong.empty(), views.wrong};
       },
@@ -49,15 +51,16 @@ void audit_views(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline u
 
 void audit_contents(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until,
                     Duration node_limit) {
-  // Prints the files of each volume with all that the node knows of them, after a line "V MOUNTPOINT".
+  // The script prints a line "V MOUNTPOINT" for each volume, followed by its files and their attributes.
   const std::string script = for_each_volume("echo \"V $dir\"; o2work sums --facts $dir || exit");
-  // A failed write or clone, or a direct write with coherency=buffered, changes them on its own node alone.
+  // A failed write or clone, or a direct write with coherency=buffered, updates the file times only on the
+  // local node.
   const FileTimes times = FileTimes::differ;
   std::string wrong;
   // Retry, because a writer that the case has just stopped may still be in its last system call.
-  const auto same = [&] {
+  const auto contents_match = [&] {
     wrong.clear();
-    const Agreement contents = compare_contents(ask_all(cluster, script, node_limit), times);
+    const Agreement contents = compare_contents(run_on_running_nodes(cluster, script, node_limit), times);
     wrong = contents.wrong;
     result.looked_at = contents.looked_at;
     if (contents.looked_at.empty()) {
@@ -67,7 +70,7 @@ void audit_contents(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
     return Seen{wrong.empty(), wrong};
   };
   try {
-    hub.wait("every node to read the same", until, same, 500ms, WaitHub::Ask::polled);
+    hub.wait("every node to read the same", until, contents_match, 500ms, WaitHub::Ask::polled);
   } catch (const Error& error) {
     // If the time ran out but the last comparison found a difference, report the difference.
     if (error.kind() != ErrorKind::timeout || wrong.empty()) throw;
@@ -86,7 +89,7 @@ void audit_acknowledged(AuditResult& result, Cluster& cluster,
   size_t checked = 0;
   std::map<std::string, Node*> readers;  // by mount point
   for (const auto& [node, text] :
-       ask_all(cluster, for_each_volume("echo $device $dir"), query_limit(until))) {
+       run_on_running_nodes(cluster, for_each_volume("echo $device $dir"), query_timeout(until))) {
     std::istringstream in(text);
     for (std::string device, mount; in >> device >> mount;)
       readers.try_emplace(mount + "/", &cluster.node(node));
@@ -96,7 +99,7 @@ void audit_acknowledged(AuditResult& result, Cluster& cluster,
       return file->file.starts_with(candidate.first);
     });
     if (reader == readers.end() || file->acknowledged == 0) continue;
-    const RecordCheck check = check_records(*reader->second, file->file, file->node, query_limit(until));
+    const RecordCheck check = check_records(*reader->second, file->file, file->node, query_timeout(until));
     ++checked;
     records += file->acknowledged;
     if (!check.clean || check.last < file->acknowledged)
@@ -118,27 +121,27 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
       "the journals of dead nodes to be replayed", until,
       [&] {
         std::map<int, size_t> mounts_of;
-        for (const auto& [node, text] : ask_all(cluster, mounts, query_limit(until))) {
+        for (const auto& [node, text] : run_on_running_nodes(cluster, mounts, query_timeout(until))) {
           std::istringstream in(text);
           for (int volume = 0; in >> volume;) ++mounts_of[volume];
         }
-        std::string left;
+        std::string remaining;
         for (const auto& [volume, nodes] : mounts_of) {
           mounted.insert(volume);
           const std::set<int> dirty = dirty_journals(cluster.disk(volume).path());
           if (dirty.size() > nodes)
-            left +=
+            remaining +=
                 fmt::format("volume {}: the journals of slots {} are dirty, but {} nodes have it mounted; ",
                             volume, fmt::join(dirty, " "), nodes);
         }
         // GFS2 grants no lock until the journals of all lost nodes are replayed.
         if (cluster.topology().file_system == "gfs2")
-          for (const auto& [node, text] :
-               ask_all(cluster, "cat /sys/fs/gfs2/*/lock_module/block 2>/dev/null; :", query_limit(until)))
+          for (const auto& [node, text] : run_on_running_nodes(
+                   cluster, "cat /sys/fs/gfs2/*/lock_module/block 2>/dev/null; :", query_timeout(until)))
             if (text.find('1') != std::string::npos)
-              left += fmt::format("node{} still waits for a replay; ", node);
+              remaining += fmt::format("node{} still waits for a replay; ", node);
         result.looked_at = fmt::format("{} mounted volumes", mounts_of.size());
-        return Seen{left.empty(), left};
+        return Seen{remaining.empty(), remaining};
       },
       250ms, WaitHub::Ask::polled);
 }
@@ -154,7 +157,7 @@ void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub) {
   hub.wait(
       "GFS2 to finish its deferred deletes", Deadline::at(until.when() + 120s),
       [&] {
-        for (const auto& [node, glock] : ask_all(cluster, pending))
+        for (const auto& [node, glock] : run_on_running_nodes(cluster, pending))
           if (!glock.empty()) return Seen{until.passed(), fmt::format("node{}: {}", node, glock)};
         return Seen{true, ""};
       },
@@ -165,12 +168,12 @@ void audit_lock_resources(AuditResult& result, Cluster& cluster, WaitHub& hub) {
   hub.wait(
       "the lock manager to be empty", Deadline::in(20s),
       [&] {
-        std::string left;
-        const auto answers = ask_all(cluster, stack_of(cluster.topology()).lockspaces_script);
-        for (const auto& [node, text] : answers)
-          if (!text.empty()) left += fmt::format("node{}: domain and lock resources: {}", node, text);
-        result.looked_at = fmt::format("{} nodes", answers.size());
-        return Seen{left.empty(), left};
+        std::string remaining;
+        const auto outputs = run_on_running_nodes(cluster, stack_of(cluster.topology()).lockspaces_script);
+        for (const auto& [node, text] : outputs)
+          if (!text.empty()) remaining += fmt::format("node{}: domain and lock resources: {}", node, text);
+        result.looked_at = fmt::format("{} nodes", outputs.size());
+        return Seen{remaining.empty(), remaining};
       },
       250ms, WaitHub::Ask::polled);
 }
@@ -198,8 +201,7 @@ void audit_host(AuditResult& result, const fs::path& runtime_dir, const fs::path
     if (entry.path().extension() == ".img")
       result.findings.push_back(fmt::format("shared disk {} is left", entry.path().native()));
   }
-  std::istringstream mounts(read_file_or_empty("/proc/self/mountinfo"));
-  for (std::string line; std::getline(mounts, line);)
+  for (const std::string& line : split_lines(read_file_or_empty("/proc/self/mountinfo")))
     for (const fs::path& dir : {runtime_dir, case_dir})
       if (line.find(" " + dir.native()) != std::string::npos)
         result.findings.push_back("a mount is left: " + line);

@@ -54,7 +54,7 @@ TEST(AuditContents, AgreeIfAllMountsHaveTheSameFiles) {
       << "a single reader has nothing to compare with";
 }
 
-TEST(AuditContents, NameEachFactThatDiffersWithItsNodes) {
+TEST(AuditContents, ListsEachDifferingAttributeWithItsNodes) {
   const auto wrong = [](const std::string& one, const std::string& two, const std::string& three) {
     return compare_contents({{1, "V /mnt\n" + one}, {2, "V /mnt\n" + two}, {3, "V /mnt\n" + three}}).wrong;
   };
@@ -66,10 +66,10 @@ TEST(AuditContents, NameEachFactThatDiffersWithItsNodes) {
             "/a: exists on nodes 1 3, but not on node 2; /b: exists on node 3, but not on nodes 1 2");
   EXPECT_EQ(wrong("/a\tinode=5\tsize=0\n", "/a\tinode=6\tsize=9\n", "/a\tinode=5\tsize=0\n"),
             "/a: inode is 5 on nodes 1 3, 6 on node 2")
-      << "the rest tells of two files";
+      << "different inodes make the other attributes irrelevant";
 }
 
-TEST(AuditContents, TimesOfRegularFilesMayBeLeftOut) {
+TEST(AuditContents, TimesOfRegularFilesCanBeIgnored) {
   const auto wrong = [](const std::string& type, FileTimes times) {
     return compare_contents({{1, "V /mnt\n/a\ttype=" + type + "\tmtime=1.5\n"},
                              {2, "V /mnt\n/a\ttype=" + type + "\tmtime=2.5\n"}},
@@ -107,7 +107,7 @@ TEST(AuditContents, NamesTenFilesAndCountsTheRest) {
               testing::EndsWith("/109: exists on node 1, but not on node 2; 3 more files differ"));
 }
 
-TEST(AuditHost, FindsLeftProcessSocketAndDisk) {
+TEST(AuditHost, FindsLeftoverProcessSocketAndDisk) {
   const fs::path dir = fs::temp_directory_path() / fmt::format("o2lab-audit-{:x}", std::random_device()());
   fs::create_directories(dir / "case");
   AuditResult clean;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The result of one audit. Audits are the checks that run automatically at the end of every case.
 #pragma once
 
 #include <string>
@@ -13,20 +14,20 @@ struct AuditResult {
   enum class Outcome {
     pass,
     fail,
-    expected,  ///< it found only what the case expects
-    skip,      ///< it could not run; `looked_at` says why
+    expected,  ///< the audit found only problems that the case expects
+    skip,      ///< the audit could not run; `looked_at` gives the reason
   };
   std::string name;  ///< snake_case
   Outcome outcome = Outcome::pass;
   std::string looked_at;              ///< what was checked: "812 writes of 3 nodes, 1 recovery"
   std::vector<std::string> findings;  ///< one problem each
   Duration took{};
-  /// When each finding went wrong, in the order of `findings`; for findings without an entry, the start of
+  /// When each problem began, in the order of `findings`. A finding without an entry is dated to the start of
   /// the audit. Stored in the timeline, not in verdict.json.
   std::vector<TimePoint> wrong_since = {};
   /// Nodes involved in each finding, in the order of `findings`; may be shorter.
   std::vector<std::vector<int>> finding_nodes = {};
-  /// The last finding only says that time ran out. Not stored.
+  /// True if the last finding is only the timeout of the audit. Not stored.
   bool timed_out = false;
   /// Evidence that the audit needed is missing, which the summary reports as a warning. Not stored.
   std::string missing_evidence = {};

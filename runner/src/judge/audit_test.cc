@@ -209,7 +209,7 @@ TEST(LateAudit, IgnoresOrphansAfterACrash) {
             "[CHAIN_BITS] Chain 3 has 5 bits\n");
 }
 
-TEST(LateAudit, IgnoresOnlyNormalComplaints) {
+TEST(LateAudit, IgnoresOnlyKnownFalsePositives) {
   const SystemFiles files = system_files_in(
       "\t130             drwxr-xr-x   6     0     0            1024 22-Dec-2026 04:23 .\n"
       "\t130             drwxr-xr-x   6     0     0            1024 22-Dec-2026 04:23 ..\n"

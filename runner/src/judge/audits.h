@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The audits that end every case: the table in audits.cc, and the rounds in which its rows run.
+// Runs the audits at the end of a case. Each audit is a row of the table in audits.cc and belongs to one
+// phase of the teardown.
 #pragma once
 
 #include <functional>
@@ -18,27 +19,28 @@
 
 namespace o2lab {
 
-/// All that an audit may look at.
+/// The state that an audit can examine.
 struct AuditContext {
   CaseRecord& record;
   EventLog& events;
   size_t begun;  ///< position of the attempt's first event
   WaitHub* hub;
-  Cluster* cluster;   ///< null where there is none any more
+  Cluster* cluster;   ///< null if the cluster no longer exists
   Topology topology;  ///< with the nodes and volumes of the case
   fs::path runtime_dir, case_dir;
   std::map<int, HeartbeatRegion> regions = {};  ///< by volume; known once the nodes have ended
-  std::optional<Deadline> late = {};            ///< after a failure: when the running audit must be over
+  std::optional<Deadline> late = {};  ///< deadline of the running audit; set only after the case has failed
 
-  // What audits leave for later ones.
-  std::set<int> recovered = {};  ///< volumes that can have no journal to replay once unmounted
-  bool had_death = false;        ///< before the volumes were unmounted
+  // Results that audits pass on to later audits.
+  std::set<int> recovered = {};  ///< volumes that must have no dirty journal once they are unmounted
+  bool had_death = false;        ///< a node died before the volumes were unmounted
   std::vector<VolumeFaults> volume_faults = {};  ///< what fsck found, for each volume
   DiskRecord disks = {};
 
-  /// The deadline of an audit that may take `usual` when the case has not failed.
+  /// Returns the deadline of an audit: `usual` from now, or the shorter deadline that applies after a
+  /// failure.
   Deadline within(Duration usual) const { return late ? *late : Deadline::in(usual); }
-  /// The same for one that waits until the cluster has noticed every death.
+  /// Returns the deadline of an audit that waits until the cluster has noticed every death.
   Deadline settled() const { return within(topology.dead_latest() + 60s); }
   /// Events of the attempt so far.
   std::vector<Event> timeline(const std::function<bool(const Event&)>& wanted) const {
@@ -46,38 +48,40 @@ struct AuditContext {
   }
 };
 
-/// All that the program knows of an audit.
+/// One row of the table of audits.
 struct Audit {
   enum class When {
-    mounted,    ///< the body is over and its faults are healed
-    unmounted,  ///< the nodes still run
+    mounted,    ///< the case body has ended and its faults are healed; the volumes are still mounted
+    unmounted,  ///< the volumes are unmounted and the nodes still run
     released,   ///< no node uses the volumes: the host may read them
     ended,      ///< after every attempt, also a failed one: all records are complete
   };
-  const char* name;  ///< verdict.json has it, and cases expect findings by it
+  const char* name;  ///< identifies the audit in verdict.json and in the expectations of cases
   When when;
-  /// Says what it checked and what it found. The message of a check or timeout error is a finding, too.
+  /// Runs the audit, and records what was checked and found. The message of a thrown check or timeout error
+  /// becomes a finding, too.
   void (*look)(AuditContext&, AuditResult&);
-  int after_failure = 0;  ///< its turn, from 1, in the short round after a failure; 0: it is skipped then
-  bool of_data = false;   ///< it finds lost or damaged data, for which no step of a case is an excuse
-  bool (*applies)(const AuditContext&) =
-      nullptr;  ///< null: always; else verdict.json lists it only where it does
+  int after_failure = 0;  ///< position, from 1, in the short round after a failure; 0 skips the audit there
+  bool of_data = false;   ///< the audit detects lost or damaged data, which no step of a case can excuse
+  /// Returns whether the audit applies; null means always. verdict.json lists only the audits that apply.
+  bool (*applies)(const AuditContext&) = nullptr;
 };
 
-/// In the order in which they run.
+/// Returns all audits in the order in which they run.
 std::span<const Audit> all_audits();
-/// Audit::of_data by the name of the audit.
+/// Returns true if the audit with this name detects lost or damaged data.
 bool is_about_data(const std::string& audit);
-/// What a finding of this audit says about a case that had failed before: findings other than lost data may
-/// follow from the first failure.
+/// Returns the failure class for a finding of this audit in a case that has already failed. Only data loss is
+/// blamed on the kernel, because other findings may be consequences of the first failure.
 FailureClass late_class(const std::string& audit);
 
-/// Runs the audits of this moment, and adds their results to record and timeline. Throws what an audit throws
-/// other than check and timeout errors.
+/// Runs the audits of the phase `when`, and adds their results to the case record and the timeline. Check and
+/// timeout errors become findings; other exceptions propagate.
 void run_audits(AuditContext& context, Audit::When when);
-/// Lists those audits of nodes and volumes as skipped that have not run.
-void skip_audits(AuditContext& context, const std::string& why);
-/// The short round after a failure, which unmounts nothing: `when` is mounted, then released. Never throws.
+/// Records every audit of nodes or volumes that has not run yet as skipped.
+void skip_audits(AuditContext& context, const std::string& reason);
+/// Runs the short round of audits after a failure, without unmounting anything. Call it with When::mounted
+/// and then with When::released. Never throws.
 void run_late_audits(AuditContext& context, Audit::When when);
 
 }  // namespace o2lab

@@ -23,13 +23,13 @@ FailureClass after_a_failed_step(const char* audit) {
   return out.failure;
 }
 
-TEST(Audits, DamageIsTheKernelsFaultWhateverTheCaseDid) {
+TEST(Audits, DataDamageIsAlwaysAKernelFailure) {
   EXPECT_EQ(after_a_failed_step("fsck_clean"), FailureClass::kernel);
   EXPECT_EQ(after_a_failed_step("acknowledged_writes_present"), FailureClass::kernel);
   EXPECT_EQ(after_a_failed_step("membership_views_agree"), FailureClass::expectation);
 }
 
-/// An attempt without nodes: an audit that asks them must not run.
+/// An attempt without nodes. An audit that queries nodes must not run.
 struct AuditRounds : testing::Test {
   CaseRecord record;
   EventLog events;
@@ -68,7 +68,7 @@ TEST_F(AuditRounds, AnAuditThatDoesNotApplyIsNotListed) {
   EXPECT_FALSE(record.has_audit("fence_before_down"));
 }
 
-TEST(Audits, TheTableIsInTheOrderOfItsMoments) {
+TEST(Audits, TableIsOrderedByPhase) {
   EXPECT_TRUE(std::ranges::is_sorted(all_audits(), {}, &Audit::when));
   std::set<std::string> names;
   for (const Audit& audit : all_audits()) EXPECT_TRUE(names.insert(audit.name).second) << audit.name;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/strings.h"
 #include "console/report_rules.h"
 #include "judge/audits.h"
 
@@ -11,7 +12,9 @@ namespace o2lab {
 
 namespace {
 
-/// The title of a crash names a function, so "gfs2" or "withdraw" could be part of it by chance.
+/// Decides whether a report can match an expectation that names no kind. The title of a crash contains a
+/// function name, in which "gfs2" or "withdraw" could occur by chance, so such a title must start with
+/// `text`.
 bool matches_without_kind(const KernelReport& report, const std::string& text) {
   const bool is_crash = is_fault(report.kind) && report.kind != ReportKind::ocfs2_error;
   return is_crash ? report.title.starts_with(text) : report.kind < ReportKind::boot;
@@ -27,8 +30,8 @@ void CaseRecord::reset() {
   warnings_.clear();
   intervals_.clear();
   schedule_.reset();
-  expected_.clear();
-  findings_.clear();
+  expected_reports_.clear();
+  kernel_reports_.clear();
   lost_lines_.clear();
   interrupt_.reset();
   interrupted_ = false;
@@ -61,8 +64,9 @@ void CaseRecord::fail(FailureClass failure, std::string text, const char* file, 
 void CaseRecord::fail(FailureClass failure, Finding finding) {
   const std::lock_guard lock(mutex_);
   if (interrupted_) return;
-  // The first failure decides the class, but a kernel report outranks it: other failures often follow from
-  // that. Lost data outrank a failure of the lab, after which the case is only run again.
+  // The first failure decides the class, with two exceptions. A kernel report takes precedence, because other
+  // failures often follow from it. Data loss takes precedence over an infrastructure error, which would only
+  // cause a retry.
   if (failure_ == FailureClass::none || failure == FailureClass::kernel ||
       (failure_ == FailureClass::infra && finding.of_data))
     failure_ = failure;
@@ -73,10 +77,10 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
   std::string& with_step = finding.legacy_text.empty() ? finding.text : finding.legacy_text;
   with_step += step_suffix(step_);
   // A death may be reported twice: by the code that waited for it and by the final verdict on all deaths.
-  const bool known = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
+  const bool is_duplicate = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
     return one.text == finding.text && one.file == finding.file && one.line == finding.line;
   });
-  if (!known) messages_.push_back(std::move(finding));
+  if (!is_duplicate) messages_.push_back(std::move(finding));
 }
 
 void CaseRecord::warn(Finding warning) {
@@ -101,7 +105,7 @@ std::optional<Schedule> CaseRecord::schedule() const {
 
 void CaseRecord::expect_report(std::optional<ReportKind> kind, std::string text) {
   const std::lock_guard lock(mutex_);
-  expected_.push_back({kind, std::move(text)});
+  expected_reports_.push_back({kind, std::move(text)});
 }
 
 void CaseRecord::expect_io_errors(int node) {
@@ -110,12 +114,13 @@ void CaseRecord::expect_io_errors(int node) {
 }
 
 bool CaseRecord::report(int node, const KernelReport& report) {
-  // Not kept: it would explain a taint that a hidden report has set, and be shown in place of a later one.
+  // This report is not recorded. It would otherwise excuse a taint set by a hidden report, and be shown in
+  // place of a later report.
   if (is_dlm_list_under_srcu(report.text)) return false;
   {
     const std::lock_guard lock(mutex_);
     if (is_fault(report.kind))
-      findings_.push_back({node, report.at, name_of(report.kind), report.title, report.text});
+      kernel_reports_.push_back({node, report.at, name_of(report.kind), report.title, report.text});
     if (report.kind == ReportKind::lost_lines) {
       Finding lost{fmt::format("node {}: {}: a report may have been among them", node, report.title)};
       lost.kind = FindingKind::lab;
@@ -124,23 +129,22 @@ bool CaseRecord::report(int node, const KernelReport& report) {
       lost_lines_.push_back(std::move(lost));
       return false;
     }
-    Expected* match = nullptr;
-    for (Expected& expected : expected_)
+    ExpectedReport* match = nullptr;
+    for (ExpectedReport& expected : expected_reports_)
       if ((expected.kind ? expected.kind == report.kind : matches_without_kind(report, expected.text)) &&
-          report.title.find(expected.text) != std::string::npos && (match == nullptr || match->seen))
+          contains(report.title, expected.text) && (match == nullptr || match->seen))
         match = &expected;
     if (match != nullptr) {
       match->kind = report.kind;
       match->seen = true;
       return false;
     }
-    const bool by_disk = report.kind == ReportKind::ocfs2_error && failing_disks_.count(node) > 0 &&
-                         follows_from_io_errors(report.title);
-    const bool noted = by_disk || std::any_of(tolerated_reports_.begin(), tolerated_reports_.end(),
-                                              [&](const std::string& text) {
-                                                return report.text.find(text) != std::string::npos;
-                                              });
-    if (!is_fault(report.kind) || noted || interrupted_) return false;
+    const bool caused_by_disk_fault = report.kind == ReportKind::ocfs2_error &&
+                                      failing_disks_.count(node) > 0 && follows_from_io_errors(report.title);
+    const bool tolerated = caused_by_disk_fault ||
+                           std::any_of(tolerated_reports_.begin(), tolerated_reports_.end(),
+                                       [&](const std::string& text) { return contains(report.text, text); });
+    if (!is_fault(report.kind) || tolerated || interrupted_) return false;
     if (!interrupt_) interrupt_ = Error(ErrorKind::kernel, fmt::format("node {}: {}", node, report.title));
   }
   Finding finding{fmt::format("node {}: {}", node, report.title)};
@@ -193,39 +197,38 @@ bool CaseRecord::has_audit(const std::string& name) const {
   return std::any_of(audits_.begin(), audits_.end(), [&](const AuditResult& a) { return a.name == name; });
 }
 
-void CaseRecord::audit(AuditResult result, FailureClass as) {
-  std::vector<Finding> wrong;
+void CaseRecord::audit(AuditResult result, FailureClass failure_class) {
+  std::vector<Finding> unexpected;
   {
     const std::lock_guard lock(mutex_);
     for (size_t i = 0; i < result.findings.size(); ++i) {
       const std::string& found = result.findings[i];
-      const bool waited_in_vain = result.timed_out && i + 1 == result.findings.size();
+      const bool is_timeout = result.timed_out && i + 1 == result.findings.size();
       const auto expected =
           std::find_if(expected_findings_.begin(), expected_findings_.end(), [&](const ExpectedFinding& e) {
-            return e.audit == result.name && (e.matches_timeout || !waited_in_vain) &&
-                   found.find(e.text) != std::string::npos;
+            return e.audit == result.name && (e.matches_timeout || !is_timeout) && contains(found, e.text);
           });
       if (expected != expected_findings_.end()) {
         expected->seen = true;
         continue;
       }
-      wrong.push_back({fmt::format("audit {}: {}", result.name, found)});
-      wrong.back().kind = FindingKind::audit;
-      wrong.back().audit = result.name;
-      wrong.back().seen = found;
-      wrong.back().of_data = is_about_data(result.name) && !waited_in_vain;
-      if (i < result.wrong_since.size()) wrong.back().at = result.wrong_since[i];
-      if (i < result.finding_nodes.size()) wrong.back().nodes = result.finding_nodes[i];
+      unexpected.push_back({fmt::format("audit {}: {}", result.name, found)});
+      unexpected.back().kind = FindingKind::audit;
+      unexpected.back().audit = result.name;
+      unexpected.back().seen = found;
+      unexpected.back().of_data = is_about_data(result.name) && !is_timeout;
+      if (i < result.wrong_since.size()) unexpected.back().at = result.wrong_since[i];
+      if (i < result.finding_nodes.size()) unexpected.back().nodes = result.finding_nodes[i];
     }
     if (!result.findings.empty())
-      result.outcome = wrong.empty() ? AuditResult::Outcome::expected : AuditResult::Outcome::fail;
+      result.outcome = unexpected.empty() ? AuditResult::Outcome::expected : AuditResult::Outcome::fail;
     if (!result.missing_evidence.empty())
       warnings_.push_back(
           {.text = fmt::format("audit {}: {}", result.name, std::exchange(result.missing_evidence, {})),
            .audit = result.name});
     audits_.push_back(result);
   }
-  for (Finding& one : wrong) fail(as, std::move(one));
+  for (Finding& one : unexpected) fail(failure_class, std::move(one));
 }
 
 std::vector<Finding> CaseRecord::missing() const {
@@ -244,7 +247,7 @@ std::vector<Finding> CaseRecord::missing() const {
           expected.text);
       out.back().audit = expected.audit;
     }
-  for (const Expected& expected : expected_)
+  for (const ExpectedReport& expected : expected_reports_)
     if (!expected.seen)
       add(FindingKind::missing_report,
           fmt::format("expected a {} report with \"{}\", but none came",
@@ -270,7 +273,7 @@ void CaseRecord::into(CaseResult& result) const {
   if (interrupted_) result.messages = {{"interrupted", "", 0}};
   result.warnings = warnings_;
   result.intervals = intervals_;
-  result.kernel_reports = findings_;
+  result.kernel_reports = kernel_reports_;
   result.audits = audits_;
 }
 

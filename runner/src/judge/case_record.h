@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Collects the failures, measurements, kernel reports and audit results of the running case.
 #pragma once
 
 #include <memory>
@@ -31,7 +32,7 @@ class CaseRecord {
   std::string step() const;
 
   void fail(FailureClass failure, Finding finding);
-  /// The same for a failure that has only a text.
+  /// Records a failure that has only a text.
   void fail(FailureClass failure, std::string text, const char* file = "", int line = 0);
   /// Adds to CaseResult::warnings.
   void warn(Finding warning);
@@ -39,33 +40,35 @@ class CaseRecord {
   /// Records the fault schedule that the body is about to run.
   void schedule(Schedule schedule);
   std::optional<Schedule> schedule() const;
-  /// Expects a kernel report of this kind whose title contains `text`. It does not fail the case.
-  /// Without a kind, the first matching report sets it, so that "gfs2" does not also excuse an oops in GFS2.
-  /// A crash, such as an oops or a WARN, sets it only if its title starts with `text`.
+  /// Expects a kernel report of this kind whose title contains `text`. Such a report does not fail the case.
+  /// Without a kind, the first matching report sets the kind, so that "gfs2" does not also excuse an oops in
+  /// GFS2. A crash, such as an oops or a WARN, sets the kind only if its title starts with `text`.
   void expect_report(std::optional<ReportKind> kind, std::string text);
-  /// From now on, a disk of this node returns errors. If it gives up a journal for that, the case does not
-  /// fail.
+  /// Declares that a disk of this node returns errors from now on. A journal abort caused by these errors
+  /// does not fail the case.
   void expect_io_errors(int node);
   /// Records a kernel report. Returns true if it fails the case, which it does unless it was expected.
   bool report(int node, const KernelReport& report);
 
-  /// Findings for console lines that the kernel dropped. They matter only if nothing else is wrong: the case
-  /// has not been seen completely.
+  /// Returns findings for console lines that the kernel dropped. They matter only if the case would otherwise
+  /// pass, because the lost lines may have contained a report.
   std::vector<Finding> lost_lines() const;
 
-  /// The user interrupted the run. Later failures are a result of that and do not count, unless the case had
-  /// failed before.
+  /// Records that the user interrupted the run. Later failures are ignored as consequences of the interrupt,
+  /// unless the case had already failed.
   void mark_interrupted();
   /// From now on, record kernel reports whose text contains `text` but do not fail the case for them. Empty:
   /// all reports.
   void only_note_reports(std::string text);
+  //ALIAS /// Name in earlier releases.
+  //ALIAS void only_note_reports(std::string text) { tolerate_reports(std::move(text)); }
 
   /// Expects the audit `name` to find something that contains `text`, once or more. Without a text, it may be
   /// any finding except the timeout of the audit itself.
   void expect_audit(std::string name, std::optional<std::string> text);
-  /// Records the result of an audit. Findings that were not expected fail the case with class `as`; if it has
-  /// failed before, its class stays the same.
-  void audit(AuditResult result, FailureClass as = FailureClass::kernel);
+  /// Records the result of an audit. Unexpected findings fail the case with `failure_class`. See fail() for a
+  /// case that has already failed.
+  void audit(AuditResult result, FailureClass failure_class = FailureClass::kernel);
   bool has_audit(const std::string& name) const;
   /// Adds a file with acknowledged records, to be checked by the audit after the case.
   void add_acked(std::shared_ptr<const AckedFile> file);
@@ -77,15 +80,19 @@ class CaseRecord {
   /// The first kernel report that failed the case, as an error that ends all waits. Other failures are found
   /// by the body itself.
   std::optional<Error> interrupt_error() const;
-  /// Findings that an audit should have made but did not, then kernel reports that were expected but never
-  /// came.
+  /// Returns a finding for each expected audit finding that was not made, and then for each expected kernel
+  /// report that never came.
   std::vector<Finding> missing() const;
+  //ALIAS /// Name in earlier releases.
+  //ALIAS std::vector<Finding> missing() const { return unmet_expectations(); }
 
   /// Copies the failure class, messages, intervals, kernel reports and audits into `result`.
   void into(CaseResult& result) const;
+  //ALIAS /// Name in earlier releases.
+  //ALIAS void into(CaseResult& result) const { copy_to(result); }
 
  private:
-  struct Expected {
+  struct ExpectedReport {
     std::optional<ReportKind> kind;
     std::string text;
     bool seen = false;
@@ -97,8 +104,8 @@ class CaseRecord {
   std::vector<Finding> messages_, warnings_;
   std::vector<Interval> intervals_;
   std::optional<Schedule> schedule_;
-  std::vector<Expected> expected_;
-  std::vector<CaseKernelReport> findings_;
+  std::vector<ExpectedReport> expected_reports_;
+  std::vector<CaseKernelReport> kernel_reports_;
   std::vector<Finding> lost_lines_;
   struct ExpectedFinding {
     std::string audit;
@@ -112,7 +119,7 @@ class CaseRecord {
   std::optional<Error> interrupt_;
   bool interrupted_ = false;
   std::vector<std::string> tolerated_reports_;
-  std::set<int> failing_disks_;  ///< by node
+  std::set<int> failing_disks_;  ///< numbers of the nodes whose disk returns errors
 };
 
 /// The record of the running case, and the deaths that it expects.

@@ -46,7 +46,7 @@ TEST(CaseRecord, ReportsEachProblemOnce) {
   EXPECT_THAT(result_of(record).messages, SizeIs(2));
 }
 
-TEST(CaseRecord, NodeWhoseDiskFailsMayGiveUpItsJournal) {
+TEST(CaseRecord, JournalAbortIsToleratedOnAFailingDisk) {
   CaseRecord record;
   record.expect_io_errors(2);
   EXPECT_FALSE(record.report(2, report(ReportKind::ocfs2_error, "Aborting journal on device sda-19.")));
@@ -54,7 +54,7 @@ TEST(CaseRecord, NodeWhoseDiskFailsMayGiveUpItsJournal) {
   EXPECT_TRUE(record.report(1, report(ReportKind::ocfs2_error, "Aborting journal on device sda-18.")));
 }
 
-TEST(CaseRecord, AListOfTheDlmIsSafeOnlyUnderItsSrcu) {
+TEST(CaseRecord, DlmRcuWarningIsIgnoredOnlyUnderItsSrcuLock) {
   CaseRecord record;
   KernelReport walk = report(ReportKind::lockdep, "suspicious RCU usage");
   const std::string place = "fs/dlm/lowcomms.c:273 RCU-list traversed in non-reader section!!\n";
@@ -67,7 +67,7 @@ TEST(CaseRecord, AListOfTheDlmIsSafeOnlyUnderItsSrcu) {
   EXPECT_TRUE(record.report(1, walk));
 }
 
-TEST(CaseRecord, LostDataOutrankAFailureOfTheLab) {
+TEST(CaseRecord, DataLossOutranksAnInfrastructureError) {
   CaseRecord record;
   record.fail(FailureClass::infra, "a link could not be restored");
   record.fail(FailureClass::expectation, "a check failed");
@@ -78,7 +78,7 @@ TEST(CaseRecord, LostDataOutrankAFailureOfTheLab) {
   EXPECT_EQ(result_of(record).failure, FailureClass::expectation);
 }
 
-TEST(CaseRecord, FencesAndQuorumDecisionsAreNoFailures) {
+TEST(CaseRecord, FencesAndQuorumDecisionsAreNotFailures) {
   CaseRecord record;
   EXPECT_FALSE(record.report(1, report(ReportKind::quorum_decision, "stay")));
   EXPECT_FALSE(record.report(1, report(ReportKind::ocfs2_fence, "fence")));
@@ -191,7 +191,7 @@ TEST(CaseRecord, FailuresAfterAnInterruptionDoNotCount) {
   record.fail(FailureClass::kernel, "node 1 died unexpectedly, by host_power: power cut by the lab");
   EXPECT_FALSE(record.report(1, report(ReportKind::warning, "while it was cut off")));
   EXPECT_TRUE(record.was_interrupted());
-  EXPECT_TRUE(record.failed()) << "audits make no sense any more";
+  EXPECT_TRUE(record.failed()) << "audits are pointless after an interrupt";
   const CaseResult result = result_of(record);
   EXPECT_EQ(result.failure, FailureClass::none);
   EXPECT_EQ(result.reason(), "interrupted");

@@ -5,32 +5,35 @@
 #include <array>
 #include <string_view>
 
+#include "base/strings.h"
+
 namespace o2lab {
 
 namespace {
 
-/// Delay that the slack for busy hosts covers.
+/// The time bounds of cases include a margin for busy hosts, which covers a lag of this length.
 constexpr Duration kToleratedDelay = 300ms;
 
-/// True if the panic follows from a time that ran out, or from a request to panic.
-bool is_panic_of_clock(const std::string& title) {
-  // kernel/watchdog.c, hung_task.c, rcu/tree_stall.h; a timer that never ticked, an init that gave up; sbd
-  // and Pacemaker panic a node by sysrq.
+/// Returns true if the panic was caused by a timeout or was requested.
+bool is_timeout_panic(const std::string& title) {
+  // These titles come from kernel/watchdog.c, hung_task.c and rcu/tree_stall.h, from a timer that never
+  // ticked, and from an init that exited. sbd and Pacemaker panic a node through sysrq.
   constexpr std::array<std::string_view, 8> reasons{"lockup", "LOCKUP",    "hung_task", "RCU Stall",
                                                     "timer",  "kill init", "sysrq",     "NMI"};
   return std::any_of(reasons.begin(), reasons.end(),
-                     [&](std::string_view reason) { return title.find(reason) != std::string::npos; });
+                     [&](std::string_view reason) { return contains(title, reason); });
 }
 
-/// True for reports of faults in the kernel's own code, whatever the machine does to it.
-bool is_of_code(const CaseKernelReport& report) {
+/// Returns true for reports that show a kernel bug regardless of timing or hardware faults.
+bool shows_kernel_bug(const CaseKernelReport& report) {
   constexpr std::array<std::string_view, 8> kinds{"warning",      "bug",   "oops",  "lockdep",
                                                   "atomic_sleep", "kasan", "ubsan", "memory_leak"};
   return std::find(kinds.begin(), kinds.end(), report.kind) != kinds.end();
 }
 
-/// True if the report failed the case. Those that a case provokes are stored as well.
-bool is_finding(const CaseResult& result, const CaseKernelReport& report) {
+/// Returns true if the report failed the case. The result also stores reports that the case provoked on
+/// purpose.
+bool failed_the_case(const CaseResult& result, const CaseKernelReport& report) {
   return std::any_of(result.messages.begin(), result.messages.end(), [&](const Finding& finding) {
     return finding.kind == FindingKind::kernel_report && finding.seen == report.title;
   });
@@ -38,34 +41,36 @@ bool is_finding(const CaseResult& result, const CaseKernelReport& report) {
 
 /// True for kernel reports that a slow node cannot cause.
 bool is_independent_of_clock(const CaseResult& result, const CaseKernelReport& report) {
-  return is_of_code(report) ||
-         (is_finding(result, report) &&
-          (report.kind == "ocfs2_error" || (report.kind == "panic" && !is_panic_of_clock(report.title))));
+  return shows_kernel_bug(report) ||
+         (failed_the_case(result, report) &&
+          (report.kind == "ocfs2_error" || (report.kind == "panic" && !is_timeout_panic(report.title))));
 }
 
 }  // namespace
 
 bool reports_kernel_fault(const CaseResult& result) {
-  return std::any_of(
-      result.kernel_reports.begin(), result.kernel_reports.end(),
-      [&](const CaseKernelReport& report) { return is_of_code(report) && is_finding(result, report); });
+  return std::any_of(result.kernel_reports.begin(), result.kernel_reports.end(),
+                     [&](const CaseKernelReport& report) {
+                       return shows_kernel_bug(report) && failed_the_case(result, report);
+                     });
 }
 
 Duration behind(const LabClock* clock, Accel accel, Duration cpu) {
   if (clock == nullptr) return Duration::zero();
-  // CPUs of KVM guests halt where QEMU does not see it: all that they did took longer on this clock.
+  // QEMU cannot see when a KVM guest's CPU halts, so all of the guest's CPU time is stretched on the lab
+  // clock.
   return clock->behind() + (accel == Accel::kvm ? cpu * (clock->pace().busy - 1) : Duration::zero());
 }
 
-std::string doubt_of_clock(const CaseResult& result, Pace pace, Duration behind) {
+std::string doubt_of_clock(const CaseResult& result, Pace pace, Duration lag) {
   const bool failed = result.verdict == Verdict::fail || result.verdict == Verdict::error;
-  if (!failed || pace.real() || behind < kToleratedDelay ||
+  if (!failed || pace.real() || lag < kToleratedDelay ||
       std::any_of(result.messages.begin(), result.messages.end(),
                   [](const Finding& finding) { return finding.of_data; }) ||
       std::any_of(result.kernel_reports.begin(), result.kernel_reports.end(),
                   [&](const CaseKernelReport& report) { return is_independent_of_clock(result, report); }))
     return {};
-  return fmt::format("with --clock {}, its nodes were {} late in total: {}", text_of(pace), human(behind),
+  return fmt::format("with --clock {}, its nodes were {} late in total: {}", text_of(pace), human(lag),
                      result.reason());
 }
 

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Decides whether a failure may have been caused by nodes that could not keep up with an accelerated lab
+// clock.
 #pragma once
 
 #include <string>
@@ -9,16 +11,16 @@
 
 namespace o2lab {
 
-/// Returns why a failure says nothing about the kernel until the case is repeated on a slower clock: its
-/// nodes were `behind` the clock of the lab, which may have caused the failure. Empty if the verdict is
-/// valid.
-std::string doubt_of_clock(const CaseResult& result, Pace pace, Duration behind);
+/// Returns the reason why a failure is inconclusive until the case is repeated on a slower clock: the nodes
+/// lagged behind the lab clock by `lag`, which may have caused the failure. Returns an empty string if the
+/// verdict is valid.
+std::string doubt_of_clock(const CaseResult& result, Pace pace, Duration lag);
 
-/// True if a kernel report failed the case that neither late nodes nor a lost disk can cause.
+/// Returns true if the case was failed by a kernel report that neither slow nodes nor a lost disk can cause.
 bool reports_kernel_fault(const CaseResult& result);
 
-/// By how much nodes came too late for this clock so far, in all; `cpu`: what they used of it. null: in real
-/// time.
+/// Returns the total time by which the nodes have lagged behind the lab clock so far. `cpu` is the CPU time
+/// that they used. `clock` is null when the lab runs in real time.
 Duration behind(const LabClock* clock, Accel accel, Duration cpu);
 
 }  // namespace o2lab

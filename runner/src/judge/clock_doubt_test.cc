@@ -19,7 +19,7 @@ CaseResult late_fence() {
   return result;
 }
 
-TEST(ClockDoubt, DoubtsFailuresOfLateNodes) {
+TEST(ClockDoubt, FailureOfLaggingNodesIsInconclusive) {
   EXPECT_THAT(doubt_of_clock(late_fence(), {8, 8}, 12s),
               testing::AllOf(testing::HasSubstr("--clock 8"), testing::HasSubstr("12.00 s"),
                              testing::HasSubstr("21 s to its reset")));
@@ -27,7 +27,7 @@ TEST(ClockDoubt, DoubtsFailuresOfLateNodes) {
   EXPECT_EQ(doubt_of_clock(late_fence(), {}, 12s), "");
 }
 
-TEST(ClockDoubt, AllThatKvmNodesDoTakesLongerOnAFastClock) {
+TEST(ClockDoubt, CpuTimeOfKvmNodesCountsAsLagOnAFastClock) {
   const TemporaryDir dir(fs::temp_directory_path());
   with_own_clock([&] {
     const LabClock clock(dir.path() / "clock", {4, 4}, 0);

@@ -7,13 +7,13 @@ namespace o2lab {
 
 namespace {
 
-const KernelReport* last_of(const NodeGone& gone, ReportKind kind) {
+const KernelReport* last_report_of_kind(const NodeGone& gone, ReportKind kind) {
   const auto found = std::find_if(gone.reports.rbegin(), gone.reports.rend(),
                                   [&](const KernelReport& report) { return report.kind == kind; });
   return found == gone.reports.rend() ? nullptr : &*found;
 }
 
-/// What the death looks like from outside when a node obeys this message.
+/// Returns the cause of death that the host observes when a node obeys this sbd message.
 Cause death_caused_by(SbdMessage::Kind kind) {
   switch (kind) {
     case SbdMessage::Kind::reset:
@@ -34,14 +34,15 @@ Cause death_caused_by(SbdMessage::Kind kind) {
 Death death_of(const NodeGone& gone) {
   Death death{gone.node, gone.at, Cause::unknown,
               gone.last_line.empty() ? "no console output" : gone.last_line};
-  // A fence prints its reason first. It outranks the panic that follows with fence_method panic.
-  if (const KernelReport* fence = last_of(gone, ReportKind::ocfs2_fence)) {
-    // The last reason before the fence counts: an earlier quorum decision to stay may be long past.
+  // A self-fence prints its reason first. That reason takes precedence over the panic that follows with
+  // fence_method=panic.
+  if (const KernelReport* fence = last_report_of_kind(gone, ReportKind::ocfs2_fence)) {
+    // The last reason before the fence counts. An earlier quorum decision may have let the node stay up.
     uint64_t last = 0;
     for (const auto& [kind, cause] : {std::pair{ReportKind::o2hb_write_timeout, Cause::disk_timeout},
                                       std::pair{ReportKind::quorum_decision, Cause::quorum},
                                       std::pair{ReportKind::own_link_removed, Cause::own_link}}) {
-      const KernelReport* reason = last_of(gone, kind);
+      const KernelReport* reason = last_report_of_kind(gone, kind);
       if (reason == nullptr || reason->first_line < last) continue;
       last = reason->first_line;
       death.cause = cause;
@@ -65,17 +66,17 @@ Death death_of(const NodeGone& gone) {
       death.detail = report.title;
       return death;
     }
-  if (last_of(gone, ReportKind::restart) != nullptr) death.cause = Cause::guest_reboot;
-  if (last_of(gone, ReportKind::power_down) != nullptr) death.cause = Cause::guest_power_off;
+  if (last_report_of_kind(gone, ReportKind::restart) != nullptr) death.cause = Cause::guest_reboot;
+  if (last_report_of_kind(gone, ReportKind::power_down) != nullptr) death.cause = Cause::guest_power_off;
   return death;
 }
 
 Death death_of(const NodeGone& gone, TimePoint since,
                const std::function<std::vector<SbdMessage>()>& messages) {
   Death death = death_of(gone);
-  const bool by_itself = death.cause == Cause::guest_reboot || death.cause == Cause::guest_power_off ||
-                         death.cause == Cause::panic;
-  if (!by_itself) return death;
+  const bool self_inflicted = death.cause == Cause::guest_reboot || death.cause == Cause::guest_power_off ||
+                              death.cause == Cause::panic;
+  if (!self_inflicted) return death;
   for (const SbdMessage& message : messages())
     if (message.to == gone.node && death_caused_by(message.kind) == death.cause && message.read &&
         *message.read >= since && *message.read <= gone.at) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Determines the cause of a node's death.
 #pragma once
 
 #include <functional>
@@ -10,13 +11,13 @@
 
 namespace o2lab {
 
-/// Determines why a node stopped (one boot of it, an incarnation), from its last kernel messages and from who
+/// Determines why a node stopped, from its last kernel messages and from whether the host or a watchdog
 /// stopped it.
 Death death_of(const NodeGone& gone);
 
-/// The same, but also recognises fencing by sbd: if a node restarts, powers off or panics by itself and has
-/// read a matching sbd message since its power-on at `since`, the cause is that message. `messages` is called
-/// only for such deaths.
+/// Determines why a node stopped, and also recognises fencing by sbd. If a node restarts, powers off or
+/// panics by itself after reading a matching sbd message, that message is the cause. `since` is the node's
+/// power-on time. `messages` is called only for such deaths.
 Death death_of(const NodeGone& gone, TimePoint since,
                const std::function<std::vector<SbdMessage>()>& messages);
 

@@ -26,7 +26,7 @@ TEST(Death, FenceHasTheLastReasonBeforeIt) {
   EXPECT_EQ(
       death_of(gone({report(ReportKind::quorum_decision, 1), report(ReportKind::ocfs2_fence, 2)})).cause,
       Cause::quorum);
-  // An earlier decision to stay must not turn a disk timeout into a quorum fence.
+  // An earlier quorum decision not to fence must not turn a disk timeout into a quorum fence.
   EXPECT_EQ(death_of(gone({report(ReportKind::quorum_decision, 1), report(ReportKind::o2hb_write_timeout, 5),
                            report(ReportKind::ocfs2_fence, 6)}))
                 .cause,
@@ -62,7 +62,7 @@ Cause cause_with(ReportKind said, const SbdMessage& message, int64_t since = 0) 
       .cause;
 }
 
-TEST(Death, NodeThatObeysAnSbdMessageDiedOfIt) {
+TEST(Death, SbdMessageIsTheCauseIfTheNodeObeysIt) {
   using Kind = SbdMessage::Kind;
   EXPECT_EQ(cause_with(ReportKind::restart, pill(2, Kind::reset, 4)), Cause::poison_pill);
   EXPECT_EQ(cause_with(ReportKind::power_down, pill(2, Kind::off, 4)), Cause::poison_pill);

@@ -26,12 +26,12 @@ DiskRecord read_disk_record(const fs::path& dir, int nodes, int volumes, std::ve
 
 std::vector<std::string> heartbeats_without_writes(const std::vector<Event>& timeline,
                                                    const DiskRecord& record) {
-  std::set<std::pair<int, int>> told;
+  std::set<std::pair<int, int>> heartbeating;
   for (const Event& event : timeline)
     if (const auto volume = volume_of_beat(event))
-      if (event.fields.value("errno", "0") == "0") told.emplace(event.node, *volume);
+      if (event.fields.value("errno", "0") == "0") heartbeating.emplace(event.node, *volume);
   std::vector<std::string> out;
-  for (const auto& path : told) {
+  for (const auto& path : heartbeating) {
     const auto requests = record.find(path);
     if (requests == record.end() || std::none_of(requests->second.begin(), requests->second.end(),
                                                  [](const DiskRequest& r) { return r.changes_data(); }))
@@ -42,8 +42,8 @@ std::vector<std::string> heartbeats_without_writes(const std::vector<Event>& tim
 }
 
 int volume_of_minor(int minor) {
-  constexpr int kMinorsOfADisk = 16;  // SD_MINORS in drivers/scsi/sd.h
-  return minor / kMinorsOfADisk;
+  constexpr int kMinorsPerDisk = 16;  // SD_MINORS in drivers/scsi/sd.h
+  return minor / kMinorsPerDisk;
 }
 
 std::optional<int> volume_of_beat(const Event& event) {

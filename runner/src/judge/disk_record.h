@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Loads the logs of the requests that each node sent to each shared disk.
 #pragma once
 
 #include <map>

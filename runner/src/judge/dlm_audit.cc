@@ -16,7 +16,8 @@ namespace o2lab {
 
 namespace {
 
-/// Each console reaches the host by itself, so a line may come after what it has caused on another node.
+/// The consoles reach the host independently, so a line may arrive after its effect on another node's
+/// console.
 constexpr Duration kConsoleLag = 2s;
 
 int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& lockspace) {
@@ -28,8 +29,8 @@ int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& l
   return -1;
 }
 
-/// When the membership began that `removal` ends. The member's own "joining" counts if it is earlier than the
-/// other node's "added": the member may leave or die between the two.
+/// Returns the start of the membership that `removal` ends. The member's own "joining" line counts if it
+/// precedes the other node's "added" line, because the member may leave or die between the two.
 TimePoint member_since(const std::vector<Event>& timeline, const Event& removal, const DlmLine& removed) {
   const auto last = [&](int node, DlmLine::Says says, TimePoint until) {
     std::optional<TimePoint> at;
@@ -55,8 +56,8 @@ bool asked_to_leave(const std::vector<Event>& timeline, const DlmLine& removed, 
   });
 }
 
-/// What is wrong with an eviction; empty if nothing.
-std::string wrong_with_eviction(const std::vector<Event>& timeline, const Eviction& eviction) {
+/// Returns a finding text if the eviction came before the node's fence was confirmed, or an empty string.
+std::string eviction_order_error(const std::vector<Event>& timeline, const Eviction& eviction) {
   bool ended = false, proven = false;
   for (const Event& event : timeline) {
     if (event.node != eviction.lost || event.at < eviction.member_since || event.at > eviction.at) continue;
@@ -76,8 +77,9 @@ std::string wrong_with_eviction(const std::vector<Event>& timeline, const Evicti
                      ended ? "before anybody had confirmed its fence" : "while that still ran");
 }
 
-/// Whether the survivor that logged `recovery` has been in that lockspace with the dead node since before the
-/// death, and never logs its removal. The nodes of a checkpoint are members without a line.
+/// Returns true if the survivor that logged `recovery` shared the lockspace with the dead node before the
+/// death, but never logs its removal. Nodes restored from a checkpoint are members without having logged a
+/// join.
 bool omits_removal(const std::vector<Event>& timeline, const Event& recovery, const std::string& lockspace,
                    const NodeMoment& death) {
   bool member = true;
@@ -94,8 +96,9 @@ bool omits_removal(const std::vector<Event>& timeline, const Event& recovery, co
   return member;
 }
 
-/// A lockspace cannot finish a recovery while a dead node is its member. If it does so without the line that
-/// evictions_of() needs, the locks were given away at an unknown time.
+/// Adds a finding for each recovery without a logged eviction. A lockspace cannot finish a recovery while a
+/// dead node is a member. If the "remove member" line is missing, the dead node's locks were released at an
+/// unknown time.
 void find_unlogged_evictions(const std::vector<Event>& timeline, AuditResult& result) {
   for (const NodeMoment& death : deaths_during_case(timeline))
     for (const Event& event : timeline) {
@@ -135,9 +138,9 @@ AuditResult audit_fence_before_locks(const std::vector<Event>& timeline) {
   std::vector<NodeMoment> evicted;
   for (const Eviction& eviction : evictions) {
     evicted.push_back({eviction.lost, eviction.at});
-    std::string wrong = wrong_with_eviction(timeline, eviction);
-    if (wrong.empty()) continue;
-    result.findings.push_back(std::move(wrong));
+    std::string error = eviction_order_error(timeline, eviction);
+    if (error.empty()) continue;
+    result.findings.push_back(std::move(error));
     result.wrong_since.push_back(eviction.at);
     result.finding_nodes.push_back({eviction.lost, eviction.survivor});
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the consoles say about the members of fs/dlm's lockspaces.
+// Checks, from the console logs, that fs/dlm releases the locks of a lost node only after the node was
+// fenced.
 #pragma once
 
 #include <string>
@@ -10,21 +11,22 @@
 
 namespace o2lab {
 
-/// A node took another out of a lockspace that it had not left by itself, and so gave its locks away.
+/// A survivor removed another node from a lockspace that the node had not asked to leave, which released its
+/// locks.
 struct Eviction {
   int survivor = 0;
   int lost = 0;
-  int volume = -1;         ///< -1: the lockspace is of no volume
-  TimePoint member_since;  ///< when it joined; TimePoint::min() before the timeline
-  TimePoint at;            ///< when the line reached the host, so never too early
+  int volume = -1;         ///< -1 if the lockspace belongs to no volume
+  TimePoint member_since;  ///< when the lost node joined; TimePoint::min() if before the timeline
+  TimePoint at;  ///< when the console line reached the host, which is never earlier than the eviction
 };
 std::vector<Eviction> evictions_of(const std::vector<Event>& timeline);
 
 inline constexpr const char* kFenceBeforeLocks = "fence_before_lock_recovery";
 
-/// Checks that every eviction comes after the end of the node that had the locks, and after the power switch
-/// has confirmed that end or the node has booted again: dlm_controld takes either as proof. After a death
-/// without an eviction the result is skip, or a finding if the lockspace was recovered all the same.
+/// Checks that every eviction comes after the lost node has stopped, and after the power switch has confirmed
+/// this or the node has booted again. dlm_controld accepts either as proof. A death without an eviction gives
+/// the result "skip", or a finding if the lockspace was recovered anyway.
 AuditResult audit_fence_before_locks(const std::vector<Event>& timeline);
 
 }  // namespace o2lab

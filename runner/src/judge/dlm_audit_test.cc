@@ -27,7 +27,7 @@ class Timeline {
     return add(node, "power", "done", {{"action", "off"}, {"answer", answer}});
   }
   Timeline& poisoned(int node) { return add(node, "sbd", "counts", {{"kills", true}}); }
-  Timeline& says(int node, const std::string& text) {
+  Timeline& logs(int node, const std::string& text) {
     return add(node, "console", "line", {{"text", "[   51.234567] dlm: volume0: " + text}});
   }
   const std::vector<Event>& events() const { return events_; }
@@ -44,53 +44,53 @@ class Timeline {
 constexpr const char* kUnfenced = "node1 gave away the locks of node3 before anybody had confirmed its fence";
 constexpr const char* kAlive = "node1 gave away the locks of node3 while that still ran";
 
-TEST(FenceBeforeLocks, TakesAFenceOrANewBootAsProof) {
-  EXPECT_THAT(Timeline().ends(3).fenced(3).says(1, "remove member 3").findings(), IsEmpty());
-  EXPECT_THAT(Timeline().ends(3).boots(3).says(1, "remove member 3").findings(), IsEmpty());
+TEST(FenceBeforeLocks, AcceptsEvictionAfterAFenceOrAReboot) {
+  EXPECT_THAT(Timeline().ends(3).fenced(3).logs(1, "remove member 3").findings(), IsEmpty());
+  EXPECT_THAT(Timeline().ends(3).boots(3).logs(1, "remove member 3").findings(), IsEmpty());
 }
 
-TEST(FenceBeforeLocks, NamesLocksThatGoWithoutProof) {
-  EXPECT_THAT(Timeline().says(1, "remove member 3").ends(3).fenced(3).findings(), ElementsAre(kAlive));
-  EXPECT_THAT(Timeline().ends(3).says(1, "remove member 3").fenced(3).findings(), ElementsAre(kUnfenced));
-  EXPECT_THAT(Timeline().ends(3).fenced(3, "failed: no").says(1, "remove member 3").findings(),
+TEST(FenceBeforeLocks, ReportsEvictionWithoutAConfirmedFence) {
+  EXPECT_THAT(Timeline().logs(1, "remove member 3").ends(3).fenced(3).findings(), ElementsAre(kAlive));
+  EXPECT_THAT(Timeline().ends(3).logs(1, "remove member 3").fenced(3).findings(), ElementsAre(kUnfenced));
+  EXPECT_THAT(Timeline().ends(3).fenced(3, "failed: no").logs(1, "remove member 3").findings(),
               ElementsAre(kUnfenced));
 }
 
-TEST(FenceBeforeLocks, APoisonPillCountsOnceItsTimeIsOverAndTheNodeHasEnded) {
-  EXPECT_THAT(Timeline().ends(3).poisoned(3).says(1, "remove member 3").findings(), IsEmpty());
-  EXPECT_THAT(Timeline().ends(3).says(1, "remove member 3").poisoned(3).findings(), ElementsAre(kUnfenced));
-  EXPECT_THAT(Timeline().poisoned(3).says(1, "remove member 3").findings(), ElementsAre(kAlive));
+TEST(FenceBeforeLocks, PoisonPillConfirmsAFenceAfterMsgwaitIfTheNodeStopped) {
+  EXPECT_THAT(Timeline().ends(3).poisoned(3).logs(1, "remove member 3").findings(), IsEmpty());
+  EXPECT_THAT(Timeline().ends(3).logs(1, "remove member 3").poisoned(3).findings(), ElementsAre(kUnfenced));
+  EXPECT_THAT(Timeline().poisoned(3).logs(1, "remove member 3").findings(), ElementsAre(kAlive));
 }
 
 TEST(FenceBeforeLocks, ANodeThatLeavesNeedsNoFence) {
   EXPECT_THAT(
-      evictions_of(Timeline().says(3, "leaving the lockspace group...").says(1, "remove member 3").events()),
+      evictions_of(Timeline().logs(3, "leaving the lockspace group...").logs(1, "remove member 3").events()),
       IsEmpty());
 }
 
-TEST(FenceBeforeLocks, WhatWasBeforeANodeJoinedAgainDoesNotCount) {
+TEST(FenceBeforeLocks, IgnoresEventsFromBeforeANodeRejoined) {
   Timeline left;
-  left.says(3, "leaving the lockspace group...").says(1, "remove member 3").says(1, "add member 3");
-  EXPECT_THAT(left.says(1, "remove member 3").findings(), ElementsAre(kAlive));
+  left.logs(3, "leaving the lockspace group...").logs(1, "remove member 3").logs(1, "add member 3");
+  EXPECT_THAT(left.logs(1, "remove member 3").findings(), ElementsAre(kAlive));
   Timeline fenced;
-  fenced.ends(3).fenced(3).says(1, "remove member 3").boots(3).says(1, "add member 3");
-  EXPECT_THAT(fenced.says(1, "remove member 3").findings(), ElementsAre(kAlive));
+  fenced.ends(3).fenced(3).logs(1, "remove member 3").boots(3).logs(1, "add member 3");
+  EXPECT_THAT(fenced.logs(1, "remove member 3").findings(), ElementsAre(kAlive));
 }
 
-TEST(FenceBeforeLocks, ANodeMayLeaveOrDieBeforeAnotherSaysThatItHasJoined) {
+TEST(FenceBeforeLocks, NodeMayLeaveOrDieBeforeAPeerLogsItsJoin) {
   Timeline left;
-  left.says(3, "joining the lockspace group...").says(3, "leaving the lockspace group...");
-  EXPECT_THAT(left.says(1, "add member 3").says(1, "remove member 3").findings(), IsEmpty());
+  left.logs(3, "joining the lockspace group...").logs(3, "leaving the lockspace group...");
+  EXPECT_THAT(left.logs(1, "add member 3").logs(1, "remove member 3").findings(), IsEmpty());
   Timeline died;
-  died.says(3, "joining the lockspace group...").ends(3).says(1, "add member 3").fenced(3);
-  EXPECT_THAT(died.says(1, "remove member 3").findings(), IsEmpty());
-  died.boots(3).says(3, "joining the lockspace group...").says(1, "add member 3");
-  EXPECT_THAT(died.says(1, "remove member 3").findings(), ElementsAre(kAlive));
+  died.logs(3, "joining the lockspace group...").ends(3).logs(1, "add member 3").fenced(3);
+  EXPECT_THAT(died.logs(1, "remove member 3").findings(), IsEmpty());
+  died.boots(3).logs(3, "joining the lockspace group...").logs(1, "add member 3");
+  EXPECT_THAT(died.logs(1, "remove member 3").findings(), ElementsAre(kAlive));
 }
 
-TEST(FenceBeforeLocks, ReadsTheMemberWhateverFollowsItsNumber) {
+TEST(FenceBeforeLocks, IgnoresTextAfterTheMemberNumber) {
   for (const char* line : {"remove member 3 comm_seq 2 2", "remove member 3 (release_recover)"})
-    EXPECT_THAT(Timeline().says(1, line).findings(), ElementsAre(kAlive)) << line;
+    EXPECT_THAT(Timeline().logs(1, line).findings(), ElementsAre(kAlive)) << line;
 }
 
 TEST(FenceBeforeLocks, DoesNotPassAfterADeathWithoutAnEviction) {
@@ -98,7 +98,7 @@ TEST(FenceBeforeLocks, DoesNotPassAfterADeathWithoutAnEviction) {
   EXPECT_EQ(silent.outcome, AuditResult::Outcome::skip);
   EXPECT_THAT(silent.looked_at, testing::HasSubstr("the death of node3 is not judged"));
   Timeline twice;
-  twice.ends(3).fenced(3).says(1, "remove member 3");
+  twice.ends(3).fenced(3).logs(1, "remove member 3");
   EXPECT_EQ(audit_fence_before_locks(twice.events()).outcome, AuditResult::Outcome::pass);
   EXPECT_EQ(audit_fence_before_locks(twice.boots(3).ends(3).events()).outcome, AuditResult::Outcome::skip);
 }
@@ -106,20 +106,20 @@ TEST(FenceBeforeLocks, DoesNotPassAfterADeathWithoutAnEviction) {
 TEST(FenceBeforeLocks, ReportsARecoveryWhoseRemovalIsNotLogged) {
   const std::string done = "dlm_recover 5 generation 4 done: 264 ms";
   EXPECT_THAT(
-      Timeline().ends(3).fenced(3).says(1, "drop member 3").says(1, done).findings(),
+      Timeline().ends(3).fenced(3).logs(1, "drop member 3").logs(1, done).findings(),
       ElementsAre(testing::HasSubstr("node1 recovered the lockspace volume0 after the death of node3")));
-  EXPECT_THAT(Timeline().ends(3).says(1, done).fenced(3).says(1, "remove member 3").findings(), IsEmpty());
-  // The dead node was no member: it had left, or the survivor joined later.
+  EXPECT_THAT(Timeline().ends(3).logs(1, done).fenced(3).logs(1, "remove member 3").findings(), IsEmpty());
+  // The dead node was not a member: it had left, or the survivor joined later.
   Timeline left;
-  left.says(3, "leaving the lockspace group...").says(1, "remove member 3");
-  EXPECT_THAT(left.ends(3).says(1, done).findings(), IsEmpty());
-  EXPECT_THAT(Timeline().ends(3).says(1, "joining the lockspace group...").says(1, done).findings(),
+  left.logs(3, "leaving the lockspace group...").logs(1, "remove member 3");
+  EXPECT_THAT(left.ends(3).logs(1, done).findings(), IsEmpty());
+  EXPECT_THAT(Timeline().ends(3).logs(1, "joining the lockspace group...").logs(1, done).findings(),
               IsEmpty());
 }
 
-TEST(DeathOnDlm, IsDetectedByTheRemovalAndRecoveredWithTheLockspace) {
+TEST(DeathOnDlm, DeathIsDetectedAtRemovalAndRecoveredWithTheLockspace) {
   Timeline timeline;
-  timeline.ends(3).fenced(3).says(1, "remove member 3").says(1, "dlm_recover 5 generation 4 done: 264 ms");
+  timeline.ends(3).fenced(3).logs(1, "remove member 3").logs(1, "dlm_recover 5 generation 4 done: 264 ms");
   const std::vector<DeathTimes> deaths = deaths_of(timeline.events(), TimePoint(), TimePoint(1h));
   ASSERT_EQ(deaths.size(), 1U);
   EXPECT_EQ(deaths[0].detected, 10s);

@@ -37,7 +37,7 @@ FailureSignature signature_of(const CaseResult& result) {
   // For a failed EXPECT_… use the source location: its first line is generic or contains values that change.
   const Finding& first = result.messages.front();
   out.text = first.file.empty() ? mask_numbers(first.text) : first.place();
-  // A script lies elsewhere when it comes out of a bundle.
+  // A script from a bundle is in a different directory, so only its file name is compared.
   if (first.file.ends_with(".sh")) out.text.erase(0, first.file.rfind('/') + 1);
   return out;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Signatures that recognise the same failure or the same kernel report in different runs.
 #pragma once
 
 #include <string>
@@ -21,14 +22,15 @@ struct FailureSignature {
 
 FailureSignature signature_of(const CaseResult& result);
 
-/// True if `seen` includes the main finding of `sought`; a main finding without `what` stands for every
-/// finding at its place. Signatures without findings are compared by class, and by report or text.
+/// Returns true if `seen` includes the main finding of `sought`. A main finding with an empty `what` matches
+/// every finding at its source location. Signatures without findings are compared by class, and by report or
+/// text.
 bool shows_failure(const FailureSignature& seen, const FailureSignature& sought);
 
-/// The signature with which a failed check at a source location is recognised whatever its text.
+/// Returns a copy of the signature that matches a failed check by its source location alone.
 FailureSignature with_any_text(FailureSignature signature);
 
-/// "KERNEL: WARNING in o2net_process_message".
+/// Returns the signature as text, such as "KERNEL: WARNING in o2net_process_message".
 std::string words(const FailureSignature& signature);
 
 void to_json(nlohmann::json& out, const FailureSignature& signature);
@@ -42,7 +44,7 @@ struct ReportFingerprint {
   std::string title;
   std::vector<std::string> frames;  ///< innermost first; empty if the report has no trace
   bool operator==(const ReportFingerprint&) const = default;
-  /// "o2net_rx < o2net_work < process_one_work", or empty.
+  /// Returns the frames as text, such as "o2net_rx < o2net_work < process_one_work".
   std::string trace() const;
 };
 

@@ -31,7 +31,7 @@ TEST(FailureSignature, IgnoresNumbersAndLastSeenState) {
                    failed(FailureClass::expectation, "audit x: at 0xffff9990 1.2 s")));
 }
 
-TEST(FailureSignature, ScriptIsTheSameWhereverItLies) {
+TEST(FailureSignature, IgnoresTheDirectoryOfAScript) {
   CaseResult one = failed(FailureClass::expectation, "got: one");
   CaseResult other = one;
   one.messages[0].file = "/tmp/steps.sh";
@@ -81,7 +81,7 @@ TEST(FailureSignature, ExpectationsAreIdentifiedByLocation) {
       same(at("Expected: (a) != (b), actual: 3 vs 3", 120), at("Expected: (a) != (b), actual: 4 vs 4", 120)));
 }
 
-TEST(FailureSignature, AFindingIsFoundBehindAnother) {
+TEST(FailureSignature, MatchesAFindingThatIsNotTheFirst) {
   const CaseResult both = recorded("A.a", [](CaseRecord& record) {
     record_warning(record);
     record_kasan(record);
@@ -90,7 +90,7 @@ TEST(FailureSignature, AFindingIsFoundBehindAnother) {
   EXPECT_FALSE(same(recorded("A.a", record_warning), recorded("A.a", record_kasan)));
 }
 
-TEST(FailureSignature, OneOfAnEarlierReleaseIsComparedByItsText) {
+TEST(FailureSignature, SignatureOfAnEarlierReleaseIsComparedByText) {
   const auto stored = R"({"class": "TIMEOUT", "text": "waited # s for node2 to mount", "report": ""})"_json;
   EXPECT_TRUE(shows_failure(signature_of(recorded("A.a", record_timeout)), stored.get<FailureSignature>()));
   EXPECT_FALSE(shows_failure(signature_of(recorded("A.a", record_kasan)), stored.get<FailureSignature>()));

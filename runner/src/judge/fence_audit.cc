@@ -8,6 +8,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/strings.h"
 #include "judge/disk_record.h"
 #include "judge/dlm_audit.h"
 #include "judge/unjudged_deaths.h"
@@ -53,7 +54,7 @@ std::optional<Replay> replay_of(const Event& event) {
   const size_t at = text.find(" replay journal (node ");
   if (at == std::string::npos) return std::nullopt;
   Replay replay;
-  replay.begins = text.find("Begin replay journal") != std::string::npos;
+  replay.begins = contains(text, "Begin replay journal");
   int major = 0;
   int minor = 0;
   if (std::sscanf(text.c_str() + at, " replay journal (node %d, slot %*d) on device (%d,%d)", &replay.dead,
@@ -63,7 +64,7 @@ std::optional<Replay> replay_of(const Event& event) {
   return replay;
 }
 
-/// If a console line reports a mount (true) or unmount (false): the volume and which of the two.
+/// Parses a console line about a mount or unmount. Returns the volume, and true for a mount.
 std::optional<std::pair<int, bool>> mount_change(const Event& event) {
   if (!event.is(event_type::kConsoleLine)) return std::nullopt;
   const std::string text = event.fields.value("text", "");
@@ -77,8 +78,8 @@ std::optional<std::pair<int, bool>> mount_change(const Event& event) {
   return std::nullopt;
 }
 
-/// When `survivor` declared `dead` down, if that was its last event about it up to `by`. Returns the earliest
-/// time that the error of its clock allows.
+/// Returns when `survivor` declared `dead` down, if that was its last event about the node up to `by`. The
+/// result is the earliest time that the error of the survivor's clock allows.
 std::optional<TimePoint> declared_down_at(const std::vector<Event>& timeline, int survivor, int dead,
                                           TimePoint by) {
   const Event* last = nullptr;
@@ -90,7 +91,8 @@ std::optional<TimePoint> declared_down_at(const std::vector<Event>& timeline, in
   return last->at - Duration(last->fields.value("error_ns", int64_t{0}));
 }
 
-/// With fs/dlm a recovery begins when the locks of a node are given away, before any replay.
+/// Returns the recoveries of fs/dlm. They begin when the locks of a node are released, before any journal
+/// replay.
 std::vector<Recovery> recoveries_by_dlm(const std::vector<Event>& timeline,
                                         std::map<int, PowerHistory>& histories) {
   std::vector<Recovery> out;
@@ -128,42 +130,44 @@ std::string describe(const Recovery& recovery, const std::vector<const DiskReque
 std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
   const auto field = [](const Event& event, const char* name) { return event.fields.value(name, ""); };
   std::map<int, const Event*> previous;  // by observer
-  // By observer and region that it has left: its down events since.
-  std::map<std::pair<int, std::string>, std::vector<Event>> left;
+  // Down events that an observer traced after leaving a region, keyed by observer and region.
+  std::map<std::pair<int, std::string>, std::vector<Event>> after_leave;
   std::vector<Event> out;
   for (const Event& event : timeline) {
     if (!event.is(event_type::kMembershipChange)) continue;
-    // A global event follows that of the region that causes it.
+    // A global event directly follows the region event that caused it.
     const Event* before = std::exchange(previous[event.node], &event);
     const bool follows = before != nullptr && field(event, "class") == "global" &&
                          field(*before, "node") == field(event, "node");
     const std::pair<int, std::string> key(event.node, field(follows ? *before : event, "region"));
     const bool own = field(event, "node") == std::to_string(event.node);
     const bool down = field(event, "event") == "down";
-    const auto since = left.find(key);
-    if (since != left.end() && !own && down) {
+    const auto since = after_leave.find(key);
+    if (since != after_leave.end() && !own && down) {
       since->second.push_back(event);
       continue;
     }
     out.push_back(event);
-    if (own && down) left[key];
+    if (own && down) after_leave[key];
     if (down) continue;
-    // The global down is held with the region that went last, which need not be the first to come back.
+    // A global down event is deferred under the region that was left last. Another region may be rejoined
+    // first.
     if (field(event, "class") == "global")
-      for (auto& [region, downs] : left)
-        std::erase_if(downs, [&](const Event& held) {
-          return held.node == event.node && field(held, "class") == "global" &&
-                 field(held, "node") == field(event, "node");
+      for (auto& [region, downs] : after_leave)
+        std::erase_if(downs, [&](const Event& deferred) {
+          return deferred.node == event.node && field(deferred, "class") == "global" &&
+                 field(deferred, "node") == field(event, "node");
         });
-    if (since == left.end()) continue;
+    if (since == after_leave.end()) continue;
     std::erase_if(since->second,
-                  [&](const Event& held) { return field(held, "node") == field(event, "node"); });
+                  [&](const Event& deferred) { return field(deferred, "node") == field(event, "node"); });
     if (!own) continue;
-    for (const Event& held : since->second) {
+    for (const Event& deferred : since->second) {
       Event& moved = out.emplace_back(event);
-      for (const char* name : {"class", "event", "node", "region"}) moved.fields[name] = field(held, name);
+      for (const char* name : {"class", "event", "node", "region"})
+        moved.fields[name] = field(deferred, name);
     }
-    left.erase(since);
+    after_leave.erase(since);
   }
   return out;
 }
@@ -174,7 +178,7 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
   std::vector<Recovery> out;
   std::map<std::pair<int, int>, int>
       ended_replays;  // by (node, volume): last incarnation whose replay has ended
-  std::map<std::pair<int, int>, int> begun_replays;  // the same, for replays that have begun
+  std::map<std::pair<int, int>, int> begun_replays;  // likewise, for replays that have begun
   std::map<std::pair<int, int>, int> mounted;        // incarnation that has the volume mounted
   for (const Event& event : timeline) {
     if (const auto change = mount_change(event)) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checks that a node writes nothing to a shared disk once a survivor has begun to recover it.
 #pragma once
 
 #include <map>
@@ -20,13 +21,14 @@ struct Recovery {
   int incarnation = 0;  ///< last incarnation that this recovery declares dead
   int volume = 0;
   int survivor = 0;
-  TimePoint at;     ///< when the survivor declared it down; `begun` if it had not by then
+  TimePoint at;  ///< when the survivor declared the node down; equals `begun` if it had not done so by then
   TimePoint begun;  ///< when the survivor's console reported the start of the replay
 };
 
-/// The o2hb_node_event of a timeline, as what each node holds of the others. A node that leaves a region
-/// removes its own link and then those of living nodes, which declares nobody dead. It does so when it comes
-/// back without them: such a down event is moved to then.
+/// Returns the o2hb_node_event events in which a node really declares another node up or down. A node that
+/// leaves a region removes its own link and then the links of live nodes; these down events declare nobody
+/// dead. If the node later rejoins without one of those nodes, the down event is moved to the time of the
+/// rejoin.
 std::vector<Event> declarations_in(const std::vector<Event>& timeline);
 
 /// Finds the recoveries in a timeline: each "Begin replay journal (node N, slot S) on device (MAJOR,MINOR)"

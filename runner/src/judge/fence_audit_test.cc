@@ -90,14 +90,14 @@ TEST(FenceAudit, FindsWriteReleasedAfterTheRecovery) {
   EXPECT_THAT(result.wrong_since, ElementsAre(at(25)));
 }
 
-TEST(FenceAudit, RecoveryByANodeThatHadLeftInOrderBeginsAtItsReturn) {
+TEST(FenceAudit, RecoveryByANodeThatLeftCleanlyBeginsWhenItRejoins) {
   auto timeline = booted().sees(1, 1, "down", 4).sees(1, 3, "down", 4.1);
   timeline.gone(3, 10).sees(1, 1, "up", 18).replay(1, 3, 19, 20);
   EXPECT_THAT(audit(timeline, {write(9, 9.01)}).findings, IsEmpty());
   EXPECT_THAT(audit(timeline, {write(9, 18.5)}).findings, SizeIs(1));
 }
 
-TEST(FenceAudit, AnEvictionByTheDlmHidesNoLaterReplayOfALivingNode) {
+TEST(FenceAudit, DlmEvictionDoesNotHideALaterReplayOfALiveNode) {
   auto timeline = booted().gone(3, 10).evicts(1, 3, 18).replay(1, 3, 19, 20).on(3, 30).mounts(3, 40);
   EXPECT_THAT(audit(timeline, {write(55, 55.1)}).findings, IsEmpty());
   EXPECT_THAT(audit(timeline.replay(1, 3, 50, 51), {write(55, 55.1)}).findings, SizeIs(1));
@@ -180,7 +180,7 @@ TEST(FenceAudit, UsesTheReplayIfThereAreNoTraceEvents) {
   EXPECT_THAT(audit(timeline, {write(9, 19.5)}).findings, SizeIs(1));
 }
 
-TEST(FenceAudit, ReplayOfTheOwnJournalIsNoRecovery) {
+TEST(FenceAudit, ReplayOfTheOwnJournalIsNotARecovery) {
   EXPECT_THAT(recoveries_of(booted().replay(3, 3, 19, 20).events), IsEmpty());
 }
 

@@ -47,15 +47,15 @@ Finding FenceOracle::missing(const Expectation& expectation, std::string text) {
 void FenceOracle::reset() {
   const std::lock_guard lock(mutex_);
   expectations_.clear();
-  complaints_.clear();
+  violations_.clear();
   tolerates_deaths_ = false;
 }
 
-void FenceOracle::tolerate_deaths(Duration stood_still) {
+void FenceOracle::tolerate_deaths(Duration paused_for) {
   const std::lock_guard lock(mutex_);
   tolerates_deaths_ = true;
   for (Expectation& one : expectations_)
-    if (!one.met) one.since += stood_still;
+    if (!one.met) one.since += paused_for;
 }
 
 void FenceOracle::restart_window(int node) {
@@ -84,55 +84,55 @@ void FenceOracle::or_by(size_t index, Cause cause) {
 
 void FenceOracle::death(const Death& death) {
   const std::lock_guard lock(mutex_);
-  const auto find_open = [&](bool of_several) {
+  const auto find_pending = [&](bool is_one_of_group) {
     return std::find_if(expectations_.begin(), expectations_.end(), [&](const Expectation& e) {
-      return e.awaits(death.node) && death.at >= e.since && e.one_of.empty() != of_several;
+      return e.awaits(death.node) && death.at >= e.since && e.one_of.empty() != is_one_of_group;
     });
   };
-  auto open = find_open(false);
-  if (open == expectations_.end()) open = find_open(true);
-  if (open != expectations_.end() && open->over && death.cause == Cause::host_power) return;
-  if (open == expectations_.end()) {
+  auto pending = find_pending(false);
+  if (pending == expectations_.end()) pending = find_pending(true);
+  if (pending != expectations_.end() && pending->over && death.cause == Cause::host_power) return;
+  if (pending == expectations_.end()) {
     if (tolerates_deaths_ && death.cause != Cause::panic) return;
-    const bool again = std::any_of(expectations_.begin(), expectations_.end(),
-                                   [&](const Expectation& e) { return e.met && e.node == death.node; });
-    return complain(
-        death,
-        fmt::format("node {} {} by {}: {}", death.node, again ? "died a second time," : "died unexpectedly,",
-                    name_of(death.cause), death.detail),
-        "it keeps running");
+    const bool died_before = std::any_of(expectations_.begin(), expectations_.end(),
+                                         [&](const Expectation& e) { return e.met && e.node == death.node; });
+    return add_violation(death,
+                         fmt::format("node {} {} by {}: {}", death.node,
+                                     died_before ? "died a second time," : "died unexpectedly,",
+                                     name_of(death.cause), death.detail),
+                         "it keeps running");
   }
-  Expectation& expected = *open;
+  Expectation& expected = *pending;
   expected.met = death;
   expected.node = death.node;
   const Duration after = death.at - expected.since;
   const std::string wanted = fmt::format("{} after {} to {}", name_of(expected.cause),
                                          human(expected.window.not_before), human(expected.window.within));
   if (!expected.allows(death.cause))
-    complain(death,
-             fmt::format("node {} died by {} where {} was expected: {}", death.node, name_of(death.cause),
-                         name_of(expected.cause), death.detail),
-             wanted);
+    add_violation(death,
+                  fmt::format("node {} died by {} where {} was expected: {}", death.node,
+                              name_of(death.cause), name_of(expected.cause), death.detail),
+                  wanted);
   else if (after > expected.window.within)
-    complain(death,
-             fmt::format("node {} died by {} after {}, later than its bound of {}", death.node,
-                         name_of(death.cause), human(after), human(expected.window.within)),
-             wanted);
+    add_violation(death,
+                  fmt::format("node {} died by {} after {}, later than its bound of {}", death.node,
+                              name_of(death.cause), human(after), human(expected.window.within)),
+                  wanted);
   else if (after < expected.window.not_before)
-    complain(death,
-             fmt::format("node {} died by {} after {}, earlier than {}", death.node, name_of(death.cause),
-                         human(after), human(expected.window.not_before)),
-             wanted);
+    add_violation(death,
+                  fmt::format("node {} died by {} after {}, earlier than {}", death.node,
+                              name_of(death.cause), human(after), human(expected.window.not_before)),
+                  wanted);
 }
 
-void FenceOracle::complain(const Death& death, std::string text, std::string expected) {
+void FenceOracle::add_violation(const Death& death, std::string text, std::string expected) {
   Finding finding{std::move(text)};
   finding.kind = FindingKind::death;
   finding.nodes = {death.node};
   finding.at = death.at;
   finding.expected = std::move(expected);
   finding.seen = name_of(death.cause);
-  complaints_.push_back(std::move(finding));
+  violations_.push_back(std::move(finding));
 }
 
 void FenceOracle::mark_reported(size_t index) {
@@ -159,13 +159,13 @@ FenceOracle::Expectation FenceOracle::expectation(size_t index) const {
 
 std::optional<std::string> FenceOracle::complaint() const {
   const std::lock_guard lock(mutex_);
-  if (complaints_.empty()) return std::nullopt;
-  return complaints_.front().text;
+  if (violations_.empty()) return std::nullopt;
+  return violations_.front().text;
 }
 
 std::vector<Finding> FenceOracle::verdict() const {
   const std::lock_guard lock(mutex_);
-  std::vector<Finding> out = complaints_;
+  std::vector<Finding> out = violations_;
   for (const Expectation& one : expectations_) {
     if (one.met || one.told) continue;
     const std::string node =

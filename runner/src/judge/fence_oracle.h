@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Compares the node deaths in a case with the deaths that the case expects.
 #pragma once
 
 #include <mutex>
@@ -13,7 +14,7 @@
 
 namespace o2lab {
 
-/// Why a node stopped, as far as the host can tell.
+/// The reason why a node stopped, as observed by the host.
 enum class Cause {
   quorum,           ///< o2quo_make_decision fenced it (fs/ocfs2/cluster/quorum.c)
   disk_timeout,     ///< o2hb_write_timeout fenced it (fs/ocfs2/cluster/heartbeat.c)
@@ -58,11 +59,12 @@ class FenceOracle {
     Cause cause = Cause::unknown;
     TimePoint since;
     Window window;
-    std::optional<Death> met;
+    std::optional<Death> met;    ///< the death that fulfilled this expectation
     std::optional<Cause> or_by;  ///< alternative cause that is accepted, too
-    bool over = false;           ///< the death can no longer come
-    bool told = false;           ///< it was reported as missing
-    std::set<int> one_of = {};   ///< if not empty, any one of these may die; `node` is the first until then
+    bool over = false;           ///< the case has ended, so the death can no longer happen
+    bool told = false;           ///< the death was already reported as missing
+    /// if not empty, any one of these may die; `node` is the first until one does
+    std::set<int> one_of = {};
 
     bool awaits(int dying) const { return !met && (dying == node || one_of.contains(dying)); }
     bool allows(Cause by) const { return by == cause || by == or_by; }
@@ -73,39 +75,44 @@ class FenceOracle {
   /// Expects exactly one death of `node` by `cause`, with `window` counted from `since`. Returns the index of
   /// the expectation.
   size_t expect(int node, Cause cause, Window window, TimePoint since);
-  /// The same for exactly one death among `nodes`.
+  /// Expects exactly one death among `nodes`; otherwise like expect().
   size_t expect_one_of(const std::set<int>& nodes, Cause cause, Window window, TimePoint since);
-  /// Accepts `cause` as well. Call it before the death can happen.
+  /// Accepts `cause` as an alternative for the expectation `index`. Call it before the death can happen.
   void or_by(size_t index, Cause cause);
+  //ALIAS /// Name in earlier releases.
+  //ALIAS void or_by(size_t index, Cause cause) { allow_cause(index, cause); }
+  /// Records a death and compares it with the expectations.
   void death(const Death& death);
   /// Restarts the window of the deaths expected of `node`: the fault that causes them begins only now.
   void restart_window(int node);
-  /// Call it when a case has failed and its faults stay in force while diagnostics are collected from the
-  /// nodes. From now on, an unexpected death counts only if the kernel panicked. `stood_still`: how long the
-  /// nodes were paused; pending expectations move by it.
-  void tolerate_deaths(Duration stood_still);
+  /// From now on, counts an unexpected death only if the kernel panicked. Call it when a case has failed and
+  /// its faults stay in force while diagnostics are collected. `paused_for` is how long the nodes were
+  /// paused; pending expectations are postponed by that time.
+  void tolerate_deaths(Duration paused_for);
   /// The code that waited for this death has reported it as missing; do not report it again.
   void mark_reported(size_t index);
-  /// The case is over: the deaths still expected of this node did not come. When the host now powers it off,
-  /// that does not meet them.
+  /// Marks the pending expectations of this node as missed, because the case has ended. The final power-off
+  /// by the host does not fulfil them.
   void stop_expecting(int node);
   /// True if a death of this node is still expected.
   bool expects_death(int node) const;
 
   Expectation expectation(size_t index) const;
-  /// Makes the finding that this death did not come.
+  /// Returns the finding for an expected death that did not happen.
   static Finding missing(const Expectation& expectation, std::string text);
   /// The first unexpected, wrong, early or late death so far.
   std::optional<std::string> complaint() const;
+  //ALIAS /// Name in earlier releases.
+  //ALIAS std::optional<std::string> complaint() const { return first_violation(); }
   /// All problems at the end of the case: wrong deaths, then expected deaths that did not come.
   std::vector<Finding> verdict() const;
 
  private:
   mutable std::mutex mutex_;
   std::vector<Expectation> expectations_;
-  void complain(const Death& death, std::string text, std::string expected);
+  void add_violation(const Death& death, std::string text, std::string expected);
 
-  std::vector<Finding> complaints_;
+  std::vector<Finding> violations_;
   bool tolerates_deaths_ = false;
 };
 

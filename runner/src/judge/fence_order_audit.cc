@@ -46,26 +46,27 @@ bool confirms_fence(const Event& event) {
 /// When it was first confirmed that this incarnation is dead. A power switch confirms the death of an
 /// incarnation that had stopped by then, even if the switch has turned the node on again since.
 std::optional<TimePoint> fence_confirmed_at(const std::vector<Event>& timeline, int node,
-                                            const Incarnation& life) {
+                                            const Incarnation& boot) {
   std::optional<TimePoint> first;
   for (const Event& event : timeline) {
-    if (event.node != node || event.at < life.from || !confirms_fence(event)) continue;
-    if (event.source == event_source::kPower && (!life.gone || event.at < *life.gone)) continue;
+    if (event.node != node || event.at < boot.from || !confirms_fence(event)) continue;
+    if (event.source == event_source::kPower && (!boot.gone || event.at < *boot.gone)) continue;
     const TimePoint at = event.source == event_source::kSbd ? event.at - kSbdClockGain : event.at;
     first = std::min(first.value_or(at), at);
   }
   return first;
 }
 
-/// For each observer, the first time it declared the node dead after it last saw it up. An "up" before
-/// `replay` resets that, because an earlier death had been declared then. After `replay`, events that follow
-/// an "up" concern the next incarnation, which may have started before anybody declared this one dead.
+/// Returns, for each observer, its first down event about `dead` since it last saw the node up. An up event
+/// before `replay` discards the down event, which then belonged to an earlier death. Events that follow an up
+/// event after `replay` concern the next incarnation, which may have started before any node declared this
+/// one dead.
 std::map<int, const Event*> down_events_of(const std::vector<Event>& timeline, int dead,
-                                           const Incarnation& life, TimePoint replay) {
+                                           const Incarnation& boot, TimePoint replay) {
   std::map<int, const Event*> out;
   std::set<int> returned;
   for (const Event& event : timeline) {
-    if (event.node == dead || event.at < life.from || !event.is(event_type::kMembershipChange) ||
+    if (event.node == dead || event.at < boot.from || !event.is(event_type::kMembershipChange) ||
         event.fields.value("class", "") != "global" ||
         event.fields.value("node", "") != std::to_string(dead) || returned.contains(event.node))
       continue;
@@ -79,8 +80,8 @@ std::map<int, const Event*> down_events_of(const std::vector<Event>& timeline, i
   return out;
 }
 
-/// Error of the guest's clock; zero if unknown.
-Duration error_of(const Event& event) {
+/// Returns the uncertainty of the event's time stamp, or zero if it is unknown.
+Duration clock_error_of(const Event& event) {
   return std::chrono::nanoseconds(event.fields.value("error_ns", int64_t{0}));
 }
 
@@ -106,7 +107,7 @@ class DownEventsBefore {
       if ((any_observer || event.node == recovery.survivor) && event.node != recovery.dead &&
           event.at >= from && event.is(event_type::kMembershipChange) &&
           event.fields.value("node", "") == std::to_string(recovery.dead) &&
-          event.at - error_of(event) <= recovery.begun && !is_other_region(event, recovery.volume))
+          event.at - clock_error_of(event) <= recovery.begun && !is_other_region(event, recovery.volume))
         last = event.fields.value("event", "") == "down" ? &event : nullptr;
     return last;
   }
@@ -122,17 +123,17 @@ class DownEventsBefore {
   const std::map<std::string, int> regions_;
 };
 
-std::string problem_with(const Event& call, int dead, const std::optional<TimePoint>& fence) {
-  const std::string called = fmt::format("node{} declared node{} dead ", call.node, dead);
-  if (!fence) return called + "and nobody had confirmed its fence";
-  if (*fence >= call.at)
-    return called + fmt::format("{:.3f} s before its fence was confirmed", to_seconds(*fence - call.at));
-  if (!call.fields.contains("error_ns"))
-    return called + "at an unknown time, because its clock was not measured";
-  if (*fence >= call.at - error_of(call))
-    return called +
+std::string fence_order_error(const Event& down, int dead, const std::optional<TimePoint>& fence) {
+  const std::string prefix = fmt::format("node{} declared node{} dead ", down.node, dead);
+  if (!fence) return prefix + "and nobody had confirmed its fence";
+  if (*fence >= down.at)
+    return prefix + fmt::format("{:.3f} s before its fence was confirmed", to_seconds(*fence - down.at));
+  if (!down.fields.contains("error_ns"))
+    return prefix + "at an unknown time, because its clock was not measured";
+  if (*fence >= down.at - clock_error_of(down))
+    return prefix +
            fmt::format("{:.6f} s after its fence was confirmed, which is within the error of its clock",
-                       to_seconds(call.at - *fence));
+                       to_seconds(down.at - *fence));
   return "";
 }
 
@@ -151,36 +152,36 @@ AuditResult audit_fence_order(const std::vector<Event>& timeline) {
   const std::map<int, uint64_t> lost = lost_events(timeline);
   const std::vector<Event> declarations = declarations_in(timeline);
   const DownEventsBefore down_events_before(declarations, regions_in(timeline));
-  size_t calls_seen = 0;
+  size_t down_events_seen = 0;
   // One check per death, however many replays follow.
   for (const auto& [death, replay] : deaths) {
     const auto& [dead, incarnation] = death;
-    const Incarnation life = incarnation_of(timeline, dead, incarnation);
-    std::map<int, const Event*> downs = down_events_of(declarations, dead, life, replay);
+    const Incarnation boot = incarnation_of(timeline, dead, incarnation);
+    std::map<int, const Event*> downs = down_events_of(declarations, dead, boot, replay);
     for (const Recovery& recovery : recoveries) {
       if (recovery.dead != dead || recovery.incarnation != incarnation) continue;
       if (lost.contains(recovery.survivor)) continue;  // the missing event may be among the lost ones
-      const auto call = downs.find(recovery.survivor);
-      if (const Event* before = down_events_before.last(recovery, life.from)) {
-        if (call == downs.end() || before->at < call->second->at) downs[recovery.survivor] = before;
-      } else if (call == downs.end())
+      const auto down = downs.find(recovery.survivor);
+      if (const Event* before = down_events_before.last(recovery, boot.from)) {
+        if (down == downs.end() || before->at < down->second->at) downs[recovery.survivor] = before;
+      } else if (down == downs.end())
         result.findings.push_back(fmt::format(
             "node{} replayed the journal of node{} without ever declaring it dead", recovery.survivor, dead));
-      // The node that recovers the lock domain makes the others take part (fs/ocfs2/dlm/dlmrecovery.c,
-      // dlm_begin_reco_handler), even if they have not been told of the death.
-      else if (down_events_before.last(recovery, life.from, true) == nullptr)
+      // The node that recovers the lock domain makes the others take part (dlm_begin_reco_handler() in
+      // fs/ocfs2/dlm/dlmrecovery.c), even if they have not been notified of the death.
+      else if (down_events_before.last(recovery, boot.from, true) == nullptr)
         result.findings.push_back(
             fmt::format("node{} replayed the journal of node{} {} before any node declared it dead",
-                        recovery.survivor, dead, human(call->second->at - recovery.begun)));
+                        recovery.survivor, dead, human(down->second->at - recovery.begun)));
     }
-    const auto fence = fence_confirmed_at(timeline, dead, life);
-    for (const auto& [observer, call] : downs) {
-      ++calls_seen;
-      if (std::string wrong = problem_with(*call, dead, fence); !wrong.empty())
-        result.findings.push_back(std::move(wrong));
+    const auto fence = fence_confirmed_at(timeline, dead, boot);
+    for (const auto& [observer, down] : downs) {
+      ++down_events_seen;
+      if (std::string error = fence_order_error(*down, dead, fence); !error.empty())
+        result.findings.push_back(std::move(error));
     }
   }
-  result.looked_at = fmt::format("{} deaths, declared {} times", deaths.size(), calls_seen);
+  result.looked_at = fmt::format("{} deaths, declared {} times", deaths.size(), down_events_seen);
   for (const auto& [node, count] : lost)
     result.looked_at += fmt::format("; the trace of node{} lost {} events", node, count);
   if (!lost.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;

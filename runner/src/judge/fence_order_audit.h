@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checks that a node is declared dead only after a cluster manager has fenced it.
 #pragma once
 
 #include <vector>
@@ -10,12 +11,14 @@ namespace o2lab {
 
 inline constexpr const char* kFenceBeforeDown = "fence_before_down";
 
-/// Checks the order of events where a cluster manager fences. A node's journal may be replayed only after
-/// some node has declared it dead; each node that replays must declare it dead, too; and nobody may do so
-/// before the fence of that incarnation was confirmed. Fences are confirmed by `done` of source power
-/// (cluster/host_power.h) or `counts` of source sbd (sbd_record.h). `volume` events of source lab map regions
-/// to volumes; without them, an event in any region will do. `timeline` must come from on_host_clock(). An
-/// order that is within the error of the guest's clock is not proven, and therefore a finding.
+/// Checks the order of fencing, down events and journal replay where a cluster manager fences:
+/// - A node's journal may be replayed only after some node has declared the node dead.
+/// - Each node that replays the journal must declare the node dead, too.
+/// - No node may declare it dead before the fence of that incarnation was confirmed.
+/// A fence is confirmed by the event power/done (cluster/host_power.h) or sbd/counts (sbd_record.h). The
+/// lab/volume events map regions to volumes; without them, an event in any region is accepted. `timeline`
+/// must come from on_host_clock(). Two events that are closer than the error of the guest's clock have no
+/// proven order, which is a finding.
 AuditResult audit_fence_order(const std::vector<Event>& timeline);
 
 }  // namespace o2lab

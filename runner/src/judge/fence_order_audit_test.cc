@@ -27,11 +27,11 @@ class Timeline {
   Timeline& switched(int node, const char* action, const char* answer, double t) {
     return add(t, node, "power", "done", {{"action", action}, {"answer", answer}, {"by", 1}});
   }
-  Timeline& down(int observer, int node, double t) { return hears(observer, node, "down", t); }
-  Timeline& up(int observer, int node, double t) { return hears(observer, node, "up", t); }
-  /// The same in one of several regions.
+  Timeline& down(int observer, int node, double t) { return receives_event(observer, node, "down", t); }
+  Timeline& up(int observer, int node, double t) { return receives_event(observer, node, "up", t); }
+  /// Adds a down event in one of several regions.
   Timeline& down_in_region(int observer, int node, double t, const char* region = "A") {
-    hears(observer, node, "down", t, "region");
+    receives_event(observer, node, "down", t, "region");
     events.back().fields["region"] = region;
     return *this;
   }
@@ -39,14 +39,14 @@ class Timeline {
     down_in_region(observer, node, t, region).events.back().fields["event"] = "up";
     return *this;
   }
-  Timeline& replay(int survivor, int dead, double t) { return says_replay("Begin", survivor, dead, t); }
-  Timeline& replayed(int survivor, int dead, double t) { return says_replay("End", survivor, dead, t); }
+  Timeline& replay(int survivor, int dead, double t) { return logs_replay("Begin", survivor, dead, t); }
+  Timeline& replayed(int survivor, int dead, double t) { return logs_replay("End", survivor, dead, t); }
   Timeline& clockless() {
     for (Event& event : events) event.fields.erase("error_ns");
     return *this;
   }
   /// An sbd message that takes effect at `t`.
-  Timeline& pill_counts(int node, double t, bool kills = true) {
+  Timeline& pill_takes_effect(int node, double t, bool kills = true) {
     return add(t, node, "sbd", "counts", {{"kills", kills}});
   }
   std::vector<std::string> findings() const { return audit_fence_order(events).findings; }
@@ -58,12 +58,12 @@ class Timeline {
   std::vector<Event> events;
 
  private:
-  Timeline& says_replay(const char* what, int survivor, int dead, double t) {
+  Timeline& logs_replay(const char* what, int survivor, int dead, double t) {
     return add(
         t, survivor, "console", "line",
         {{"text", fmt::format("ocfs2: {} replay journal (node {}, slot 1) on device (8,0)", what, dead)}});
   }
-  Timeline& hears(int observer, int node, const char* what, double t, const char* where = "global") {
+  Timeline& receives_event(int observer, int node, const char* what, double t, const char* where = "global") {
     return add(t, observer, "trace", "o2hb_node_event",
                {{"class", where}, {"event", what}, {"node", std::to_string(node)}, {"error_ns", 1'000'000}});
   }
@@ -90,7 +90,7 @@ TEST(FenceOrderAudit, FindsDownBeforeTheFence) {
               ElementsAre("node2 declared node3 dead 0.500 s before its fence was confirmed"));
 }
 
-TEST(FenceOrderAudit, NodeThatLeavesInOrderDeclaresNobodyDead) {
+TEST(FenceOrderAudit, NodeThatLeavesCleanlyDeclaresNobodyDead) {
   Timeline timeline;
   timeline.down_in_region(2, 2, 5).down(2, 2, 5).down_in_region(2, 3, 6).down(2, 3, 6);
   timeline.gone(3, 10).switched(3, "off", "ok", 12).down(1, 3, 13).replay(1, 3, 14);
@@ -101,7 +101,7 @@ TEST(FenceOrderAudit, NodeThatLeavesInOrderDeclaresNobodyDead) {
   EXPECT_THAT(other_region.findings(), ElementsAre(HasSubstr("node2 declared node3 dead 6.000 s before")));
 }
 
-TEST(FenceOrderAudit, NodeThatComesBackWithoutAnotherDeclaresItDead) {
+TEST(FenceOrderAudit, NodeThatRejoinsWithoutAPeerDeclaresThePeerDead) {
   for (const double back : {11, 13}) {
     Timeline timeline;
     timeline.down(1, 1, 5)
@@ -170,7 +170,7 @@ TEST(FenceOrderAudit, FenceByRebootConfirmsTheEarlierIncarnation) {
 TEST(FenceOrderAudit, RegionsMayBeRecoveredOneByOne) {
   const auto findings = [](double first) {
     Timeline timeline;
-    timeline.down_in_region(1, 3, 5).gone(3, 10);  // it had left a third region in order
+    timeline.down_in_region(1, 3, 5).gone(3, 10);  // node 3 had left a third region cleanly
     timeline.switched(3, "off", "ok", 12).down_in_region(1, 3, first).replay(1, 3, 14);
     return timeline.down_in_region(1, 3, 15).down(1, 3, 15).replay(1, 3, 16).findings();
   };
@@ -192,7 +192,7 @@ TEST(FenceOrderAudit, DownInAnotherVolumesRegionDoesNotCount) {
               ElementsAre("node1 replayed the journal of node3 1.00 s before any node declared it dead"));
 }
 
-TEST(FenceOrderAudit, EarlierLeaveInOrderIsNoDeath) {
+TEST(FenceOrderAudit, EarlierCleanLeaveIsNotADeath) {
   Timeline timeline;
   timeline.down(1, 3, 5).up(1, 3, 6).gone(3, 10).switched(3, "off", "ok", 12).down(1, 3, 13).replay(1, 3, 14);
   EXPECT_THAT(timeline.findings(), IsEmpty());
@@ -226,26 +226,30 @@ TEST(FenceOrderAudit, AcceptsReplayAfterDownOnAnotherNode) {
   Timeline left_before;
   left_before.down(1, 3, 5).up(1, 3, 6).gone(3, 10).switched(3, "off", "ok", 11);
   left_before.down(2, 3, 12).replay(1, 3, 12.5).down(1, 3, 14);
-  EXPECT_THAT(left_before.findings(), IsEmpty()) << "leaving in order and coming back is no death";
+  EXPECT_THAT(left_before.findings(), IsEmpty()) << "a clean leave and rejoin is not a death";
 }
 
-TEST(FenceOrderAudit, SbdMessageConfirmsAfterItsWait) {
+TEST(FenceOrderAudit, SbdMessageConfirmsAFenceAfterMsgwait) {
   Timeline timeline;
   // The sender waits by its own clock, which runs fast on a busy host.
-  timeline.gone(3, 11).down(1, 3, 39.3).pill_counts(3, 40).down(2, 3, 41).replay(1, 3, 42);
+  timeline.gone(3, 11).down(1, 3, 39.3).pill_takes_effect(3, 40).down(2, 3, 41).replay(1, 3, 42);
   EXPECT_THAT(timeline.findings(), IsEmpty());
   Timeline early;
-  early.gone(3, 11).down(1, 3, 38).pill_counts(3, 40).replay(1, 3, 42);
+  early.gone(3, 11).down(1, 3, 38).pill_takes_effect(3, 40).replay(1, 3, 42);
   EXPECT_THAT(early.findings(),
               ElementsAre("node1 declared node3 dead 1.000 s before its fence was confirmed"));
 }
 
 TEST(FenceOrderAudit, UnrelatedSbdMessagesConfirmNothing) {
   Timeline timeline;
-  timeline.gone(3, 11).pill_counts(2, 40).pill_counts(3, 40, false).down(1, 3, 50).replay(1, 3, 51);
+  timeline.gone(3, 11)
+      .pill_takes_effect(2, 40)
+      .pill_takes_effect(3, 40, false)
+      .down(1, 3, 50)
+      .replay(1, 3, 51);
   EXPECT_THAT(timeline.findings(), ElementsAre(HasSubstr("nobody had confirmed")));
   Timeline again;
-  again.gone(3, 2).pill_counts(3, 31).down(1, 3, 40).replay(1, 3, 41).replayed(1, 3, 42);
+  again.gone(3, 2).pill_takes_effect(3, 31).down(1, 3, 40).replay(1, 3, 41).replayed(1, 3, 42);
   again.on(3, 60).up(1, 3, 61).gone(3, 70).down(1, 3, 80).replay(1, 3, 81);
   EXPECT_THAT(again.findings(), ElementsAre(HasSubstr("nobody had confirmed")));
 }

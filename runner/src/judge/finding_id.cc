@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <sstream>
 
 #include "base/fd.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "judge/older_results.h"
 
@@ -31,8 +31,8 @@ std::string mask_varying(const std::string& line) {
 std::string mask_all_lines(const std::string& text) {
   static const Pattern numbers(R"(\b(node ?)?[0-9]+\b)");
   std::set<std::string> lines;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) lines.insert(numbers.replace_all(mask_varying(line), "#"));
+  for (const std::string& line : split_lines(text))
+    lines.insert(numbers.replace_all(mask_varying(line), "#"));
   return fmt::format("{}", fmt::join(lines, "\n"));
 }
 
@@ -42,7 +42,7 @@ std::optional<Pattern::Match> fsck_code_in(const std::string& text) {
   return code.first(text.substr(0, kMaxMaskedBytes));
 }
 
-bool is_of_fsck(const Finding& finding) {
+bool is_fsck_finding(const Finding& finding) {
   return finding.kind == FindingKind::audit && finding.audit == "fsck_clean";
 }
 
@@ -55,11 +55,11 @@ void append_failures(const std::vector<Finding>& findings, std::vector<Finding>&
 }  // namespace
 
 std::string mask_numbers(const std::string& text) {
-  static const Pattern figures(
+  static const Pattern numbers(
       R"(0x[0-9a-f]+|\b[0-9a-f]{12,}\b|\b[0-9]+\.[0-9]+|\b[0-9]+(?= (?:s|ms|us)\b)|\b[0-9]{3,}\b)");
   std::string line = text.substr(0, text.find('\n'));
   line = line.substr(0, line.find("; last seen"));
-  return figures.replace_all(line, "#");
+  return numbers.replace_all(line, "#");
 }
 
 FindingId id_of(const Finding& finding) {
@@ -67,10 +67,10 @@ FindingId id_of(const Finding& finding) {
   const std::string& seen = finding.seen.empty() ? text : finding.seen;
   if (finding.kind == FindingKind::kernel_report) return {finding.kind, "", mask_all_lines(seen)};
   if (finding.kind == FindingKind::audit) {
-    const std::optional<Pattern::Match> code = is_of_fsck(finding) ? fsck_code_in(seen) : std::nullopt;
+    const std::optional<Pattern::Match> code = is_fsck_finding(finding) ? fsck_code_in(seen) : std::nullopt;
     return {finding.kind, finding.audit, code ? code->groups.front() : mask_all_lines(seen)};
   }
-  // After the colon comes the console line that led to the death.
+  // The text after the colon is the console line that led to the death.
   if (finding.kind == FindingKind::death)
     return {finding.kind, "", mask_varying(text.substr(0, text.find(": ")))};
   static const Pattern node(R"(\bnode ?[0-9]+\b)");
@@ -87,14 +87,13 @@ bool is_fsck_code(const FindingId& id) {
 
 std::vector<Finding> split_by_damage(const Finding& finding) {
   const std::string text = text_without_step(finding);
-  const std::optional<Pattern::Match> first = is_of_fsck(finding) ? fsck_code_in(text) : std::nullopt;
+  const std::optional<Pattern::Match> first = is_fsck_finding(finding) ? fsck_code_in(text) : std::nullopt;
   if (!first) return {finding};
   std::vector<Finding> out;
   std::map<std::string, size_t> index_of_code;
-  std::istringstream lines(text.substr(first->before.size()));
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : split_lines(text.substr(first->before.size()))) {
     const std::optional<Pattern::Match> code = fsck_code_in(line);
-    if (!code) continue;  // the number of further lines
+    if (!code) continue;  // the line "and N more"
     const auto [index, is_new] = index_of_code.try_emplace(code->groups.front(), out.size());
     if (is_new) {
       Finding& part = out.emplace_back(finding);

@@ -32,20 +32,21 @@ std::vector<Finding> failures_of(const CaseResult& result);
 /// Splits a finding of fsck.ocfs2 into one for each kind of damage. Any other finding is returned alone.
 std::vector<Finding> split_by_damage(const Finding& finding);
 
-/// The findings of attempts that gave no verdict: those that were retried, and the last one if it ended in an
-/// error of the lab.
+/// Returns the findings of attempts that gave no verdict: the retried attempts, and the last attempt if it
+/// ended in an infrastructure error.
 std::vector<Finding> discarded_findings(const CaseResult& result);
 
 /// A failed result that has the findings of the retried attempts; empty if they had none.
 std::optional<CaseResult> retried_attempts_of(const CaseResult& result);
 
-/// Orders findings by how much they say about the kernel: a kernel report ranks highest, a timeout lowest.
+/// Ranks findings by how strongly they indicate a kernel bug: a kernel report ranks highest, a timeout
+/// lowest.
 int severity_of(FindingKind kind);
 
 /// The text of the finding without the step during which it happened.
 std::string text_without_step(const Finding& finding);
 
-/// One line for people: the title of a kernel report, otherwise the text without the step.
+/// Returns a one-line summary: the title of a kernel report, otherwise the text without the step.
 std::string summary_of(const Finding& finding);
 
 /// The summary of the most severe finding that failed the case, or CaseResult::reason() if there is none.

@@ -28,7 +28,7 @@ TEST(FindingId, IgnoresStepNodeAndNumbersOfAKernelReport) {
   EXPECT_NE(report("mount", 1, "hung task: cp in a"), report("mount", 1, "hung task: cp in b"));
 }
 
-TEST(FindingId, AScriptLineDiffersByWhatItSaw) {
+TEST(FindingId, FailuresOfOneScriptLineDifferByOutput) {
   const auto line = [](int number, const char* seen) {
     return ids([&](CaseRecord& record) { record_script_failure(record, number, seen); });
   };
@@ -50,7 +50,7 @@ TEST(FindingId, EachKindOfDamageIsAFinding) {
   EXPECT_EQ(fsck("[INODE_COUNT] Inode 5\n[DUP_CLUSTERS_CLONE] Cluster 9\n").size(), 2U);
 }
 
-TEST(FindingId, ManyLinesOfOneDamageHideNoOther) {
+TEST(FindingId, ManyLinesOfOneDamageDoNotHideAnotherKind) {
   std::string output;
   for (int i = 0; i < 30; ++i) output += "[INODE_COUNT] Inode 5\n";
   const std::string damage = damage_in(output + "[DUP_CLUSTERS_CLONE] Cluster 9\n");

@@ -7,7 +7,6 @@
 #include <cinttypes>
 #include <cstdio>
 #include <fstream>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/process.h"
@@ -22,8 +21,7 @@ constexpr uint64_t kGfs2Magic = 0x01161970;
 constexpr uint64_t kGfs2Superblock = 64 << 10;
 
 bool has_any(const std::string& line, std::initializer_list<std::string_view> parts) {
-  return std::any_of(parts.begin(), parts.end(),
-                     [&](std::string_view part) { return line.find(part) != std::string::npos; });
+  return std::any_of(parts.begin(), parts.end(), [&](std::string_view part) { return contains(line, part); });
 }
 
 bool is_progress(const std::string& line) {
@@ -52,7 +50,8 @@ bool follows_from_leaked_blocks(const std::string& line) {
          has_any(line, {"but FSCK saw 0 (free)", "Bitmap at block ", " may need to be freed in pass 5 "});
 }
 
-/// A name that leads to such a block has lines of its own, which do not begin like these.
+/// Returns true for lines that only result from these unwritten inode blocks. A directory entry that points
+/// to such a block produces other lines, which do not match.
 bool follows_from_unwritten_inodes(const std::string& line, const std::vector<uint64_t>& blocks) {
   for (const uint64_t block : blocks)
     for (const char* start : {"Found invalid inode at block", "Block", "Bitmap at block"})
@@ -61,17 +60,16 @@ bool follows_from_unwritten_inodes(const std::string& line, const std::vector<ui
                              line == "The bitmap was fixed.");
 }
 
-/// Blocks that the bitmaps call used and to which no name leads.
+/// Blocks that the bitmaps mark as used, but that are not reachable from any directory entry.
 struct UnreachableBlocks {
   uint64_t count = 0;
-  std::vector<uint64_t> unlinked_inodes;  ///< these are among them
+  std::vector<uint64_t> unlinked_inodes;  ///< the unlinked inodes among these blocks
 };
 
 UnreachableBlocks unreachable_blocks_in(const std::string& fsck_output) {
   constexpr int kData = 1, kUnlinked = 2;  // GFS2_BLKST_USED, GFS2_BLKST_UNLINKED
   UnreachableBlocks out;
-  std::istringstream in(fsck_output);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split_lines(fsck_output)) {
     uint64_t block = 0;
     int state = 0;
     if (std::sscanf(line.c_str(), " Block %" SCNu64 " %*s bitmap says %d", &block, &state) != 2 ||
@@ -92,7 +90,8 @@ uint64_t read_big_endian(std::istream& in, uint64_t offset, int size) {
   return in ? value : 0;
 }
 
-/// The blocks that these inodes own, their own included. A block that holds no inode owns nothing.
+/// Returns the number of blocks that these inodes own, including the inode blocks. A block without an inode
+/// counts as 0.
 uint64_t blocks_owned_by(const fs::path& image, const std::vector<uint64_t>& inodes) {
   // gfs2_sb.sb_bsize, gfs2_meta_header.mh_type, GFS2_METATYPE_DI, gfs2_dinode.di_blocks
   constexpr uint64_t kBlockSizeAt = kGfs2Superblock + 36, kTypeAt = 4, kInodeType = 4, kBlocksAt = 64;
@@ -107,14 +106,15 @@ uint64_t blocks_owned_by(const fs::path& image, const std::vector<uint64_t>& ino
   return sum;
 }
 
-/// Throws unless fsck has looked at the whole volume, or has met a dirty journal that it may not replay.
-RunOutput fsck_gfs2(const std::string& answer, const fs::path& image, Deadline until) {
+/// Runs fsck.gfs2 with `mode` (-n or -y). Throws unless fsck checked the whole volume, or stopped at a dirty
+/// journal that -n does not let it replay.
+RunOutput fsck_gfs2(const std::string& mode, const fs::path& image, Deadline until) {
   if (find_program("fsck.gfs2").empty())
     fail(ErrorKind::environment, "fsck.gfs2: not found in PATH: install gfs2-utils");
-  RunOutput output = run_program({"fsck.gfs2", answer, image.native()}, until);
-  if (!has_any(output.out, {"fsck.gfs2 complete"}) && !(answer == "-n" && has_any(output.out, {" is dirty"})))
+  RunOutput output = run_program({"fsck.gfs2", mode, image.native()}, until);
+  if (!has_any(output.out, {"fsck.gfs2 complete"}) && !(mode == "-n" && has_any(output.out, {" is dirty"})))
     fail(ErrorKind::check, "{}: fsck.gfs2 {} did not come to its end: {}: {}", image.filename().native(),
-         answer, output.status.text(), gfs2_faults_in(output.out, false).damage);
+         mode, output.status.text(), gfs2_faults_in(output.out, false).damage);
   return output;
 }
 
@@ -126,41 +126,40 @@ bool is_gfs2_volume(const fs::path& image) {
 }
 
 VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64_t unlinked_blocks) {
-  constexpr size_t kMost = 10;
+  constexpr size_t kMaxLines = 10;
   VolumeFaults out;
   const UnreachableBlocks unreachable = unreachable_blocks_in(fsck_output);
   const std::vector<uint64_t>& unlinked = unreachable.unlinked_inodes;
   if (!unlinked.empty())
     out.orphans = fmt::format("{} inodes are unlinked and not freed, the first in block {}", unlinked.size(),
                               unlinked.front());
-  const bool leaks = crashed || (!unlinked.empty() && unreachable.count <= unlinked_blocks);
-  if (!leaks && !unlinked.empty())
+  const bool leaks_tolerated = crashed || (!unlinked.empty() && unreachable.count <= unlinked_blocks);
+  if (!leaks_tolerated && !unlinked.empty())
     out.damage = fmt::format("{} blocks are leaked beside the {} that unlinked inodes own\n",
                              unreachable.count - unlinked_blocks, unlinked_blocks);
   size_t found = 0;
   std::vector<uint64_t> unwritten;
-  bool wrong_sums = false;
-  std::istringstream in(fsck_output);
-  for (std::string raw; std::getline(in, raw);) {
+  bool wrong_statfs = false;
+  for (const std::string& raw : split_lines(fsck_output)) {
     const std::string line = trimmed(raw);
     if (uint64_t block = 0; std::sscanf(line.c_str(), "Found invalid inode at block %" SCNu64, &block) == 1)
       unwritten.push_back(block);
-    if (is_progress(line) || (leaks && follows_from_leaked_blocks(line)) ||
+    if (is_progress(line) || (leaks_tolerated && follows_from_leaked_blocks(line)) ||
         follows_from_unwritten_inodes(line, unwritten))
       continue;
     int journal = 0;
     if (line.ends_with(" is dirty") && std::sscanf(line.c_str(), "Journal #%*d (\"journal%d", &journal) == 1)
       out.dirty_journals.insert(journal);
     else if (is_about_statfs(line))
-      wrong_sums = true;
-    else if (++found <= kMost)
+      wrong_statfs = true;
+    else if (++found <= kMaxLines)
       out.damage += line + "\n";
   }
-  if (found > kMost) out.damage += fmt::format("and {} more\n", found - kMost);
+  if (found > kMaxLines) out.damage += fmt::format("and {} more\n", found - kMaxLines);
   if (!unwritten.empty())
     out.left_by_death =
         fmt::format("block {} is marked as an inode and holds none", fmt::join(unwritten, ", "));
-  else if (wrong_sums)
+  else if (wrong_statfs)
     out.left_by_death = "the statfs file is wrong";
   return out;
 }
@@ -169,7 +168,7 @@ VolumeFaults check_gfs2_volume(const fs::path& image) {
   const RunOutput output = fsck_gfs2("-n", image, Deadline::of_host(120s));
   const uint64_t unlinked_blocks = blocks_owned_by(image, unreachable_blocks_in(output.out).unlinked_inodes);
   VolumeFaults out = gfs2_faults_in(output.out, false, unlinked_blocks);
-  // What a journal has not put in place yet looks like damage.
+  // Changes that are still in a journal look like damage to fsck.
   if (output.status.ok() || !out.dirty_journals.empty()) {
     out.damage.clear();
     out.left_by_death.clear();

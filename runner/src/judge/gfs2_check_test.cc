@@ -34,11 +34,11 @@ TEST(Gfs2Check, LeakedBlocksAreDamageUnlessAnUnlinkedInodeOrACrashExplainsThem) 
       "");
 }
 
-TEST(Gfs2Check, NothingExplainsOtherDamage) {
+TEST(Gfs2Check, OtherDamageIsNeverTolerated) {
   EXPECT_EQ(gfs2_faults_in(kUnlinked + kLinks + kUsedButFree, true).damage, kLinks + kUsedButFree);
 }
 
-TEST(Gfs2Check, TellsWrongSumsFromAnythingBesideThem) {
+TEST(Gfs2Check, DistinguishesWrongStatfsCountersFromOtherDamage) {
   const std::string sums =
       "The statfs file is wrong:\nCurrent statfs values:\nblocks:  131032 (0x1ffd8)\nfree:    111799 (0x1b4b7)\n"
       "dinodes: 278 (0x116)\nThe statfs file was not fixed.\n";
@@ -48,7 +48,7 @@ TEST(Gfs2Check, TellsWrongSumsFromAnythingBesideThem) {
   EXPECT_EQ(gfs2_faults_in(kLeaked, false).left_by_death, "");
 }
 
-TEST(Gfs2Check, AnInodeThatWasNeverWrittenExplainsItsOwnBlockOnly) {
+TEST(Gfs2Check, UnwrittenInodeExcusesOnlyItsOwnBlock) {
   const std::string unwritten =
       "Found invalid inode at block 18805 (0x4975)\nBlock 18805 (0x4975) was 'inode', should be free.\n"
       "The bitmap inconsistency was ignored.\nBlock 18805 (0x4975) bitmap says 3 (inode) but FSCK saw 0 (free)\n"
@@ -60,7 +60,7 @@ TEST(Gfs2Check, AnInodeThatWasNeverWrittenExplainsItsOwnBlockOnly) {
   EXPECT_EQ(gfs2_faults_in(unwritten + kLinks + kUsedButFree, false).damage, kLinks + kUsedButFree);
 }
 
-TEST(Gfs2Check, AJournalThatIsThrownAwayIsDamageAndSoIsAStatfsFileThatIsGone) {
+TEST(Gfs2Check, DiscardedJournalAndMissingStatfsFileAreDamage) {
   const std::string replay =
       "jid=1: Looking at journal...\njid=1: Replayed 3 of 10 metadata blocks\njid=1: Done\n";
   EXPECT_EQ(gfs2_faults_in(replay, true).damage, "");
@@ -69,7 +69,7 @@ TEST(Gfs2Check, AJournalThatIsThrownAwayIsDamageAndSoIsAStatfsFileThatIsGone) {
     EXPECT_EQ(gfs2_faults_in(replay + line, true).damage, line);
 }
 
-TEST(Gfs2Check, OnlyACheckThatMayNotReplayMayEndAtADirtyJournal) {
+TEST(Gfs2Check, OnlyAReadOnlyCheckMayStopAtADirtyJournal) {
   const TemporaryDir dir(fs::temp_directory_path());
   write_file(dir.path() / "fsck.gfs2", "#!/bin/sh\necho 'Journal #1 (\"journal0\") is dirty'; exit 8\n",
              0755);

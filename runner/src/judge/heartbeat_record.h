@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Extracts the o2hb heartbeat writes of a node, and the gaps between them, from its recorded disk requests.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -14,7 +15,7 @@ namespace o2lab {
 /// One write of a node to a heartbeat region, as recorded by its disk path.
 struct HeartbeatWrite {
   TimePoint at;  ///< when it was requested
-  /// When it completed; empty while it is held back, and if the disk path ended before.
+  /// When the write completed. Empty while a fault holds it back, or if the node's disk server ended first.
   std::optional<TimePoint> finished;
   std::string error;         ///< "EIO"…: the write did not reach the region
   bool checksum_ok = false;  ///< hb_cksum matches the block
@@ -34,8 +35,8 @@ struct HeartbeatGap {
 std::vector<HeartbeatWrite> heartbeat_writes(const std::vector<DiskRequest>& requests,
                                              const HeartbeatRegion& region);
 
-/// Finds gaps of more than `longest` between successful writes, including those of a node that left in order
-/// and came back. The time after the last write counts only if a later write failed or never completed.
+/// Finds gaps of more than `longest` between successful writes, including the gap of a node that left cleanly
+/// and rejoined. The time after the last write counts only if a later write failed or never completed.
 std::vector<HeartbeatGap> heartbeat_gaps(const std::vector<HeartbeatWrite>& writes, Duration longest);
 
 /// Computes hb_cksum as o2hb_compute_block_crc_le() (fs/ocfs2/cluster/heartbeat.c) does: crc32_le with seed 0

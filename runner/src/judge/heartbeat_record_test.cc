@@ -59,7 +59,7 @@ TEST(HeartbeatRecord, GapIsBetweenSuccessfulWrites) {
   EXPECT_EQ(gaps[0].until, from_ns(10'020'000'000));
 }
 
-TEST(HeartbeatRecord, UnansweredWriteIsAnOpenGap) {
+TEST(HeartbeatRecord, IncompleteWriteIsAnOpenGap) {
   const auto gaps = heartbeat_gaps(heartbeat_writes({beat(0, 10, 1), beat(2000, {}, 2)}, kRegion), 3s);
   ASSERT_EQ(gaps.size(), 1U);
   EXPECT_FALSE(gaps[0].until);

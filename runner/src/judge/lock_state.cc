@@ -4,21 +4,21 @@
 #include <fmt/format.h>
 
 #include <mutex>
-#include <sstream>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
 namespace {
 
 // A stuck node answers quickly or not at all. The faults of the case stay in force meanwhile.
-constexpr Duration kLimit = 15s;
+constexpr Duration kLockStateTimeout = 15s;
 constexpr const char* kNoAnswer = "no answer within 5 s";
 
 // A reader that is stuck in the kernel cannot be killed, so it must not hold any file descriptor of the
 // caller.
-constexpr const char* kScript = R"sh(
+constexpr const char* kLockStateScript = R"sh(
 at=$(mktemp -d "${TMPDIR:-/run}/state.XXXXXX") && cd "$debugfs" || exit
 n=0
 ask_as() {
@@ -54,14 +54,13 @@ rm -r "$at")sh";
 
 std::string lock_state_script(const std::string& debugfs, const StackRow& stack) {
   return fmt::format("debugfs='{}' no_answer='{}'\nof_stack() {{\n{}\n}}{}", debugfs, kNoAnswer,
-                     stack.state_script, kScript);
+                     stack.state_script, kLockStateScript);
 }
 
-std::map<std::string, std::string> missing_answers(const std::string& printed) {
+std::map<std::string, std::string> missing_answers(const std::string& output) {
   std::map<std::string, std::string> out;
   const std::string end = std::string(": ") + kNoAnswer;
-  std::istringstream in(printed);
-  for (std::string line; std::getline(in, line);)
+  for (const std::string& line : split_lines(output))
     if (line.starts_with("== ") && line.ends_with(end))
       out[line.substr(3, line.size() - 3 - end.size())] = kNoAnswer;
   return out;
@@ -72,32 +71,33 @@ std::string lock_state_name(int node) {
 }
 
 std::map<std::string, std::string> save_lock_state(Cluster& cluster, const fs::path& dir) noexcept {
-  std::map<std::string, std::string> lacking;
+  std::map<std::string, std::string> missing;
   std::mutex mutex;
-  const auto ask = [&](Node& node) {
+  const auto save_node = [&](Node& node) {
     const std::string name = lock_state_name(node.number());
-    std::map<std::string, std::string> pieces;
-    std::string why;
+    std::map<std::string, std::string> unanswered;
+    std::string error_text;
     try {
       if (!node.running()) fail(ErrorKind::node_gone, "the node was off when the case failed");
       if (node.suspended()) fail(ErrorKind::infra, "the case had paused the node: see its memory dump");
       const std::string text =
-          node.run(lock_state_script("/sys/kernel/debug", stack_of(cluster.topology())), kLimit).out;
+          node.run(lock_state_script("/sys/kernel/debug", stack_of(cluster.topology())), kLockStateTimeout)
+              .out;
       write_file(dir / name, text);
-      pieces = missing_answers(text);
+      unanswered = missing_answers(text);
     } catch (const std::exception& error) {
-      why = error.what();
+      error_text = error.what();
     }
     const std::lock_guard lock(mutex);
-    if (!why.empty()) lacking[name] = why;
-    for (const auto& [piece, reason] : pieces) lacking[fmt::format("{}: {}", name, piece)] = reason;
+    if (!error_text.empty()) missing[name] = error_text;
+    for (const auto& [source, reason] : unanswered) missing[fmt::format("{}: {}", name, source)] = reason;
   };
   try {
-    on_each(cluster.nodes(), ask);
+    on_each(cluster.nodes(), save_node);
   } catch (const std::exception&) {
     // Only memory exhaustion can throw here.
   }
-  return lacking;
+  return missing;
 }
 
 }  // namespace o2lab

@@ -16,7 +16,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Pair;
 
-TEST(LockState, ReadsNoFileThatCrashesAHangingNode) {
+TEST(LockState, AvoidsFilesThatCrashAHungNode) {
   EXPECT_THAT(lock_state_script(), HasSubstr("locking_state"));
   EXPECT_THAT(lock_state_script(), testing::Not(HasSubstr("fs_state")))
       << "it hits a NULL pointer during a hanging unmount without patch 0032";
@@ -32,7 +32,7 @@ TEST(LockState, BlockedFileDoesNotAffectOthers) {
   ASSERT_EQ(::mkfifo(blocks.c_str(), 0600), 0);
   const std::string script = "TMPDIR=/tmp\n" + lock_state_script(debugfs.path().native());
   const RunOutput out = run_program({"sh", "-c", script}, Deadline::in(30s));
-  const UniqueFd lets_it_go(::open(blocks.c_str(), O_RDWR | O_CLOEXEC));
+  const UniqueFd release_reader(::open(blocks.c_str(), O_RDWR | O_CLOEXEC));
   EXPECT_TRUE(out.status.ok()) << out.out;
   EXPECT_THAT(out.out, HasSubstr("== o2dlm/A/locking_state\na lock resource\n"));
   EXPECT_THAT(out.out, HasSubstr("== o2hb/livenodes\n1 2 3\n"));

@@ -68,19 +68,19 @@ AuditResult audit_node_events(const std::vector<Event>& timeline) {
   for (const Event& event : timeline) {
     if (event.is(event_type::kPowerOn))
       std::erase_if(up, [&](const auto& entry) { return std::get<0>(entry.first) == event.node; });
-    const auto heard = node_event(event);
+    const auto received = node_event(event);
     // If events were lost, the missing one may be among them.
-    if (!heard || lost.count(heard->observer) > 0) continue;
+    if (!received || lost.count(received->observer) > 0) continue;
     ++seen;
-    bool& is_up = up[{heard->observer, heard->node, heard->region}];
-    if (is_up == heard->up) {
+    bool& is_up = up[{received->observer, received->node, received->region}];
+    if (is_up == received->up) {
       result.wrong_since.push_back(event.at);
       result.findings.push_back(fmt::format("node{} got an event that node{} is {}{}, but it {}",
-                                            heard->observer, heard->node, heard->up ? "up" : "down",
-                                            heard->region.empty() ? "" : " in region " + heard->region,
-                                            heard->up ? "already was" : "was not up before"));
+                                            received->observer, received->node, received->up ? "up" : "down",
+                                            received->region.empty() ? "" : " in region " + received->region,
+                                            received->up ? "already was" : "was not up before"));
     }
-    is_up = heard->up;
+    is_up = received->up;
   }
   result.looked_at = fmt::format("{} node events", seen);
   for (const auto& [node, count] : lost)
@@ -102,8 +102,8 @@ std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline) {
       observers[event.node].running = false;
       deaths.insert_or_assign(event.node, event);
     }
-    if (const auto heard = node_event(event); heard && heard->region.empty())
-      observers[heard->observer].last.insert_or_assign(heard->node, event);
+    if (const auto received = node_event(event); received && received->region.empty())
+      observers[received->observer].last.insert_or_assign(received->node, event);
   }
   std::vector<std::string> out;
   for (const auto& [dead, death] : deaths) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checks the o2hb up and down events that each node receives about the other nodes.
 #pragma once
 
 #include <cstdint>
@@ -25,11 +26,12 @@ AuditResult audit_node_events(const std::vector<Event>& timeline);
 /// Number of lost trace events by node. A loss of unknown size counts as one.
 std::map<int, uint64_t> lost_events(const std::vector<Event>& timeline);
 
-/// Finds survivors that saw a node up but received no event about its death: "node1 got no event that node3
-/// is down; node2 got one …". Survivors whose trace lost events are left out. Empty if all know.
+/// Returns a message for each survivor that saw a node up but received no event about its death: "node1 got
+/// no event that node3 is down; node2 got one …". Survivors whose trace lost events are left out.
 std::vector<std::string> unheard_deaths(const std::vector<Event>& timeline);
 
-/// Says why unheard_deaths() cannot judge a death in this timeline; empty if it can, or if no node died.
+/// Returns the reason why unnoticed_deaths() cannot check a death in this timeline. Returns an empty string
+/// if it can, or if no node died.
 std::string gap_in_node_events(const std::vector<Event>& timeline);
 
 }  // namespace o2lab

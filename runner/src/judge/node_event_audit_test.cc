@@ -15,7 +15,7 @@ class Timeline {
  public:
   Timeline& power_on(int node) { return add(node, "lab", "power_on", {}); }
   Timeline& gone(int node) { return add(node, "lab", "gone", {}); }
-  Timeline& hears(int observer, int node, const char* what, const char* region = "") {
+  Timeline& receives_event(int observer, int node, const char* what, const char* region = "") {
     return add(observer, "trace", "o2hb_node_event",
                {{"class", *region == '\0' ? "global" : "region"},
                 {"event", what},
@@ -27,7 +27,7 @@ class Timeline {
   Timeline& all_up() {
     for (const int node : {1, 2, 3}) power_on(node);
     for (const int observer : {1, 2, 3})
-      for (const int node : {1, 2, 3}) hears(observer, node, "up");
+      for (const int node : {1, 2, 3}) receives_event(observer, node, "up");
     return *this;
   }
   const std::vector<Event>& events() const { return events_; }
@@ -43,7 +43,11 @@ class Timeline {
 
 TEST(NodeEventAudit, AcceptsAlternatingUpAndDown) {
   Timeline timeline;
-  timeline.all_up().hears(1, 3, "up", "A").hears(1, 3, "down", "A").hears(1, 3, "down").hears(1, 3, "up");
+  timeline.all_up()
+      .receives_event(1, 3, "up", "A")
+      .receives_event(1, 3, "down", "A")
+      .receives_event(1, 3, "down")
+      .receives_event(1, 3, "up");
   const AuditResult result = audit_node_events(timeline.events());
   EXPECT_THAT(result.findings, IsEmpty());
   EXPECT_EQ(result.looked_at, "13 node events");
@@ -51,14 +55,18 @@ TEST(NodeEventAudit, AcceptsAlternatingUpAndDown) {
 
 TEST(NodeEventAudit, FindsRepeatedEventByRegion) {
   Timeline timeline;
-  timeline.power_on(1).hears(1, 2, "up").hears(1, 2, "up", "A").hears(1, 2, "up", "B").hears(1, 2, "up", "A");
+  timeline.power_on(1)
+      .receives_event(1, 2, "up")
+      .receives_event(1, 2, "up", "A")
+      .receives_event(1, 2, "up", "B")
+      .receives_event(1, 2, "up", "A");
   EXPECT_THAT(audit_node_events(timeline.events()).findings,
               ElementsAre("node1 got an event that node2 is up in region A, but it already was"));
 }
 
 TEST(NodeEventAudit, FindsDownWithoutUp) {
   Timeline timeline;
-  timeline.power_on(1).hears(1, 2, "down");
+  timeline.power_on(1).receives_event(1, 2, "down");
   EXPECT_THAT(audit_node_events(timeline.events()).findings,
               ElementsAre("node1 got an event that node2 is down, but it was not up before"));
   EXPECT_THAT(audit_node_events(timeline.events()).wrong_since, ElementsAre(timeline.events().back().at));
@@ -66,7 +74,7 @@ TEST(NodeEventAudit, FindsDownWithoutUp) {
 
 TEST(NodeEventAudit, RebootedObserverStartsAgain) {
   Timeline timeline;
-  timeline.all_up().gone(1).power_on(1).hears(1, 2, "up");
+  timeline.all_up().gone(1).power_on(1).receives_event(1, 2, "up");
   EXPECT_THAT(audit_node_events(timeline.events()).findings, IsEmpty());
 }
 
@@ -76,20 +84,24 @@ TEST(NodeEventAudit, SkipsWithoutEvents) {
 
 TEST(NodeEventAudit, DoesNotJudgeNodesThatLostEvents) {
   Timeline timeline;
-  timeline.power_on(1).power_on(2).hears(1, 2, "up").loses(1, "CPU:0 [LOST 12 EVENTS]").hears(1, 2, "up");
-  timeline.loses(1, "CPU:0 [LOST EVENTS]").hears(2, 1, "up");
+  timeline.power_on(1)
+      .power_on(2)
+      .receives_event(1, 2, "up")
+      .loses(1, "CPU:0 [LOST 12 EVENTS]")
+      .receives_event(1, 2, "up");
+  timeline.loses(1, "CPU:0 [LOST EVENTS]").receives_event(2, 1, "up");
   for (const Event& event : timeline.events()) EXPECT_TRUE(is_membership_event(event));
   AuditResult result = audit_node_events(timeline.events());
   EXPECT_THAT(result.findings, IsEmpty());
   EXPECT_EQ(result.outcome, AuditResult::Outcome::skip);
   EXPECT_EQ(result.looked_at, "1 node events; node1 is not judged, its trace lost 13 events");
-  result = audit_node_events(timeline.hears(2, 1, "up").events());
+  result = audit_node_events(timeline.receives_event(2, 1, "up").events());
   EXPECT_THAT(result.findings, ElementsAre(HasSubstr("node2 got an event that node1 is up")));
 }
 
 TEST(UnheardDeaths, IgnoresSurvivorsThatLostEvents) {
   Timeline timeline;
-  timeline.all_up().gone(3).hears(2, 3, "down").loses(1, "CPU:0 [LOST 3 EVENTS]");
+  timeline.all_up().gone(3).receives_event(2, 3, "down").loses(1, "CPU:0 [LOST 3 EVENTS]");
   EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
 }
 
@@ -102,22 +114,27 @@ TEST(UnheardDeaths, ReportsDeathThatNoSurvivorNoticed) {
 
 TEST(UnheardDeaths, ReportsSurvivorWithoutAnEvent) {
   Timeline timeline;
-  timeline.all_up().gone(3).hears(2, 3, "down");
+  timeline.all_up().gone(3).receives_event(2, 3, "down");
   EXPECT_THAT(unheard_deaths(timeline.events()),
               ElementsAre(HasSubstr("node1 got no event that node3 is down")));
-  timeline.hears(1, 3, "down");
+  timeline.receives_event(1, 3, "down");
   EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
 }
 
 TEST(UnheardDeaths, IgnoresNodesThatNeverSawItUp) {
   Timeline timeline;
-  timeline.power_on(1).power_on(2).power_on(3).hears(2, 3, "up").gone(3).hears(2, 3, "down");
+  timeline.power_on(1)
+      .power_on(2)
+      .power_on(3)
+      .receives_event(2, 3, "up")
+      .gone(3)
+      .receives_event(2, 3, "down");
   EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
 }
 
 TEST(UnheardDeaths, IgnoresNodesThatCameBack) {
   Timeline timeline;
-  timeline.all_up().gone(3).hears(2, 3, "down").power_on(3).hears(2, 3, "up");
+  timeline.all_up().gone(3).receives_event(2, 3, "down").power_on(3).receives_event(2, 3, "up");
   EXPECT_THAT(unheard_deaths(timeline.events()), IsEmpty());
 }
 

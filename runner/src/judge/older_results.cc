@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/strings.h"
 #include "judge/fence_audit.h"
 
 namespace o2lab {
@@ -13,10 +14,10 @@ namespace o2lab {
 namespace {
 
 bool has(const std::string& text, const std::string& part) {
-  return !part.empty() && text.find(part) != std::string::npos;
+  return !part.empty() && contains(text, part);
 }
 
-bool is_kernel_report(Finding& finding, const CaseResult& result) {
+bool classify_as_kernel_report(Finding& finding, const CaseResult& result) {
   for (const CaseKernelReport& report : result.kernel_reports) {
     if (!has(finding.text, report.title)) continue;
     finding.kind = FindingKind::kernel_report;
@@ -28,17 +29,18 @@ bool is_kernel_report(Finding& finding, const CaseResult& result) {
   return false;
 }
 
-/// When a finding of an audit went wrong: as the event says, otherwise the start of the audit.
+/// Returns when the problem behind an audit finding began: the time in the event, or else the start of the
+/// audit.
 TimePoint wrong_since(const CaseResult& result, const Event& audit, size_t finding) {
-  const auto told = audit.fields.find("wrong_for_ns");
-  if (told != audit.fields.end() && told->is_array() && finding < told->size())
-    return audit.at - Duration((*told)[finding].get<int64_t>());
+  const auto ages = audit.fields.find("wrong_for_ns");
+  if (ages != audit.fields.end() && ages->is_array() && finding < ages->size())
+    return audit.at - Duration((*ages)[finding].get<int64_t>());
   for (const AuditResult& one : result.audits)
     if (one.name == audit.fields.value("name", "")) return audit.at - one.took;
   return audit.at;
 }
 
-bool is_of_audit(Finding& finding, const CaseResult& result, const std::vector<Event>& events) {
+bool classify_as_audit_finding(Finding& finding, const CaseResult& result, const std::vector<Event>& events) {
   int dead = 0;
   int survivor = 0;
   if (const size_t at = finding.text.find("node"), by = finding.text.find(" after node");
@@ -64,7 +66,7 @@ bool is_of_audit(Finding& finding, const CaseResult& result, const std::vector<E
   return finding.kind == FindingKind::audit;
 }
 
-bool is_death(Finding& finding, const std::vector<Event>& events) {
+bool classify_as_death(Finding& finding, const std::vector<Event>& events) {
   int node = 0;
   if (const size_t at = finding.text.find("node ");
       at != std::string::npos && std::sscanf(finding.text.c_str() + at, "node %d died", &node) == 1)
@@ -80,7 +82,8 @@ bool is_death(Finding& finding, const std::vector<Event>& events) {
   return false;
 }
 
-/// Expected deaths that did not come in time, unless the case had been given up before.
+/// Returns the expected deaths that did not happen in time, unless the case was aborted before their
+/// deadline.
 std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<Event>& events) {
   std::vector<Finding> out;
   for (const Event& e : events) {
@@ -103,8 +106,8 @@ std::vector<Finding> missing_deaths(const CaseResult& result, const std::vector<
   return out;
 }
 
-/// When the case was given up: the lab started to power off running nodes.
-TimePoint given_up_at(const CaseResult& result, const std::vector<Event>& events) {
+/// Returns when the case was aborted, which is when the lab began to power off running nodes.
+TimePoint aborted_at(const CaseResult& result, const std::vector<Event>& events) {
   TimePoint at = result.ended;
   for (const Event& e : events)
     if (e.is(event_type::kPowerOff) && e.at < at &&
@@ -116,7 +119,7 @@ TimePoint given_up_at(const CaseResult& result, const std::vector<Event>& events
   return at;
 }
 
-/// Start of the step in which the finding was noticed; without a step, when the case was given up.
+/// Returns the start of the step in which the finding was made, or without a step the time of the abort.
 TimePoint noticed_at(const Finding& finding, const CaseResult& result, const std::vector<Event>& events) {
   constexpr std::string_view mark = "(while: ";
   if (const size_t step = finding.text.find(mark); step != std::string::npos)
@@ -124,7 +127,7 @@ TimePoint noticed_at(const Finding& finding, const CaseResult& result, const std
       if (const std::string text = e->fields.value("text", "");
           e->is(event_type::kCaseStep) && finding.text.compare(step + mark.size(), text.size(), text) == 0)
         return e->at;
-  return given_up_at(result, events);
+  return aborted_at(result, events);
 }
 
 }  // namespace
@@ -135,8 +138,8 @@ std::vector<Finding> findings_of(const CaseResult& result, const std::vector<Eve
   if (has_kinds || !result.failed()) return result.messages;
   std::vector<Finding> out = result.messages;
   for (Finding& finding : out) {
-    if (is_kernel_report(finding, result) || is_death(finding, events) ||
-        is_of_audit(finding, result, events))
+    if (classify_as_kernel_report(finding, result) || classify_as_death(finding, events) ||
+        classify_as_audit_finding(finding, result, events))
       continue;
     finding.kind = FindingKind::check;
     finding.at = noticed_at(finding, result, events);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reconstructs structured findings from the results of earlier releases, which stored only message texts.
 #pragma once
 
 #include <vector>

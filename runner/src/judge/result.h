@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The results of a case and of a run, as stored in verdict.json and results.json.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +19,7 @@ struct Topology;
 /// How a case ended. error: the lab failed, so there is no verdict on the kernel; totals count it as failed.
 enum class Verdict { pass, fail, skip, error };
 
-/// What caused a fail or error. Written as KERNEL, CASE, TIMEOUT and INFRA
-/// in reports.
+/// The cause of a fail or error verdict. Reports print it as KERNEL, CASE, TIMEOUT or INFRA.
 enum class FailureClass { none, kernel, expectation, timeout, infra };
 
 const char* name_of(Verdict verdict);
@@ -44,10 +44,10 @@ const char* name_of(FindingKind kind);
 /// Throws std::invalid_argument for an unknown name.
 FindingKind finding_kind_named(const std::string& name);
 
-/// What the text of a finding ends with if it happened during this step; empty without a step.
+/// Returns the suffix " (while: STEP)" for the text of a finding, or an empty string if there is no step.
 std::string step_suffix(const std::string& step);
 
-/// A problem with a case, or a remark. Reports use its fields; `text` is for people.
+/// A problem with a case, or a remark. Reports work with the structured fields; `text` is only for display.
 struct Finding {
   std::string text;       ///< may have several lines; the first must make sense alone
   std::string file = {};  ///< source file; empty if there is none
@@ -58,7 +58,8 @@ struct Finding {
   std::string expected = {}, seen = {};  ///< expected and actual value, if they were compared
   std::string step = {};                 ///< step of the case at that time
   std::string audit = {};                ///< name of the audit that found it
-  /// Data are lost or damaged, or nodes read different ones: true however late the nodes were. Not stored.
+  /// True if data is lost or damaged, or differs between nodes. Such a finding is valid even if the nodes
+  /// lagged behind the lab clock. Not stored.
   bool of_data = false;
   /// The wording that earlier releases had for this finding, if `text` differs from it. Patterns in bug.toml
   /// and expected.toml match either text.
@@ -107,7 +108,7 @@ struct ClusterSettings {
   unsigned dead_threshold = 0;                                    ///< in heartbeat samples
   Duration heartbeat_period{};                                    ///< time between samples
   Duration idle_timeout{}, keepalive_delay{}, reconnect_delay{};  ///< o2net timeouts
-  std::string other_stack{};  ///< StackRow::settings() where that stands in for the above, else empty
+  std::string other_stack{};  ///< settings of a stack to which the o2cb fields above do not apply, else empty
   std::string stack_name{};   ///< empty if an older version stored the result
   bool operator==(const ClusterSettings&) const = default;
   /// File system, stack and timeouts: "ocfs2 on o2cb, heartbeat threshold 31, idle timeout 30 s".
@@ -141,29 +142,32 @@ struct CaseResult {
   int attempts = 1;
   std::vector<std::string> retry_reasons;              ///< why earlier attempts were discarded
   std::vector<Finding> retried_findings = {};          ///< the findings of those attempts
-  std::vector<CaseKernelReport> retried_reports = {};  ///< and their kernel reports
+  std::vector<CaseKernelReport> retried_reports = {};  ///< the kernel reports of those attempts
   std::vector<Interval> intervals;
   std::vector<CaseKernelReport> kernel_reports;  ///< oldest first
   std::vector<AuditResult> audits;               ///< in the order they ran
-  std::string dir;  ///< folder below the run directory; empty: case_dir_name(), as for a case that never ran
+  std::string dir;  ///< directory relative to the run directory; empty if the case never ran (see folder())
   std::vector<Artefact> artefacts;
   std::string console_tail;      ///< last few kB of the most relevant node's console
   std::string expected;          ///< reason and link from cases/expected.toml if the case is expected to fail
   bool unexpected_pass = false;  ///< it passed although it was expected to fail; its verdict is then fail
-  std::map<std::string, double> facts = {};  ///< further figures, see fact()
+  std::map<std::string, double> facts = {};  ///< additional metrics by name, see add_metric()
   /// describe() of the kernels that the nodes ran. Empty if the case did not run or an older version stored
   /// it.
   std::string kernel_description = {};
   std::vector<Finding> warnings = {};  ///< likely mistakes in the case; they do not change the verdict
   bool operator==(const CaseResult&) const = default;
 
-  /// Keeps a figure in results.json, verdict.json and junit.xml; a row in report/columns.cc puts it on the
-  /// page. `key` is snake_case and ends in the unit. Leaves out what is no finite number.
+  /// Stores a metric in results.json, verdict.json and junit.xml. A row in report/columns.cc adds it to the
+  /// HTML report. `key` is snake_case and ends in the unit. A value that is not finite is ignored.
   void fact(const std::string& key, double value);
+  //ALIAS /// Name in earlier releases.
+  //ALIAS void fact(const std::string& key, double value) { add_metric(key, value); }
   std::string full_name() const { return suite + "." + name; }
+  /// Returns the directory of the case's files: `dir`, or case_dir_name() if that is empty.
   std::string folder() const;
   Duration duration() const { return ended - started; }
-  /// Duration as a user sees it: on the host's clock if known, else on the lab's.
+  /// Returns how long the user waited for the case: the host time if it is known, else the lab time.
   Duration waited() const { return host_time == Duration::zero() ? duration() : host_time; }
   /// True for errors and failures, except expected failures.
   bool failed() const {
@@ -174,7 +178,7 @@ struct CaseResult {
   }
   /// True if failure rates count this result as a failure, expected or not.
   bool counts_as_failure() const { return verdict == Verdict::fail && !unexpected_pass; }
-  /// True if the result says something about the kernel: it is neither a skip nor an error.
+  /// True if the result is a pass or a fail, as opposed to a skip or an infrastructure error.
   bool has_verdict() const { return verdict == Verdict::pass || verdict == Verdict::fail; }
   /// Failure class and first message in one line, e.g. "KERNEL: possible recursive locking"; only the class
   /// if there is no message.
@@ -224,7 +228,7 @@ struct RunResult {
   Shard shard;
   std::vector<CaseResult> cases;     ///< in the order they ran
   std::vector<std::string> answers;  ///< results of repetitions, comparisons or bisections, one line each
-  /// The same in machine-readable form; null if there is none.
+  /// `answers` in machine-readable form; null if there are none.
   nlohmann::json statistics;
   /// Why the run stopped before it had all its results; empty if it finished. Such a run never passes.
   std::string unfinished = {};

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Converts results to and from the JSON of verdict.json, results.json and run.json.
 #include <fmt/format.h>
 
 #include <cmath>

@@ -11,10 +11,11 @@ namespace o2lab {
 
 using Recording = std::function<void(CaseRecord&)>;
 
-/// The result of the case "Suite.Name" in which this was recorded; a pass if nothing failed.
-inline CaseResult recorded(const std::string& full_name, const Recording& what = {}) {
+/// Returns the result of a case "Suite.Name" after `recording` has filled its record. It is a pass if nothing
+/// failed.
+inline CaseResult recorded(const std::string& full_name, const Recording& recording = {}) {
   CaseRecord record;
-  if (what) what(record);
+  if (recording) recording(record);
   CaseResult out;
   out.suite = full_name.substr(0, full_name.find('.'));
   out.name = full_name.substr(full_name.find('.') + 1);
@@ -23,11 +24,11 @@ inline CaseResult recorded(const std::string& full_name, const Recording& what =
   return out;
 }
 
-/// A pass whose first attempt recorded this and was retried.
-inline CaseResult passed_after(const std::string& full_name, const Recording& what) {
+/// Returns a pass whose first attempt was filled by `recording` and then retried.
+inline CaseResult passed_after(const std::string& full_name, const Recording& recording) {
   CaseResult out = recorded(full_name);
   out.attempts = 2;
-  const CaseResult first = recorded(full_name, what);
+  const CaseResult first = recorded(full_name, recording);
   out.retried_findings = first.messages;
   out.retried_reports = first.kernel_reports;
   return out;

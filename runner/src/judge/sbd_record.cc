@@ -40,9 +40,9 @@ std::string text_at(const std::vector<std::byte>& from, size_t offset) {
 class SbdDisk {
  public:
   /// Processes a completed request: adds a new message to `out`, or sets when an existing one was read.
-  void take(const Access& access, std::vector<SbdMessage>& out) {
+  void process(const Access& access, std::vector<SbdMessage>& out) {
     const DiskRequest& request = *access.request;
-    if (request.kind == DiskRequest::Kind::read) return read_by(access, out);
+    if (request.kind == DiskRequest::Kind::read) return mark_read(access, out);
     if (request.offset == 0) return read_header(request);
     const std::vector<std::byte>& content = request.content;
     if (sector_bytes_ == 0 || content.size() != sector_bytes_ || request.offset % sector_bytes_ != 0) return;
@@ -53,32 +53,33 @@ class SbdDisk {
       names_[slot] = content[0] == std::byte{0} ? "" : text_at(content, 1);
       return;
     }
-    mail_.erase(slot);
+    mailboxes_.erase(slot);
     const auto kind = std::to_integer<int>(content[0]);
     if (kind < static_cast<int>(SbdMessage::Kind::test) ||
         kind > static_cast<int>(SbdMessage::Kind::crashdump))
       return;
-    mail_[slot] = out.size();
+    mailboxes_[slot] = out.size();
     out.push_back({access.node, node_number(names_[slot]), static_cast<SbdMessage::Kind>(kind),
-                   *request.finished, *request.finished + wait_, std::nullopt});
+                   *request.finished, *request.finished + msgwait_, std::nullopt});
   }
 
  private:
   void read_header(const DiskRequest& request) {
-    constexpr size_t kSlots = 9, kSectorBytes = 12, kMessageWait = 28, kLeast = 32;
+    constexpr size_t kSlots = 9, kSectorBytes = 12, kMessageWait = 28, kMinHeaderBytes = 32;
     names_.clear();
-    mail_.clear();
+    mailboxes_.clear();
     sector_bytes_ = 0;
     const std::vector<std::byte>& content = request.content;
-    if (content.size() < kLeast || std::memcmp(content.data(), kMagic.data(), kMagic.size()) != 0) return;
+    if (content.size() < kMinHeaderBytes || std::memcmp(content.data(), kMagic.data(), kMagic.size()) != 0)
+      return;
     slots_ = std::to_integer<uint64_t>(content[kSlots]);
     sector_bytes_ = big_endian(content, kSectorBytes);
-    wait_ = std::chrono::seconds(big_endian(content, kMessageWait));
+    msgwait_ = std::chrono::seconds(big_endian(content, kMessageWait));
   }
 
-  void read_by(const Access& access, std::vector<SbdMessage>& out) const {
+  void mark_read(const Access& access, std::vector<SbdMessage>& out) const {
     const DiskRequest& request = *access.request;
-    for (const auto& [slot, index] : mail_) {
+    for (const auto& [slot, index] : mailboxes_) {
       const uint64_t mailbox = (2 + 2 * slot) * sector_bytes_;
       SbdMessage& message = out[index];
       if (message.to == access.node && !message.read && request.offset <= mailbox &&
@@ -87,11 +88,11 @@ class SbdDisk {
     }
   }
 
-  uint32_t sector_bytes_ = 0;  ///< 0: no sbd disk
+  uint32_t sector_bytes_ = 0;  ///< 0 if this is not an sbd disk
   uint64_t slots_ = 0;
-  Duration wait_ = Duration::zero();
+  Duration msgwait_ = Duration::zero();
   std::map<uint64_t, std::string> names_;
-  std::map<uint64_t, size_t> mail_;  ///< by slot: index of the message in its mailbox
+  std::map<uint64_t, size_t> mailboxes_;  ///< by slot: index of the message in its mailbox
 };
 
 }  // namespace
@@ -124,7 +125,7 @@ std::vector<SbdMessage> sbd_messages(const DiskRecord& record) {
   });
   std::map<int, SbdDisk> disks;
   std::vector<SbdMessage> out;
-  for (const Access& access : accesses) disks[access.volume].take(access, out);
+  for (const Access& access : accesses) disks[access.volume].process(access, out);
   return out;
 }
 
@@ -142,9 +143,9 @@ std::vector<Event> sbd_events(const DiskRecord& record, TimePoint now) {
 }
 
 bool is_sbd_disk(const fs::path& disk) {
-  std::string begins(kMagic.size(), '\0');
-  std::ifstream(disk, std::ios::binary).read(begins.data(), static_cast<std::streamsize>(begins.size()));
-  return begins == kMagic;
+  std::string magic(kMagic.size(), '\0');
+  std::ifstream(disk, std::ios::binary).read(magic.data(), static_cast<std::streamsize>(magic.size()));
+  return magic == kMagic;
 }
 
 }  // namespace o2lab

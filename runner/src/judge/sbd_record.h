@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reconstructs the fencing messages of sbd(8) from the recorded disk requests.
 #pragma once
 
 #include <optional>
@@ -23,8 +24,8 @@ struct SbdMessage {
   bool kills() const { return kind == Kind::reset || kind == Kind::off || kind == Kind::crashdump; }
 };
 
-/// How much earlier than `takes_effect` a sender may act: it waits by its own clock, which gains up to 0.7 s
-/// in 30 s on a busy host.
+/// How much earlier than `takes_effect` a sender may act. The sender waits by its own clock, which gains up
+/// to 0.7 s in 30 s on a busy host.
 inline constexpr Duration kSbdClockGain = std::chrono::seconds(1);
 
 const char* name_of(SbdMessage::Kind kind);
@@ -34,8 +35,9 @@ const char* name_of(SbdMessage::Kind kind);
 /// node a slot (in use, name) and a mailbox (message, name of the sender).
 std::vector<SbdMessage> sbd_messages(const DiskRecord& record);
 
-/// The same as events of source sbd for the receiving node: `message` when it reached the disk, and `counts`
-/// when the sender may rely on it, if that is not after `now`. Fields: {"from", "what", "kills"}.
+/// Returns the messages as events of source sbd for the receiving node. The kind `message` marks when a
+/// message reached the disk. The kind `counts` marks when the sender may rely on it, and is omitted if that
+/// is after `now`. Fields: {"from", "what", "kills"}.
 std::vector<Event> sbd_events(const DiskRecord& record, TimePoint now);
 
 /// True if the disk starts with an sbd header, so has no OCFS2 volume.

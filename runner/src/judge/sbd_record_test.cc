@@ -54,7 +54,7 @@ TEST(SbdRecord, ReadsMessagesWithSenderReceiverAndTime) {
 }
 
 /// A node reads a mailbox.
-DiskRequest look(uint64_t index, int64_t at_ms) {
+DiskRequest mailbox_read(uint64_t index, int64_t at_ms) {
   DiskRequest out = sector(2 + 2 * index, "", at_ms);
   out.kind = DiskRequest::Kind::read;
   out.content.clear();
@@ -63,9 +63,11 @@ DiskRequest look(uint64_t index, int64_t at_ms) {
 
 TEST(SbdRecord, FindsWhenTheReceiverReadsAMessage) {
   const DiskRecord record{
-      {{1, 1}, {header(10), mail(1, 2, "node1", 40), look(1, 50)}},
-      {{2, 1}, {slot(1, "node2", 30), look(1, 35), look(0, 55), look(1, 60), look(1, 70)}},
-      {{2, 0}, {look(1, 45)}},
+      {{1, 1}, {header(10), mail(1, 2, "node1", 40), mailbox_read(1, 50)}},
+      {{2, 1},
+       {slot(1, "node2", 30), mailbox_read(1, 35), mailbox_read(0, 55), mailbox_read(1, 60),
+        mailbox_read(1, 70)}},
+      {{2, 0}, {mailbox_read(1, 45)}},
   };
   const auto found = sbd_messages(record);
   ASSERT_EQ(found.size(), 1U);
@@ -76,14 +78,14 @@ TEST(SbdRecord, FindsWhenTheReceiverReadsAMessage) {
 TEST(SbdRecord, OverwrittenMessageIsNotRead) {
   const DiskRecord record{
       {{1, 1}, {header(10), mail(1, 2, "node1", 40), mail(1, 0, "", 50)}},
-      {{2, 1}, {slot(1, "node2", 30), look(1, 60)}},
+      {{2, 1}, {slot(1, "node2", 30), mailbox_read(1, 60)}},
   };
   const auto found = sbd_messages(record);
   ASSERT_EQ(found.size(), 1U);
   EXPECT_FALSE(found[0].read);
 }
 
-TEST(SbdRecord, MessageCountsOnlyAfterItsWait) {
+TEST(SbdRecord, MessageTakesEffectOnlyAfterMsgwait) {
   const DiskRecord record{{{1, 0}, {header(1), slot(1, "node2", 2), mail(1, 2, "node1", 40)}}};
   EXPECT_EQ(sbd_events(record, from_ns(30'040'000'000)).size(), 1U);
   const auto events = sbd_events(record, from_ns(30'041'000'000));
@@ -115,7 +117,7 @@ TEST(SbdRecord, IgnoresFailedAndPendingWrites) {
   EXPECT_TRUE(sbd_messages({{{1, 0}, {header(1), slot(0, "node2", 2), failed, held}}}).empty());
 }
 
-TEST(SbdRecord, ReformattedDiskIsNoSbdDisk) {
+TEST(SbdRecord, ReformattedDiskIsNotAnSbdDisk) {
   DiskRequest other = sector(0, "", 3);
   other.content.clear();
   other.length = 1 << 20;

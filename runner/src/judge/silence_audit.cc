@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <optional>
 
+#include "base/strings.h"
 #include "judge/heartbeat_record.h"
 #include "judge/timeline.h"
 
@@ -91,13 +92,13 @@ std::optional<Down> down_in(const Event& event) {
 
 /// Result of checking one DOWN event of observer A about node B.
 struct DownVerdict {
-  enum class What { correct, silent, too_late, too_early, unknown };
-  What what = What::unknown;
+  enum class Kind { correct, silent, too_late, too_early, unknown };
+  Kind kind = Kind::unknown;
   TimePoint last{};  ///< B's last heartbeat
   Duration silent{};
-  Duration least{};
+  Duration min_silence{};
   int64_t reads_seen = 0;  ///< how often A read B's block since then
-  int64_t enough = 0;
+  int64_t max_reads = 0;
 };
 
 /// Counts the reads that started after `beat` and ended by `until`; reads within half a period of each other
@@ -105,17 +106,17 @@ struct DownVerdict {
 int64_t count_reads(TimePoint beat, const std::vector<BlockRead>& reads_seen, TimePoint until) {
   int64_t count = 0;
   std::optional<TimePoint> previous;
-  for (const BlockRead& look : reads_seen) {
-    if (look.at < beat || look.finished > until) continue;
-    if (previous && look.at - *previous < kPeriod / 2) continue;
-    previous = look.at;
+  for (const BlockRead& block_read : reads_seen) {
+    if (block_read.at < beat || block_read.finished > until) continue;
+    if (previous && block_read.at - *previous < kPeriod / 2) continue;
+    previous = block_read.at;
     ++count;
   }
   return count;
 }
 
-/// True if the observer is leaving the region: its next block is that of a leave, or it has declared itself
-/// down together with the others.
+/// Returns true if the observer is leaving the region: its next heartbeat block has generation 0, or it has
+/// declared itself down together with the other nodes.
 bool is_leaving(const Down& down, const RegionRecord& disk, const std::vector<Down>& downs) {
   if (down.node == down.observer) return true;
   if (const auto own = disk.beats.find(down.observer); own != disk.beats.end())
@@ -130,9 +131,9 @@ bool is_leaving(const Down& down, const RegionRecord& disk, const std::vector<Do
   });
 }
 
-DownVerdict judge(const Down& down, const RegionRecord& disk, const std::vector<Down>& downs) {
+DownVerdict check_down_event(const Down& down, const RegionRecord& disk, const std::vector<Down>& downs) {
   DownVerdict out;
-  if (is_leaving(down, disk, downs)) return {.what = DownVerdict::What::correct};
+  if (is_leaving(down, disk, downs)) return {.kind = DownVerdict::Kind::correct};
   const auto found = disk.beats.find(down.node);
   if (found == disk.beats.end()) return out;
   const TimePoint latest = down.at + down.error;
@@ -141,10 +142,10 @@ DownVerdict judge(const Down& down, const RegionRecord& disk, const std::vector<
   BlockRead last{down.at - down.error, latest};
   TimePoint before = last.at - kPeriod;
   const std::vector<BlockRead> reads_seen = disk.reads_of(down.observer, down.node);
-  for (const BlockRead& look : reads_seen) {
-    if (look.finished > latest) break;
-    before = std::min(last.at, look.at - kPeriod);
-    last = look;
+  for (const BlockRead& block_read : reads_seen) {
+    if (block_read.finished > latest) break;
+    before = std::min(last.at, block_read.at - kPeriod);
+    last = block_read;
   }
   const Beat* beat = nullptr;      // last heartbeat that the read must have seen
   const Beat* previous = nullptr;  // previous block in the loop
@@ -152,24 +153,25 @@ DownVerdict judge(const Down& down, const RegionRecord& disk, const std::vector<
     if (one.finished > latest) break;
     const bool changed = previous != nullptr && previous->generation != one.generation;
     if (one.finished >= before && (one.generation == 0 || changed))
-      return {.what = DownVerdict::What::correct};
+      return {.kind = DownVerdict::Kind::correct};
     if (one.finished <= last.at && (previous == nullptr || previous->sequence != one.sequence)) beat = &one;
     previous = &one;
   }
   if (beat == nullptr) return out;
-  if (beat->generation == 0) return {.what = DownVerdict::What::correct};
+  if (beat->generation == 0) return {.kind = DownVerdict::Kind::correct};
   out.last = beat->finished;
   out.silent = last.at - beat->finished;
-  out.least = beat->dead - kPeriod - down.error - (last.finished - last.at);
-  // One read sees the heartbeat, and one more is needed because the first comes with the node's UP.
+  out.min_silence = beat->dead - kPeriod - down.error - (last.finished - last.at);
+  // Two extra reads are allowed: one sees the heartbeat, and the first one coincides with the node's UP
+  // event.
   Duration dead = beat->dead;
   if (const auto own = disk.beats.find(down.observer); own != disk.beats.end())
     dead = std::max(dead, own->second.back().dead);  // the observer uses its own threshold
-  out.enough = dead / kPeriod + 2;
+  out.max_reads = dead / kPeriod + 2;
   out.reads_seen = count_reads(beat->finished, reads_seen, down.at - down.error);
-  out.what = out.silent < out.least        ? DownVerdict::What::too_early
-             : out.reads_seen > out.enough ? DownVerdict::What::too_late
-                                           : DownVerdict::What::silent;
+  out.kind = out.silent < out.min_silence     ? DownVerdict::Kind::too_early
+             : out.reads_seen > out.max_reads ? DownVerdict::Kind::too_late
+                                              : DownVerdict::Kind::silent;
   return out;
 }
 
@@ -184,17 +186,17 @@ bool explains_silence(const Event& event) {
          event.is(event_type::kNodeResumed);
 }
 
-bool excused(const std::vector<Event>& timeline, const std::vector<Span>& spans, int node, TimePoint from,
-             TimePoint to) {
-  // A node that was cut off may end only later.
-  constexpr Duration kEnd = 5s;
+bool is_silence_explained(const std::vector<Event>& timeline, const std::vector<Span>& spans, int node,
+                          TimePoint from, TimePoint to) {
+  // QEMU may exit only some time after the node's power was cut.
+  constexpr Duration kStopDelay = 5s;
   for (const Span& span : spans)
     if (span.kind == Span::Kind::fault && (span.node == node || span.node == 0) &&
-        span.label.find("->") == std::string::npos && span.from <= to && span.to >= from - kFaultLead)
+        !contains(span.label, "->") && span.from <= to && span.to >= from - kFaultLead)
       return true;
   return std::any_of(timeline.begin(), timeline.end(), [&](const Event& event) {
     return (event.node == node || event.is(event_type::kCheckpointRestored)) &&
-           event.at >= from - kFaultLead && event.at <= to + kEnd && explains_silence(event);
+           event.at >= from - kFaultLead && event.at <= to + kStopDelay && explains_silence(event);
   });
 }
 
@@ -238,8 +240,8 @@ AuditResult audit_silence(const std::vector<Event>& timeline, const DiskRecord& 
     std::optional<DownVerdict> best;
     for (const auto& [number, disk] : disks) {
       if (volume != volumes.end() && volume->second != number) continue;
-      const DownVerdict one = judge(down, disk, downs);
-      if (one.what != DownVerdict::What::unknown && (!best || one.what < best->what)) best = one;
+      const DownVerdict one = check_down_event(down, disk, downs);
+      if (one.kind != DownVerdict::Kind::unknown && (!best || one.kind < best->kind)) best = one;
     }
     if (!best || has_clock_fault(timeline, down.observer)) {
       ++not_judged;
@@ -249,18 +251,18 @@ AuditResult audit_silence(const std::vector<Event>& timeline, const DiskRecord& 
     const std::string last = fmt::format("its last heartbeat had reached the disk {:.3f} s before",
                                          to_seconds(down.at - best->last));
     const std::string when = fmt::format("{:.3f} s into the case", to_seconds(down.at - timeline.front().at));
-    if (best->what == DownVerdict::What::too_early) {
+    if (best->kind == DownVerdict::Kind::too_early) {
       result.wrong_since.push_back(down.at);
       result.findings.push_back(fmt::format(
           "node{} declared node{} down in region {} at {}, too early: {}, and {:.3f} s are allowed",
-          down.observer, down.node, down.region, when, last, to_seconds(best->least)));
-    } else if (best->what == DownVerdict::What::too_late) {
+          down.observer, down.node, down.region, when, last, to_seconds(best->min_silence)));
+    } else if (best->kind == DownVerdict::Kind::too_late) {
       result.wrong_since.push_back(down.at);
       result.findings.push_back(fmt::format(
           "node{} declared node{} down in region {} at {}, too late: {}, and since then it had read the block {} times, where {} are enough",
-          down.observer, down.node, down.region, when, last, best->reads_seen, best->enough));
-    } else if (best->what == DownVerdict::What::silent &&
-               !excused(timeline, spans, down.node, best->last, down.at)) {
+          down.observer, down.node, down.region, when, last, best->reads_seen, best->max_reads));
+    } else if (best->kind == DownVerdict::Kind::silent &&
+               !is_silence_explained(timeline, spans, down.node, best->last, down.at)) {
       result.wrong_since.push_back(best->last);
       result.findings.push_back(fmt::format(
           "node{} wrote no heartbeat for {:.3f} s although no fault was in force, until node{} declared it down in region {} at {}",

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checks that the disk heartbeat declares a node down only if the node really stopped writing heartbeats, and
+// neither too early nor too late.
 #pragma once
 
 #include <map>
@@ -23,10 +25,9 @@ inline constexpr const char* kDownWasSilent = "a_node_called_down_was_silent";
 /// for at least B's own write timeout, which is one period less than hb_dead_ms: by then, B had fenced
 /// itself. The error of A's clock and the duration of the read are tolerated.
 ///
-/// If B was silent, A may have read the block at most two times more often than the dead threshold in
-/// samples; otherwise A noticed too late, however slow the host is. And B must have stopped, or been under a
-/// fault that ended at most `kFaultLead` before its last heartbeat; otherwise its heartbeat stopped for no
-/// reason.
+/// If B was silent, A may have read the block at most dead threshold + 2 times. More reads mean that A
+/// noticed too late, however slow the host is. B must also have stopped, or have been under a fault that
+/// ended at most `kFaultLead` before its last heartbeat. Otherwise B's heartbeat stopped for no reason.
 ///
 /// Not judged, but counted in `looked_at`: events from before the case (restored from a checkpoint), events
 /// that A's clock cannot place, nodes A with a clock fault, nodes B without a recorded heartbeat, regions on

@@ -51,7 +51,7 @@ class Lab {
     for (double t = from; t <= to; t += 2) beat(2, t, 1000 + static_cast<uint64_t>(t));
     return *this;
   }
-  Lab& looks(double from, double to) {
+  Lab& reads_block(double from, double to) {
     for (double t = from; t <= to; t += 2) {
       DiskRequest request;
       request.offset = kRegion.start_byte + 512;
@@ -82,7 +82,7 @@ class Lab {
 
 TEST(SilenceAudit, AcceptsDownOfADeadNode) {
   const AuditResult result =
-      Lab().beats(2, 10).looks(2.5, 19).event(11, 2, "lab", "gone").down(18.502).audit();
+      Lab().beats(2, 10).reads_block(2.5, 19).event(11, 2, "lab", "gone").down(18.502).audit();
   EXPECT_THAT(result.findings, IsEmpty());
   EXPECT_EQ(result.outcome, Outcome::pass);
   EXPECT_EQ(result.looked_at, "1 down events in 1 regions");
@@ -90,17 +90,18 @@ TEST(SilenceAudit, AcceptsDownOfADeadNode) {
 
 TEST(SilenceAudit, FindsDownOfARunningNode) {
   EXPECT_THAT(
-      Lab().beats(2, 30).looks(2.5, 31).down(20.502).audit().findings,
+      Lab().beats(2, 30).reads_block(2.5, 31).down(20.502).audit().findings,
       ElementsAre(
           "node1 declared node2 down in region A at 20.502 s into the case, too early: its last heartbeat had reached the disk 0.501 s before, and 5.998 s are allowed"));
-  EXPECT_THAT(Lab().beats(2, 10).looks(2.5, 15).event(11, 2, "lab", "gone").down(14.502).audit().findings,
-              ElementsAre(HasSubstr("its last heartbeat had reached the disk 4.501 s before")))
+  EXPECT_THAT(
+      Lab().beats(2, 10).reads_block(2.5, 15).event(11, 2, "lab", "gone").down(14.502).audit().findings,
+      ElementsAre(HasSubstr("its last heartbeat had reached the disk 4.501 s before")))
       << "the node is dead, but this was not yet certain";
 }
 
 TEST(SilenceAudit, FindsLateDown) {
   const auto down_at = [](double t) {
-    return Lab().beats(2, 10).looks(2.5, 40).event(11, 2, "lab", "gone").down(t).audit().findings;
+    return Lab().beats(2, 10).reads_block(2.5, 40).event(11, 2, "lab", "gone").down(t).audit().findings;
   };
   EXPECT_THAT(down_at(20.502), IsEmpty()) << "the sixth read since its last heartbeat";
   EXPECT_THAT(
@@ -112,14 +113,14 @@ TEST(SilenceAudit, FindsLateDown) {
 TEST(SilenceAudit, AcceptsObserverThatReadsRarely) {
   Lab lab;
   lab.beats(2, 10).event(11, 2, "lab", "gone");
-  for (const double t : {10.5, 18.0, 18.4, 26.0, 34.0, 42.0}) lab.looks(t, t);
+  for (const double t : {10.5, 18.0, 18.4, 26.0, 34.0, 42.0}) lab.reads_block(t, t);
   EXPECT_THAT(lab.down(42.002).audit().findings, IsEmpty());
 }
 
 TEST(SilenceAudit, IgnoresBeatsAfterTheLastRead) {
   EXPECT_THAT(Lab()
                   .beats(2, 10)
-                  .looks(2.5, 18.6)
+                  .reads_block(2.5, 18.6)
                   .event(11, 2, "fault", "node_paused")
                   .beat(2, 18.55, 1018)
                   .down(18.6)
@@ -128,12 +129,12 @@ TEST(SilenceAudit, IgnoresBeatsAfterTheLastRead) {
               IsEmpty());
 }
 
-TEST(SilenceAudit, RepeatedSequenceIsNoBeat) {
+TEST(SilenceAudit, RepeatedSequenceNumberIsNotAHeartbeat) {
   EXPECT_THAT(Lab()
                   .beats(2, 10)
                   .beat(2, 12, 1010)
                   .beat(2, 14, 1010)
-                  .looks(2.5, 19)
+                  .reads_block(2.5, 19)
                   .event(11, 2, "fault", "clock_step")
                   .down(18.502)
                   .audit()
@@ -142,16 +143,16 @@ TEST(SilenceAudit, RepeatedSequenceIsNoBeat) {
 }
 
 TEST(SilenceAudit, AcceptsLeaveAndNewGeneration) {
-  EXPECT_THAT(Lab().beats(2, 10).beat(2, 10.2, 1010, 0).looks(2.5, 13).down(10.502).audit().findings,
+  EXPECT_THAT(Lab().beats(2, 10).beat(2, 10.2, 1010, 0).reads_block(2.5, 13).down(10.502).audit().findings,
               IsEmpty());
-  EXPECT_THAT(Lab().beats(2, 10).beat(2, 11, 1011, 99).looks(2.5, 13).down(12.502).audit().findings,
+  EXPECT_THAT(Lab().beats(2, 10).beat(2, 11, 1011, 99).reads_block(2.5, 13).down(12.502).audit().findings,
               IsEmpty());
   EXPECT_THAT(Lab()
                   .beats(2, 4)
                   .beat(2, 6, 1006, 99)
                   .beat(2, 8, 1008, 99)
                   .beat(2, 10, 1010, 99)
-                  .looks(2.5, 13)
+                  .reads_block(2.5, 13)
                   .down(10.502)
                   .audit()
                   .findings,
@@ -160,14 +161,15 @@ TEST(SilenceAudit, AcceptsLeaveAndNewGeneration) {
 }
 
 TEST(SilenceAudit, AcceptsDownsOfALeavingObserver) {
-  EXPECT_THAT(Lab().beats(2, 30).looks(2.5, 12).beat(1, 12.6, 1012, 0).down(12.55).audit().findings,
+  EXPECT_THAT(Lab().beats(2, 30).reads_block(2.5, 12).beat(1, 12.6, 1012, 0).down(12.55).audit().findings,
               IsEmpty());
-  EXPECT_THAT(Lab().beats(2, 30).looks(2.5, 12).down(12.55).down(12.56, 1, 1).audit().findings, IsEmpty());
+  EXPECT_THAT(Lab().beats(2, 30).reads_block(2.5, 12).down(12.55).down(12.56, 1, 1).audit().findings,
+              IsEmpty());
 }
 
 TEST(SilenceAudit, FindsSilenceWithoutAFault) {
   Lab lab;
-  lab.beats(2, 10).looks(2.5, 19).down(18.502);
+  lab.beats(2, 10).reads_block(2.5, 19).down(18.502);
   EXPECT_THAT(
       lab.audit().findings,
       ElementsAre(AllOf(HasSubstr("node2 wrote no heartbeat for 8.499 s although no fault was in force"),
@@ -180,12 +182,12 @@ TEST(SilenceAudit, FindsSilenceWithoutAFault) {
 
 TEST(SilenceAudit, CountsEventsThatCannotBeJudged) {
   Lab restored;
-  restored.beats(2, 30).looks(2.5, 31).down(20.502);
+  restored.beats(2, 30).reads_block(2.5, 31).down(20.502);
   restored.events.back().fields.erase("error_ns");
   EXPECT_EQ(restored.audit().outcome, Outcome::skip);
   EXPECT_EQ(restored.audit().looked_at, "0 down events in 1 regions; 1 could not be judged");
   Lab stepped;
-  stepped.beats(2, 30).looks(2.5, 31).event(3, 1, "fault", "clock_step").down(20.502);
+  stepped.beats(2, 30).reads_block(2.5, 31).event(3, 1, "fault", "clock_step").down(20.502);
   EXPECT_EQ(stepped.audit().outcome, Outcome::skip);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The lab learns of a WARN or an Oops from the console, which a suite or a script can silence (`dmesg -n 1`).
-// The taint of the kernel cannot be reset.
+// Detects kernel reports that did not reach the console. The lab learns of a WARN or an Oops from the
+// console, which a suite or a script can silence (`dmesg -n 1`). The kernel's taint flags cannot be reset, so
+// they reveal such a report.
 #include <algorithm>
 
 #include "base/strings.h"
@@ -22,7 +23,8 @@ std::string fault_taints(Node& node) {
   return out;
 }
 
-/// Whether the console has shown a report since the node was powered on. One may still be on its way.
+/// Returns true if the console has shown a report since the node was powered on. Waits for a report that may
+/// still be in transit.
 bool has_reported(AuditContext& context, Node& node) try {
   context.hub->wait(
       "a report on the console", Deadline::in(10s),
@@ -48,15 +50,15 @@ void audit_taint(AuditContext& context, AuditResult& result) {
   const std::vector<Node*> nodes = context.cluster->running_nodes();
   result.looked_at = fmt::format("the taint of {} kernels", nodes.size());
   std::vector<std::string> taints(static_cast<size_t>(context.cluster->size()) + 1);
-  const auto of = [&](const Node& node) -> std::string& {
+  const auto taints_of = [&](const Node& node) -> std::string& {
     return taints.at(static_cast<size_t>(node.number()));
   };
-  on_each(nodes, [&](Node& node) { of(node) = fault_taints(node); });
+  on_each(nodes, [&](Node& node) { taints_of(node) = fault_taints(node); });
   for (Node* node : nodes) {
-    if (of(*node).empty() || has_reported(context, *node)) continue;
+    if (taints_of(*node).empty() || has_reported(context, *node)) continue;
     const std::string logged = trimmed(node->run("dmesg | grep -E -m 1 'WARNING:|BUG:|Oops'").out, " \n");
     result.findings.push_back(fmt::format("{} is tainted ({}) by a report that its console did not show: {}",
-                                          node->name(), of(*node),
+                                          node->name(), taints_of(*node),
                                           logged.empty() ? "dmesg does not have it any more" : logged));
     result.finding_nodes.push_back({node->number()});
   }

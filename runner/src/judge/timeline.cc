@@ -7,6 +7,7 @@
 #include <cmath>
 #include <map>
 
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "console/guest_clock.h"
 #include "judge/dlm_audit.h"
@@ -23,24 +24,24 @@ std::string text_field(const Event& e, const char* key) {
 }
 
 /// Event kinds that begin and end a fault, and its description. Add new faults here.
-struct FaultWords {
+struct FaultEventKinds {
   const char* begin;
   const char* end;
-  const char* words;
+  const char* description;
 };
-constexpr FaultWords kFaults[] = {
+constexpr FaultEventKinds kFaults[] = {
     {"network_fault", "network_fault_over", "network"}, {"disk_hang", "disk_released", "disk hangs"},
     {"disk_fault_on", "disk_fault_off", "disk"},        {"fail_writes_on", "fail_writes_off", "writes fail"},
     {"node_paused", "node_resumed", "node suspended"},  {"cpu_slow_on", "cpu_slow_off", "slow CPU"},
     {"memory_taken", "memory_given", "no memory"},      {"clock_drift_on", "clock_drift_off", "clock drifts"},
 };
 
-std::string fault_label(const Event& e, const char* words) {
+std::string fault_label(const Event& e, const char* description) {
   if (std::string text = text_field(e, "text"); !text.empty()) return text;
-  std::string out = words;
+  std::string out = description;
   for (const char* key : {"disk", "fault", "of", "operations", "delay_ms", "bytes_per_second", "percent"})
     if (const std::string value = text_field(e, key); !value.empty())
-      out += fmt::format("{}{}", out == words ? ": " : " ", value);
+      out += fmt::format("{}{}", out == description ? ": " : " ", value);
   return out;
 }
 
@@ -93,53 +94,54 @@ class Spans {
 };
 
 /// A clock step lasts until a step back undoes it; the span covers the time in which the clock is wrong.
-void clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& off) {
-  if (e.is(event_type::kNodeGone)) off.erase(e.node);  // the clock is right after a restart
+void track_clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& clock_offsets) {
+  if (e.is(event_type::kNodeGone)) clock_offsets.erase(e.node);  // the clock is right after a restart
   if (!e.is(event_type::kClockStep)) return;
   const std::string key = fmt::format("node {} clock", e.node);
-  off[e.node] += e.fields.value("seconds", int64_t{0});
+  clock_offsets[e.node] += e.fields.value("seconds", int64_t{0});
   spans.end(key, e.at);
-  if (off[e.node] == 0) return;
+  if (clock_offsets[e.node] == 0) return;
   spans.begin(key, {Span::Kind::fault,
                     e.node,
                     0,
                     e.at,
                     {},
                     true,
-                    fmt::format("clock is off by {:+} s", off[e.node]),
+                    fmt::format("clock is off by {:+} s", clock_offsets[e.node]),
                     e.source});
 }
 
-void faults(Spans& spans, const Event& e) {
-  for (const FaultWords& words : kFaults) {
-    if (e.kind != words.begin && e.kind != words.end) continue;
-    const std::string kind = fmt::format("fault {} {} ", e.node, words.begin);
-    if (e.kind == words.begin)
-      spans.begin(kind + json_text(e.fields),
-                  {Span::Kind::fault, e.node, 0, e.at, {}, true, fault_label(e, words.words), e.source});
-    if (e.kind == words.end) {
+void track_faults(Spans& spans, const Event& e) {
+  for (const FaultEventKinds& kinds : kFaults) {
+    if (e.kind != kinds.begin && e.kind != kinds.end) continue;
+    const std::string kind = fmt::format("fault {} {} ", e.node, kinds.begin);
+    if (e.kind == kinds.begin)
+      spans.begin(
+          kind + json_text(e.fields),
+          {Span::Kind::fault, e.node, 0, e.at, {}, true, fault_label(e, kinds.description), e.source});
+    if (e.kind == kinds.end) {
       const std::string exact = kind + json_text(e.fields);
       spans.end(spans.is_open(exact) ? exact : spans.last_open(kind), e.at);
     }
   }
 }
 
-void relations(Spans& spans, const Event& e) {
+void track_peers(Spans& spans, const Event& e) {
   if (!e.is(event_type::kMembershipChange) && !e.is(event_type::kConnection)) return;
   const int peer = std::atoi(text_field(e, "node").c_str());
-  const std::string what = text_field(e, "event");
+  const std::string change = text_field(e, "event");
   if (e.is(event_type::kMembershipChange) && text_field(e, "class") == "global" && peer != e.node) {
     const std::string key = fmt::format("node {} member {}", e.node, peer);
-    if (what == "up")
+    if (change == "up")
       spans.begin(key, {Span::Kind::member, e.node, peer, e.at, {}, true, {}, e.source});
-    else if (what == "down")
+    else if (change == "down")
       spans.end(key, e.at);
   }
   if (e.is(event_type::kConnection)) {
     const std::string key = fmt::format("node {} connected {}", e.node, peer);
-    if (what == "up")
+    if (change == "up")
       spans.begin(key, {Span::Kind::connected, e.node, peer, e.at, {}, true, {}, e.source});
-    else if (what == "down" || what == "shutdown")
+    else if (change == "down" || change == "shutdown")
       spans.end(key, e.at);
   }
 }
@@ -151,10 +153,10 @@ int node_recovered(const std::string& text) {
   return at == std::string::npos ? 0 : std::atoi(text.c_str() + at + 5);
 }
 
-void recoveries(Spans& spans, const Event& e) {
+void track_recoveries(Spans& spans, const Event& e) {
   if (!e.is(event_type::kConsoleLine)) return;
   const std::string text = text_field(e, "text");
-  const auto has = [&](const char* words) { return text.find(words) != std::string::npos; };
+  const auto has = [&](const char* part) { return contains(text, part); };
   for (const auto& [begin, end, label] :
        {std::tuple{"Begin replay journal", "End replay journal", "journal replay"},
         std::tuple{"Begin recovery on domain", "End recovery on domain", "lock domain recovery"},
@@ -167,9 +169,9 @@ void recoveries(Spans& spans, const Event& e) {
   }
 }
 
-/// Members and recoveries of fs/dlm. Its lines of a recovery also come when nodes join and leave, so the span
-/// begins with the removal of a member.
-void lockspaces(Spans& spans, const Event& e) {
+/// Tracks the members and recoveries of fs/dlm. fs/dlm also logs a recovery when nodes join and leave, so a
+/// recovery span begins only with the removal of a member.
+void track_lockspaces(Spans& spans, const Event& e) {
   const std::optional<DlmLine> line = dlm_line_of(e);
   if (!line || line->member == e.node) return;
   const std::string member = fmt::format("node {} member {} of {}", e.node, line->member, line->lockspace);
@@ -191,15 +193,15 @@ std::optional<Duration> since_expected(const std::vector<Event>& events, const E
                                     "poison_pill", "watchdog",     "host_power"};
   const std::string cause = text_field(death, "cause");
   if (std::find(std::begin(fences), std::end(fences), cause) == std::end(fences)) return {};
-  const Event* met = nullptr;
+  const Event* expectation = nullptr;
   for (const Event& e : events) {
     if (&e == &death) break;
     if (e.source != event_source::kJudge || e.node != death.node || text_field(e, "cause") != cause) continue;
-    if (e.is(event_type::kExpectedDeath)) met = &e;
-    if (e.is(event_type::kDeath)) met = nullptr;
+    if (e.is(event_type::kExpectedDeath)) expectation = &e;
+    if (e.is(event_type::kDeath)) expectation = nullptr;
   }
-  if (met == nullptr) return {};
-  return death.at - met->at;
+  if (expectation == nullptr) return {};
+  return death.at - expectation->at;
 }
 
 }  // namespace
@@ -208,14 +210,14 @@ std::vector<Event> on_host_clock(std::vector<Event> events) {
   // The guest_clock event comes at the end of an incarnation, so read the events backwards.
   std::map<std::pair<int, int>, GuestClock> clocks;
   for (auto e = events.rbegin(); e != events.rend(); ++e) {
-    const std::pair<int, int> who{e->lab, e->node};
-    if (e->is(event_type::kPowerOn)) clocks.erase(who);
+    const std::pair<int, int> node_key{e->lab, e->node};
+    if (e->is(event_type::kPowerOn)) clocks.erase(node_key);
     if (e->source != event_source::kTrace) continue;
     if (e->is(event_type::kGuestClock)) {
-      clocks.insert_or_assign(who, e->fields.at("clock").get<GuestClock>());
+      clocks.insert_or_assign(node_key, e->fields.at("clock").get<GuestClock>());
       continue;
     }
-    const auto clock = clocks.find(who);
+    const auto clock = clocks.find(node_key);
     if (clock == clocks.end() || !e->fields.contains("guest_s")) continue;
     const auto guest = std::llround(e->fields["guest_s"].get<double>() * 1e9);
     if (const auto moment = clock->second.host(guest, to_ns(e->at))) {
@@ -229,7 +231,7 @@ std::vector<Event> on_host_clock(std::vector<Event> events) {
 
 std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, TimePoint to) {
   Spans spans(to);
-  std::map<int, int64_t> off;  // seconds by node
+  std::map<int, int64_t> clock_offsets;  // seconds by node
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
     const auto node = [&] { return fmt::format("node {} ", e.node); };
@@ -240,22 +242,22 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
       spans.add({Span::Kind::expected, e.node, 0, e.at + Duration(e.fields.value("from_ns", int64_t{0})),
                  std::min(to, e.at + Duration(e.fields.value("to_ns", int64_t{0}))), false,
                  text_field(e, "cause"), e.source});
-    faults(spans, e);
-    clock_steps(spans, e, off);
-    relations(spans, e);
-    recoveries(spans, e);
-    lockspaces(spans, e);
+    track_faults(spans, e);
+    track_clock_steps(spans, e, clock_offsets);
+    track_peers(spans, e);
+    track_recoveries(spans, e);
+    track_lockspaces(spans, e);
   }
   return spans.take();
 }
 
 std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint from, TimePoint to) {
   std::vector<DeathTimes> out;
-  std::map<int, bool> by_lab;  // by node: powered off by the lab
+  std::map<int, bool> powered_off;  // by node: powered off by the lab
   for (const Event& e : events) {
     if (e.at < from || e.at > to) continue;
-    if (e.is(event_type::kPowerOff)) by_lab[e.node] = true;
-    if (e.is(event_type::kPowerOn)) by_lab.erase(e.node);
+    if (e.is(event_type::kPowerOff)) powered_off[e.node] = true;
+    if (e.is(event_type::kPowerOn)) powered_off.erase(e.node);
     // kill() logs the fault first and then the power-off that carries it out.
     if (e.is(event_type::kDeath)) {
       const bool cut = std::any_of(events.begin(), events.end(), [&](const Event& f) {
@@ -263,7 +265,7 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
       });
       const std::optional<Duration> fence = since_expected(events, e);
       // Fencing by the lab's power switch is a power-off as well.
-      if (by_lab.count(e.node) > 0 && !cut && !fence) continue;
+      if (powered_off.count(e.node) > 0 && !cut && !fence) continue;
       const DeathTimes death{e.node, text_field(e, "cause"), e.at, fence, {}, {}};
       out.push_back(death);
     }
@@ -277,14 +279,14 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
   };
   const std::vector<Eviction> evictions = evictions_of(events);
   for (DeathTimes& death : out) {
-    // The members of a restored lockspace have no span.
+    // The members of a lockspace restored from a checkpoint have no span.
     for (const Eviction& eviction : evictions)
       if (eviction.lost == death.node && eviction.member_since <= death.at && eviction.at >= death.at &&
           eviction.at <= to && !death.detected)
         death.detected = eviction.at - death.at;
     for (const Span& s : spans) {
-      // Skip survivors without the tracepoints, and those that joined after this death: their events concern
-      // a later one.
+      // Skip survivors without the tracepoints. Also skip those that joined after this death, because their
+      // events concern a later death.
       if (s.kind == Span::Kind::member && s.peer == death.node && !s.open && s.from <= death.at &&
           s.to >= death.at && !ends_with_its_node(s) &&
           (!death.detected || s.to - death.at < *death.detected))

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Derives time spans (node alive, fault in force, recovery) and failover times from the events of a case.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,7 @@ namespace o2lab {
 /// events get the field error_ns; without a clock, an event keeps its arrival time and has no error_ns.
 std::vector<Event> on_host_clock(std::vector<Event> events);
 
-/// Something with a duration.
+/// A period in the timeline of a case.
 struct Span {
   enum class Kind {
     alive,      ///< from power-on to the end of QEMU
@@ -34,9 +35,8 @@ struct Span {
   std::string source;  ///< source of the event that began it: disk, fault, …
 };
 
-/// Finds the spans between `from` and `to` in the timeline of one lab, ordered by start. A table of event
-/// kinds says what begins and ends a fault: an end event ends the fault of the same node with the same
-/// fields, otherwise the one that began last.
+/// Finds the spans between `from` and `to` in the timeline of one lab, ordered by start. The event that ends
+/// a fault closes the span with the same node and fields, or else the span of that kind that began last.
 std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, TimePoint to);
 
 /// How long the cluster took to handle the death of a node, measured from the death.

@@ -131,7 +131,7 @@ TEST(Timeline, MembershipEndsWithTheNode) {
   ASSERT_THAT(of(Span::Kind::recovery, a_death()), SizeIs(1));
 }
 
-TEST(Timeline, TimesOfADeath) {
+TEST(Timeline, MeasuresDetectionAndRecoveryOfADeath) {
   const auto deaths = deaths_of(a_death(), at(0), at(100));
   ASSERT_THAT(deaths, SizeIs(1)) << "the power-off at the end is no death";
   EXPECT_EQ(deaths[0].node, 2);

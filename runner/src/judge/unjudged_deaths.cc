@@ -13,13 +13,13 @@ namespace o2lab {
 
 std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline) {
   // deaths_of() also measures recoveries, which is slow on the consoles and traces of a long case.
-  std::vector<Event> of_host;
-  std::ranges::copy_if(timeline, std::back_inserter(of_host), [](const Event& event) {
+  std::vector<Event> host_events;
+  std::ranges::copy_if(timeline, std::back_inserter(host_events), [](const Event& event) {
     return event.source == event_source::kLab || event.source == event_source::kJudge ||
            event.source == event_source::kFault;
   });
   std::vector<NodeMoment> out;
-  for (const DeathTimes& death : deaths_of(of_host, TimePoint::min(), TimePoint::max()))
+  for (const DeathTimes& death : deaths_of(host_events, TimePoint::min(), TimePoint::max()))
     out.push_back({death.node, death.at});
   return out;
 }
@@ -28,7 +28,7 @@ void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timelin
                           const std::vector<NodeMoment>& recoveries, std::string_view missing) {
   std::set<int> unjudged;
   for (const NodeMoment& death : deaths_during_case(timeline)) {
-    // A recovery may wrongly come before the death, and rightly after the next boot.
+    // The recovery may come before the death (which is a bug) or after the next boot (which is fine).
     TimePoint booted = TimePoint::min();
     TimePoint next_death = TimePoint::max();
     for (const Event& event : timeline) {

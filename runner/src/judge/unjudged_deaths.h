@@ -20,9 +20,9 @@ struct NodeMoment {
 /// The deaths during a case, without the power-off at its end.
 std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline);
 
-/// Names in `result` each node that died without one of `recoveries`, and turns a pass into a skip. This is
-/// no finding: a node that had nothing mounted, or that no node survived, needs no recovery. `missing`
-/// completes "no survivor logged".
+/// Lists in `result` each node that died without a matching entry in `recoveries`, and turns a pass into a
+/// skip. This is not a finding, because a node needs no recovery if it had nothing mounted or if no node
+/// survived. `missing` completes the phrase "no survivor logged".
 void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timeline,
                           const std::vector<NodeMoment>& recoveries, std::string_view missing);
 

@@ -40,7 +40,7 @@ TEST_F(UnjudgedDeaths, PowerOffAtTheEndNeedsNoRecovery) {
   EXPECT_EQ(audit_fence_order(events).outcome, Outcome::pass);
 }
 
-TEST_F(UnjudgedDeaths, AreAWarningOfTheCase) {
+TEST_F(UnjudgedDeaths, AddAWarningToTheCase) {
   kill(2);
   const CaseResult result =
       recorded("A.a", [&](CaseRecord& record) { record.audit(audit_fence_order(events)); });

@@ -2,6 +2,7 @@
 // The audits fsck_clean and deleted_files_gone, which read the volumes from the host.
 #include <fmt/ranges.h>
 
+#include "base/strings.h"
 #include "judge/audit.h"
 #include "judge/audits.h"
 #include "judge/sbd_record.h"
@@ -17,8 +18,7 @@ bool had_gfs2_replay(AuditContext& context, int volume) {
               .timeline([&](const Event& event) {
                 if (!event.is(event_type::kConsoleLine)) return false;
                 const std::string text = event.fields.value("text", "");
-                return text.find(of_volume) != std::string::npos &&
-                       text.find(": Journal replayed in ") != std::string::npos;
+                return contains(text, of_volume) && contains(text, ": Journal replayed in ");
               })
               .empty();
 }
@@ -27,7 +27,7 @@ void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until
   result.looked_at = fmt::format("{} volumes, as the crash left them", context.topology.volumes);
   for (int volume = 0; volume < context.topology.volumes; ++volume) {
     const SharedDisk& disk = context.cluster->disk(volume);
-    // A case that ended normally would have formatted this volume again.
+    // Skip a volume that the case turned into an sbd disk. Only a case that ends normally formats it again.
     if (is_sbd_disk(disk.path()))
       result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
     else
@@ -57,7 +57,7 @@ void audit_fsck(AuditContext& context, AuditResult& result) {
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
     else if (context.topology.file_system == "gfs2")
-      // fsck.gfs2 -n cannot tell damage from what is in a journal.
+      // fsck.gfs2 -n cannot distinguish damage from changes that are still in a journal.
       audit_crashed_volume(context.cluster->disk(volume), Deadline::of_host(120s));
   }
 }
