@@ -99,12 +99,12 @@ else
 fi
 mkdir "$tmp/suite"
 refused 'run: a suite that is not there' 2 '--suite .*none: No such file' run --suite "$tmp/none" -- true
-refused 'run: a suite that is a file' 2 '--suite .*: not a folder' run --suite "$tmp/dos.sh" -- true
-refused 'run: a suite that is empty' 2 '--suite .*: it is empty' run --suite "$tmp/suite" -- true
+refused 'run: a suite that is a file' 2 '--suite .*: not a directory' run --suite "$tmp/dos.sh" -- true
+refused 'run: a suite that is empty' 2 '--suite .*: the directory is empty' run --suite "$tmp/suite" -- true
 touch "$tmp/suite/run"
 refused 'run: a suite without a command' 2 'which command\?' run --suite "$tmp/suite"
 refused 'run: a suite and cases' 2 'no case runs beside a suite' run "$any" --suite "$tmp/suite" -- true
-refused 'run: a suite that is the whole host' 2 'the folder of the suite alone' run --suite / -- true
+refused 'run: a suite that is the whole host' 2 'a directory that contains only the suite' run --suite / -- true
 refused 'run: a suite without an image for its nodes' 3 'make image IMAGE=suite' run --suite "$tmp/suite" -- true
 refused 'run: a time limit without a suite' 2 '--timeout requires --suite' run --timeout 5 "$any"
 refused 'fault: no lab' 2 'no lab runs' fault kill node1

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/pattern.h"
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "bash/script_syntax.h"
 
@@ -18,16 +19,12 @@ namespace o2lab {
 
 namespace {
 
-constexpr size_t kMaxFilesInFolder = 1000;
+constexpr size_t kMaxFilesPerDirectory = 1000;
 constexpr uintmax_t kMaxBytesBesideScript = 64 << 20;
 
 std::string without_quotes(std::string word) {
   std::erase_if(word, [](char c) { return c == '"' || c == '\'' || c == '\\'; });
   return word;
-}
-
-bool has_text(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
 }
 
 /// Returns the length of the `$NAME`, `${…}`, `$(…)` or backquote with which a word starts; 0 for none.
@@ -50,12 +47,13 @@ size_t expansion_length(std::string_view word) {
 
 /// Returns how many words of a command, from the first, may name a file that the host reads.
 size_t input_word_count(const ScriptCommand& command) {
-  static const std::set<std::string> no_readers{"echo", "printf", "rm", "rmdir", "mkdir", "touch"};
+  static const std::set<std::string> non_reading_commands{"echo", "printf", "rm", "rmdir", "mkdir", "touch"};
   static const Pattern node("node(s|[0-9]+)");
   const std::vector<std::string>& words = command.words;
   // A node command may follow expect, refuse or wait_until.
   const auto end = std::ranges::find_if(words, [&](const std::string& word) {
-    return (word == command.name && no_readers.contains(word)) || (word.size() <= 6 && node.whole(word));
+    return (word == command.name && non_reading_commands.contains(word)) ||
+           (word.size() <= 6 && node.whole(word));
   });
   const bool has_target = end == words.end() && (command.name == "copy" || command.name == "cp");
   return static_cast<size_t>(end - words.begin()) - (has_target ? 1 : 0);
@@ -65,12 +63,14 @@ class FileFinder {
  public:
   explicit FileFinder(const fs::path& script) : script_(script), dir_(script.parent_path()) {}
 
-  /// `folder`: of the file with this text, relative to the script.
+  /// Scans the text of a script or of a sourced file. `folder` is that file's directory, relative to the
+  /// script.
   void scan(std::string_view text, const fs::path& folder) {
     const ScriptSyntax syntax = parse_script(text);
     // A function may use a variable that is assigned below it.
     for (const ScriptPipeline& pipeline : syntax.pipelines)
-      for (const ScriptCommand& command : pipeline.stages) note_folders(command, pipeline, folder);
+      for (const ScriptCommand& command : pipeline.stages)
+        track_directory_variables(command, pipeline, folder);
     for (const ScriptPipeline& pipeline : syntax.pipelines)
       for (const ScriptCommand& command : pipeline.stages)
         for (size_t i = 0, count = input_word_count(command); i < count; ++i)
@@ -85,8 +85,8 @@ class FileFinder {
   }
 
  private:
-  bool names_script(std::string_view text) const {
-    if (has_text(text, "basename") || has_text(text, "##")) return false;
+  bool refers_to_script_path(std::string_view text) const {
+    if (contains(text, "basename") || contains(text, "##")) return false;
     return std::ranges::any_of(script_names_, [&](const std::string& name) {
       const size_t at = text.find(name), end = at + name.size();
       return at != std::string_view::npos &&
@@ -95,7 +95,7 @@ class FileFinder {
     });
   }
 
-  /// Returns the path relative to the script, if the word starts with the folder of the script.
+  /// Returns the path relative to the script, if the word starts with the script's directory.
   std::optional<fs::path> resolve(const std::string& word, const fs::path& folder) const {
     const std::string expansion = word.substr(0, expansion_length(word)),
                       rest = word.substr(expansion.size());
@@ -103,12 +103,13 @@ class FileFinder {
     if (starts_with_reused_variable(word)) return {};
     if (const auto known = folders_.find(expansion); known != folders_.end())
       return fs::path(known->second + rest).lexically_normal();
-    const bool is_folder = has_text(expansion, "dirname") || has_text(expansion, "%/*");
-    if (!is_folder || !names_script(expansion) || has_text(expansion, ")/")) return {};
-    return fs::path((has_text(expansion, "BASH_SOURCE") ? folder.native() : ".") + rest).lexically_normal();
+    const bool is_folder = contains(expansion, "dirname") || contains(expansion, "%/*");
+    if (!is_folder || !refers_to_script_path(expansion) || contains(expansion, ")/")) return {};
+    return fs::path((contains(expansion, "BASH_SOURCE") ? folder.native() : ".") + rest).lexically_normal();
   }
 
-  void note_folders(const ScriptCommand& command, const ScriptPipeline& pipeline, const fs::path& folder) {
+  void track_directory_variables(const ScriptCommand& command, const ScriptPipeline& pipeline,
+                                 const fs::path& folder) {
     for (const std::string& quoted : command.words) {
       const std::string word = without_quotes(quoted);
       if ((command.name == "cd" || command.name == "pushd") && !pipeline.in_substitution && !current_folder_)
@@ -117,12 +118,12 @@ class FileFinder {
       const std::string name = word.substr(0, word.find('=')), value = word.substr(name.size() + 1);
       const std::optional<fs::path> path = resolve(value, folder);
       const bool is_one_expansion = expansion_length(value) == value.size();
-      // `dir=$(realpath "$dir")` keeps the folder.
-      if (value.empty() || (!path && is_one_expansion && has_text(value, "$" + name))) continue;
+      // `dir=$(realpath "$dir")` still names the same directory.
+      if (value.empty() || (!path && is_one_expansion && contains(value, "$" + name))) continue;
       for (const std::string& use : {"$" + name, "${" + name + "}"}) {
         values_[use].insert(path ? (*path / "").native() : "/");
         if (path) folders_[use] = path->native();
-        if (!path && is_one_expansion && names_script(value)) script_names_.insert(use);
+        if (!path && is_one_expansion && refers_to_script_path(value)) script_names_.insert(use);
       }
     }
   }
@@ -138,69 +139,73 @@ class FileFinder {
     if (assigns || word.starts_with("--")) word.erase(0, word.find('=') + 1);
     const bool only_names_folder =
         assigns || command == "cd" || command == "pushd" || command == "realpath" || command == "readlink";
-    std::error_code none;
+    std::error_code ignored;
     if (starts_with_reused_variable(word)) {
       if (!only_names_folder)
-        report_missing(word, "its variable is assigned several paths: use one for each");
+        report_missing(
+            word,
+            "the variable in this path is assigned several directories: use one variable per directory");
     } else if (const std::optional<fs::path> path = resolve(word, folder)) {
-      if (!only_names_folder || fs::is_regular_file(dir_ / *path, none)) add(*path, sourced);
+      if (!only_names_folder || fs::is_regular_file(dir_ / *path, ignored)) add(*path, sourced);
     } else if (word.empty() || word.front() == '/' || word.size() > 255) {
       return;
     } else if (current_folder_) {
       const fs::path here = (*current_folder_ / word).lexically_normal();
-      if (fs::is_regular_file(dir_ / here, none))
+      if (fs::is_regular_file(dir_ / here, ignored))
         add(here, sourced);
       else if (word == quoted && word.find_first_of("*?") != std::string::npos && *here.begin() != "..")
         add_matches(here);
-      else if (!fs::is_directory(dir_ / here, none))
+      else if (!fs::is_directory(dir_ / here, ignored))
         return;
       else if (command == "copy" || command == "cp")
         add(here, false);
       else if (!only_names_folder && word != command)
         report_missing(
             here,
-            "the script may only write to this folder: if it reads it, write \"$(dirname \"$0\")/NAME\"");
+            "this directory is assumed to be output only: if the script reads it, write \"$(dirname \"$0\")/NAME\"");
     } else if ((sourced || command == "copy" || command == "<" || word.starts_with("./")) &&
-               fs::is_regular_file(dir_ / word, none)) {
+               fs::is_regular_file(dir_ / word, ignored)) {
       report_missing(fs::path(word).lexically_normal(),
-                     "the script looks for it in the current folder: write \"$(dirname \"$0\")/NAME\"");
+                     "the path is relative to the current directory: write \"$(dirname \"$0\")/NAME\"");
     }
   }
 
-  void report_missing(const std::string& name, const char* why) {
-    files_.emplace(name, ScriptFile{name, why});
+  void report_missing(const std::string& name, const char* reason) {
+    files_.emplace(name, ScriptFile{name, reason});
   }
 
   void add(const fs::path& path, bool sourced) {
     const std::string& name = path.native();
-    std::error_code none;
+    std::error_code ignored;
     if (name == "." || name == "./")
-      return report_missing("./", "it is the whole folder of the script: name each file");
-    if (*path.begin() == "..") return report_missing(name, "it is outside the folder of the script");
-    if (name.find_first_of("$`") != std::string::npos) return report_missing(name, "its name is computed");
-    if (fs::is_directory(dir_ / path, none)) return add_folder(path);
-    if (fs::is_regular_file(dir_ / path, none)) return add_file(path, sourced);
+      return report_missing("./", "this is the script's whole directory: name each file");
+    if (*path.begin() == "..") return report_missing(name, "the path is outside the script's directory");
+    if (name.find_first_of("$`") != std::string::npos)
+      return report_missing(name, "the name is computed at run time");
+    if (fs::is_directory(dir_ / path, ignored)) return add_folder(path);
+    if (fs::is_regular_file(dir_ / path, ignored)) return add_file(path, sourced);
     if (!add_matches(path)) report_missing(name, "there is no such file");
   }
 
-  /// Returns the names in a folder, sorted, so that the same files are over the limit each time.
+  /// Returns the entries of a directory. They are sorted, so that the size limit always excludes the same
+  /// files.
   std::set<fs::path> entries_of(const fs::path& folder) const {
     std::set<fs::path> out;
-    std::error_code none;
-    for (const fs::directory_entry& entry : fs::directory_iterator(dir_ / folder, none))
+    std::error_code ignored;
+    for (const fs::directory_entry& entry : fs::directory_iterator(dir_ / folder, ignored))
       out.insert(folder / entry.path().filename());
     return out;
   }
 
   bool add_matches(const fs::path& pattern) {
     bool found = false;
-    std::error_code none;
+    std::error_code ignored;
     for (const fs::path& path : entries_of(pattern.parent_path()))
       if (::fnmatch(pattern.filename().c_str(), path.filename().c_str(), FNM_PERIOD) == 0) {
-        if (fs::is_regular_file(dir_ / path, none))
+        if (fs::is_regular_file(dir_ / path, ignored))
           add_file(path, false);
         else
-          report_missing(path, "a pattern takes no folders: name it");
+          report_missing(path, "wildcards do not include directories: name the directory");
         found = true;
       }
     return found;
@@ -208,26 +213,27 @@ class FileFinder {
 
   void add_folder(const fs::path& path) {
     std::vector<fs::path> folders{path.has_filename() ? path : path.parent_path()}, found;
-    std::error_code none;
+    std::error_code ignored;
     for (size_t i = 0; i < folders.size(); ++i) {
       const fs::path folder = folders[i];
       if (folder.filename().native().starts_with('.'))
-        report_missing(folder, "it is a hidden folder: name the files in it");
-      else if (leads_outside(folder) || (i > 0 && fs::is_symlink(dir_ / folder, none)))
-        report_missing(folder, "it is a link to another folder");
+        report_missing(folder, "hidden directories are not copied: name the files in it");
+      else if (resolves_outside(folder) || (i > 0 && fs::is_symlink(dir_ / folder, ignored)))
+        report_missing(folder, "this is a symbolic link to another directory");
       else
         for (const fs::path& entry : entries_of(folder))
-          (fs::is_directory(dir_ / entry, none) ? folders : found).push_back(entry);
-      if (found.size() > kMaxFilesInFolder)
-        return report_missing(path, "the folder has more than 1000 files");
+          (fs::is_directory(dir_ / entry, ignored) ? folders : found).push_back(entry);
+      if (found.size() > kMaxFilesPerDirectory)
+        return report_missing(path, "the directory has more than 1000 files");
     }
     for (const fs::path& file : found)
-      if (fs::is_regular_file(dir_ / file, none)) add_file(file, false);
+      if (fs::is_regular_file(dir_ / file, ignored)) add_file(file, false);
   }
 
-  bool leads_outside(const fs::path& path) const {
-    std::error_code none;
-    const fs::path target = fs::canonical(dir_ / path, none).lexically_relative(fs::canonical(dir_, none));
+  bool resolves_outside(const fs::path& path) const {
+    std::error_code ignored;
+    const fs::path target =
+        fs::canonical(dir_ / path, ignored).lexically_relative(fs::canonical(dir_, ignored));
     return target.empty() || *target.begin() == "..";
   }
 
@@ -235,12 +241,13 @@ class FileFinder {
     if (path == script_.filename()) return;
     ScriptFile& file = files_[path];
     if (file.name.empty() || !file.missing.empty()) {
-      std::error_code none;
-      const uintmax_t size = fs::file_size(dir_ / path, none);
+      std::error_code ignored;
+      const uintmax_t size = fs::file_size(dir_ / path, ignored);
       file.name = path;
-      file.missing = leads_outside(path) ? "it is a link that leads outside the folder of the script"
+      file.missing = resolves_outside(path)
+                         ? "this is a symbolic link to a file outside the script's directory"
                      : size > kMaxBytesBesideScript - bytes_
-                         ? "the files beside a script may have 64 MiB in all"
+                         ? "the files that the script uses exceed the limit of 64 MiB in total"
                          : "";
       if (file.missing.empty()) bytes_ += size;
     }
@@ -249,9 +256,10 @@ class FileFinder {
   }
 
   const fs::path script_, dir_;
-  std::set<std::string> script_names_{"$0", "${0", "BASH_SOURCE"};  ///< expansions with the script's path
-  std::map<std::string, std::string> folders_;                      ///< variables with a path beside it
-  std::map<std::string, std::set<std::string>> values_;  ///< of all variables; "/" stands for any other text
+  /// expansions that yield the script's path
+  std::set<std::string> script_names_{"$0", "${0", "BASH_SOURCE"};
+  std::map<std::string, std::string> folders_;  ///< variables that hold a path in the script's directory
+  std::map<std::string, std::set<std::string>> values_;  ///< values by variable; "/" stands for any non-path
   std::optional<fs::path> current_folder_;
   uintmax_t bytes_ = 0;
   std::map<std::string, ScriptFile> files_;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the files beside a script that it uses, so that they can go wherever the script is copied.
+// Finds the files in a script's directory that the script uses, so that they can be copied together with it.
 #pragma once
 
 #include <string>
@@ -11,13 +11,14 @@
 namespace o2lab {
 
 struct ScriptFile {
-  std::string name;      ///< relative to the folder of the script
-  std::string missing;   ///< why the file cannot go with the script; empty if it can
+  std::string name;      ///< relative to the script's directory
+  std::string missing;   ///< the reason why the file cannot be copied with the script; empty if it can
   bool sourced = false;  ///< the script reads it with `source`
 };
 
-/// Returns the files that `text`, or a file that it sources, names as `$(dirname "$0")/NAME`, through a
-/// variable with that folder, or after `cd` to it. A folder stands for its files. Sorted by name.
+/// Returns the files that `text`, or a file that it sources, refers to: as `$(dirname "$0")/NAME`, through a
+/// variable with that directory, or after a `cd` to it. A directory is expanded to its files. The result is
+/// sorted by name.
 std::vector<ScriptFile> files_beside(const fs::path& script, std::string_view text);
 
 }  // namespace o2lab

@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace script_files_test {
 
-TEST(ScriptFiles, AreThoseThatTheScriptNamesByItsOwnFolder) {
+TEST(ScriptFiles, FindsFilesNamedRelativeToTheScriptDirectory) {
   const TemporaryDir dir(testing::TempDir());
   fs::create_directory(dir.path() / "data");
   for (const char* name : {"h", "a b.c", "b.c", "data/x", "data/y", "sync"})
@@ -23,7 +23,7 @@ TEST(ScriptFiles, AreThoseThatTheScriptNamesByItsOwnFolder) {
   fs::create_symlink(outside.path() / "private", dir.path() / "tree/file-link");
   fs::create_symlink(outside.path(), dir.path() / "tree/folder-link");
   fs::create_symlink("../h", dir.path() / "tree/inner-link");
-  // "!" marks a file that cannot go with the script.
+  // "!" marks a file that cannot be copied with the script.
   for (const auto& [text, wanted] : std::vector<std::pair<const char*, const char*>>{
            {"nodes \"echo $(gzip -c \"$(dirname \"$0\")/h\" | base64)\"; sync", "h;"},
            {"node1 'cat >f' <\"${0%/*}/a b.c\"", "a b.c;"},

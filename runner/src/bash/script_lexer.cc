@@ -11,7 +11,7 @@ namespace o2lab {
 namespace {
 
 constexpr std::string_view kWordEnds = " \t\n;&|()<>";
-constexpr int kMaxQuoteDepth = 200;  ///< protects the stack
+constexpr int kMaxQuoteDepth = 200;  ///< limits recursion, to prevent a stack overflow
 
 }  // namespace
 
@@ -62,13 +62,13 @@ void ScriptLexer::skip_here_document(const HereDocument& document) {
     if (text_.substr(start, end - start) == document.delimiter) break;
   }
   if (document.expands)
-    within(line, [this] {
+    scan_bounded(line, [this] {
       while (!at_end()) scan_in_quotes();
     });
   at_ = next;
 }
 
-void ScriptLexer::within(size_t end, const std::function<void()>& scan) {
+void ScriptLexer::scan_bounded(size_t end, const std::function<void()>& scan) {
   const std::string_view whole = std::exchange(text_, text_.substr(0, end));
   scan();
   at_ = text_.size();
@@ -124,7 +124,7 @@ void ScriptLexer::scan_in_quotes() {
     skip_quote(true);
     const size_t end = std::max(start, at_ - 1);
     at_ = start;
-    within(end, parse_substitution_);
+    scan_bounded(end, parse_substitution_);
     advance(1);
   } else if (peek() == '$' && peek(1) == '(' && peek(2) == '(') {
     advance(2);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Splits the text of a bash script into words and operators, for the parser in script_syntax.cc.
+// Splits the text of a bash script into words and operators, for the parser in script_parser.cc.
 #pragma once
 
 #include <functional>
@@ -10,7 +10,7 @@
 
 namespace o2lab {
 
-/// Accepts any text. An unterminated quote or here-document extends to the end.
+/// A lexer that accepts any text. An unterminated quote or here-document extends to the end of the text.
 class ScriptLexer {
  public:
   /// `parse_substitution` consumes the commands of a `$(…)`, `<(…)` or backquote, up to its closing
@@ -30,9 +30,10 @@ class ScriptLexer {
 
   /// Skips blanks and a comment, but not the end of the line.
   void skip_blanks();
-  /// Also skips line ends, and the here-documents that follow them.
+  /// Skips blanks, comments and newlines, and the here-documents that follow the newlines.
   void skip_lines();
-  /// These skip blanks first. The take_*() functions consume nothing else if there is no match.
+  /// The following functions skip blanks first. If there is no match, the take_*() functions consume nothing
+  /// else.
   bool next_is(std::string_view characters);
   bool take(std::string_view characters);
   std::string_view next_keyword();
@@ -59,7 +60,7 @@ class ScriptLexer {
   void skip_quote(bool has_escapes);
   void skip_here_document(const HereDocument& document);
   /// Runs `scan` with the text cut off at `end`.
-  void within(size_t end, const std::function<void()>& scan);
+  void scan_bounded(size_t end, const std::function<void()>& scan);
 
   std::string_view text_;
   const std::function<void()> parse_substitution_;

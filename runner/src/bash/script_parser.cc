@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/strings.h"
 #include "bash/script_lexer.h"
 #include "bash/script_syntax.h"
 
@@ -58,11 +59,11 @@ class ScriptParser {
     int loop_depth;
     std::string function;
   };
-  static constexpr int kMaxDepth = 200;  ///< protects the stack
+  static constexpr int kMaxDepth = 200;  ///< limits recursion, to prevent a stack overflow
 
   static void append(Statuses& to, const Statuses& more) { to.insert(to.end(), more.begin(), more.end()); }
 
-  void ignore(const Statuses& statuses) {
+  void mark_ignored(const Statuses& statuses) {
     for (const Status& status : statuses) {
       if (status.in_subshell) continue;
       ScriptPipeline& pipeline = out_.pipelines[status.pipeline];
@@ -75,16 +76,17 @@ class ScriptParser {
     }
   }
 
-  /// Only `wait PID` gets the status of a job, and bash drops the `!` of a plain `! COMMAND &`.
-  void ignore_job(Statuses statuses) {
+  /// Handles the statuses of a background job. Only `wait PID` receives the status of a job, and bash drops
+  /// the `!` of a plain `! COMMAND &`.
+  void mark_job_ignored(Statuses statuses) {
     const bool waits =
         std::ranges::any_of(std::initializer_list<std::string_view>{"wait $", "wait \"$", "wait -n"},
-                            [&](auto call) { return text_.find(call) != std::string_view::npos; });
+                            [&](auto call) { return contains(text_, call); });
     for (Status& status : statuses) {
       const bool plain = statuses.size() == 1 && status.pipeline + 1 == out_.pipelines.size();
       status.in_subshell = waits && !plain && !status.and_list;
     }
-    ignore(statuses);
+    mark_ignored(statuses);
   }
 
   bool at_list_end() {
@@ -105,9 +107,9 @@ class ScriptParser {
       if (expands_status(first) || first == "return" || first == "exit")
         for (const Status& status : before) out_.pipelines[status.pipeline].status_is_read = true;
       else
-        ignore(before);
+        mark_ignored(before);
       if (lexer_.take("&"))
-        ignore_job(std::exchange(last, {}));
+        mark_job_ignored(std::exchange(last, {}));
       else if (!at_list_end() && !lexer_.take(";") && lexer_.position() == start)
         lexer_.skip_character();
     }
@@ -201,7 +203,8 @@ class ScriptParser {
     return statuses;
   }
 
-  /// The reads from `first` on have got their own input. It feeds only loops inside the redirected command.
+  /// Marks the `read` commands from index `first` on as no longer using the script's stdin, because their
+  /// input is redirected. Reads in a loop or function inside the redirected command are left unchanged.
   void redirect_reads(size_t first) {
     for (size_t i = first; i < reads_.size(); ++i)
       if (reads_[i].loop_depth == loop_depth_ && reads_[i].function == function_)
@@ -253,8 +256,8 @@ class ScriptParser {
       lexer_.take(";");
       lexer_.skip_lines();
     }
-    // Of the statuses of the rounds, only the last one could count.
-    if (lexer_.take_keyword("do") || lexer_.take_keyword("{")) ignore(list());
+    // Statuses in a loop body are treated as ignored, because only that of the last iteration could count.
+    if (lexer_.take_keyword("do") || lexer_.take_keyword("{")) mark_ignored(list());
     if (!lexer_.take_keyword("done")) lexer_.take_keyword("}");
     --loop_depth_;
   }
@@ -276,7 +279,7 @@ class ScriptParser {
       if (word.empty()) break;
       if (out.name.empty() && !is_assignment(word)) out.name = word;
       // Bash keeps the status of a substitution only in a plain assignment.
-      if (!out.name.empty() && out_.pipelines.size() > first_nested) ignore(substitution_negations_);
+      if (!out.name.empty() && out_.pipelines.size() > first_nested) mark_ignored(substitution_negations_);
       if (out.words.empty() && (is_function || lexer_.next_is("(")))
         return function_body(std::exchange(out.name, {}));
       uses_stdin = uses_stdin && !(word.starts_with('-') && word.find('u') != std::string::npos);
@@ -286,7 +289,7 @@ class ScriptParser {
     if (out.name == "read") reads_.push_back({line, uses_stdin, loop_depth_, function_});
   }
 
-  /// The caller gets the status of the last command.
+  /// Parses a function body. Its last status is not ignored, because the caller receives it.
   void function_body(std::string name) {
     if (lexer_.take("(")) lexer_.take(")");
     lexer_.skip_lines();
@@ -302,7 +305,8 @@ class ScriptParser {
     --depth_;
   }
 
-  /// `$(test -e FILE && echo yes)` is a condition, so only negations are of interest.
+  /// Parses a command substitution. Only its negations are kept, because an `&&` list as in `$(test -e FILE
+  /// && echo yes)` is a deliberate condition.
   void substitution() {
     const bool outer = std::exchange(in_substitution_, true);
     substitution_negations_ = list();
@@ -313,10 +317,10 @@ class ScriptParser {
   const std::string_view text_;
   ScriptLexer lexer_;
   ScriptSyntax out_;
-  std::vector<size_t> command_ends_;  ///< of the simple commands so far
+  std::vector<size_t> command_ends_;  ///< end positions of the simple commands parsed so far
   std::vector<Read> reads_;
   std::set<std::string> loop_conditions_;  ///< commands that `while` and `until` call
-  Statuses substitution_negations_;        ///< of the last substitution
+  Statuses substitution_negations_;        ///< final statuses of the last substitution
   std::string function_;
   bool in_substitution_ = false;
   int depth_ = 0, loop_depth_ = 0;

@@ -18,7 +18,7 @@ std::string without_spaces(std::string_view text) {
   return out;
 }
 
-/// The start of a command that bash does not reformat.
+/// Returns the first name of a command. Bash keeps that part unchanged when it reformats the command.
 std::string_view leading_name(std::string_view command) {
   return command.substr(0, std::max<size_t>(1, command.find_first_not_of(kNameCharacters)));
 }

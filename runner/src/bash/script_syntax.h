@@ -16,7 +16,7 @@ namespace o2lab {
 struct ScriptCommand {
   std::string text;
   std::vector<std::string> words;  ///< with their quotes; empty for a compound command
-  std::string name;                ///< the first word that is no assignment
+  std::string name;                ///< the first word that is not an assignment
   bool hides_stderr = false;
 };
 
@@ -32,15 +32,15 @@ struct ScriptPipeline {
   std::vector<ScriptCommand> stages;
   bool negated = false;
   bool in_substitution = false;
-  bool status_is_read = false;  ///< by `$?` in the next command
+  bool status_is_read = false;  ///< the next command reads `$?`
   std::optional<AndList> unchecked_and;
 };
 
 struct ScriptSyntax {
   std::vector<ScriptPipeline> pipelines;  ///< nested ones come before the one that contains them
   std::vector<std::string> other_words;   ///< the lists of `for`, and the files of input redirections
-  std::map<int, std::string> comments;    ///< those that have a line to themselves, by line number
-  std::set<std::string> functions;        ///< the names of those that it defines
+  std::map<int, std::string> comments;    ///< whole-line comments, by line number
+  std::set<std::string> functions;        ///< names of the functions that the script defines
   int first_command_line = 0;             ///< 0 if there is no command
   int ignored_negation = 0;               ///< line of the first `! COMMAND` that has no effect; 0 if none
   std::set<int> non_loop_read_lines;      ///< lines with a `read` that does not feed a loop from stdin
@@ -54,7 +54,7 @@ struct ScriptSyntax {
   std::vector<Match> find(int line, std::string_view command) const;
 };
 
-/// Accepts any text: syntax errors are left to bash.
+/// Parses any text without failing. Syntax errors are left for bash to report.
 ScriptSyntax parse_script(std::string_view text);
 
 /// True for NAME=VALUE and NAME+=VALUE.

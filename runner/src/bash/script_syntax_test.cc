@@ -10,7 +10,7 @@
 namespace o2lab {
 namespace script_syntax_test {
 
-/// Each has a check `! true`, which should fail the script.
+/// Each of these scripts contains the check `! true`, which should fail the script.
 constexpr const char* kNegations[] = {
     "! true\n:",
     "! true",
@@ -70,7 +70,7 @@ TEST(ScriptSyntax, NegationIsIgnoredExactlyWhereBashIgnoresIt) {
   }
 }
 
-TEST(ScriptSyntax, OtherExclamationMarksAreNoNegation) {
+TEST(ScriptSyntax, OtherExclamationMarksAreNotNegations) {
   for (const char* text :
        {"node1 '\n! true\ntrue'\n:", "cat <<'END'\n! true\n:\nEND\n:", "[ ! -e f ]; [[ ! -e f ]]; :",
         "find . ! -name a; :", "node1 ! test -e f; :", "echo a \\\n! b\n:", "# ! true\n:",

@@ -10,25 +10,25 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kEvery = 1s;
-/// An answer that takes longer was lost with the trace buffer, or the guest is suspended.
-constexpr Duration kLost = 10s;
-constexpr Duration kSlow = 10ms;
+constexpr Duration kPingInterval = 1s;
+/// If no reply comes within this time, it was lost with the trace buffer, or the guest is suspended.
+constexpr Duration kReplyTimeout = 10s;
+constexpr Duration kSlowReply = 10ms;
 constexpr int kFollowUps = 4;
 
 }  // namespace
 
-void ClockPinger::ask() {
-  // Taken before sending, as a lower bound for when the request leaves.
-  asked_ = Clock::now();
+void ClockPinger::send_request() {
+  // The time is read before sending, so that it is a lower bound for when the request leaves.
+  sent_at_ = Clock::now();
   waiting_ = send_(fmt::format("clock={}\n", ++number_));
 }
 
 void ClockPinger::tick(TimePoint now) {
   const std::lock_guard lock(mutex_);
-  if (number_ == 0 || now - asked_ >= (waiting_ ? kLost : kEvery)) {
-    first_ = true;
-    ask();
+  if (number_ == 0 || now - sent_at_ >= (waiting_ ? kReplyTimeout : kPingInterval)) {
+    is_periodic_ = true;
+    send_request();
   }
 }
 
@@ -39,12 +39,13 @@ bool ClockPinger::take(const TraceLine& line, TimePoint at) {
   const std::lock_guard lock(mutex_);
   if (!waiting_ || number->second != std::to_string(number_)) return true;
   waiting_ = false;
-  samples_.push_back({to_ns(asked_), std::llround(line.guest_seconds * 1e9), to_ns(at)});
-  // A slow answer means that the host was busy or the guest paused. Sample again for a better value.
-  if (std::exchange(first_, false) && at - asked_ > kSlow) more_at_once_ += kFollowUps;
-  if (more_at_once_ > 0) {
-    --more_at_once_;
-    ask();
+  samples_.push_back({to_ns(sent_at_), std::llround(line.guest_seconds * 1e9), to_ns(at)});
+  // A slow reply means that the host was busy or the guest was paused. Take more samples for a better
+  // estimate.
+  if (std::exchange(is_periodic_, false) && at - sent_at_ > kSlowReply) follow_ups_left_ += kFollowUps;
+  if (follow_ups_left_ > 0) {
+    --follow_ups_left_;
+    send_request();
   }
   return true;
 }

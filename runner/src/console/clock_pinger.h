@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Measures the offset between a guest's trace clock and the host's clock with ping requests.
 #pragma once
 
 #include <functional>
@@ -13,34 +14,34 @@
 
 namespace o2lab {
 
-/// Samples the clock of one incarnation of a node: init writes what it reads from the trace port into the
-/// trace (images/init/trace.c), which comes back stamped with the trace clock. There is one request at a
-/// time: several in a row at the start and after a slow answer, then one per second. All methods are
-/// thread-safe.
+/// Samples the clock of one boot of a node. The guest's init copies each request from the trace port into the
+/// trace buffer (images/init/trace.c), so the request comes back with a time stamp of the trace clock. Only
+/// one request is outstanding at a time. Requests are sent in a burst at the start and after a slow reply,
+/// otherwise once per second. All methods are thread-safe.
 class ClockPinger {
  public:
-  /// Sends a line to the guest; false when that is not possible just now.
+  /// Sends a line to the guest. Returns false if the line cannot be sent at the moment.
   using Send = std::function<bool(std::string_view)>;
   explicit ClockPinger(Send send) : send_(std::move(send)) {}
 
   /// Sends a request when one is due. Call it regularly (ReaderLoop::tick()).
   void tick(TimePoint now);
-  /// Handles the line if it is an answer; returns whether it was.
+  /// Consumes the line if it is a reply to a clock request, and returns whether it was.
   bool take(const TraceLine& line, TimePoint at);
   /// The guest clock from all samples so far.
   GuestClock clock() const;
 
  private:
-  void ask();
+  void send_request();
 
   const Send send_;
   mutable std::mutex mutex_;
   std::vector<ClockSample> samples_;
-  int64_t number_ = 0;    // of the current request, or of the last one
-  bool waiting_ = false;  // for the answer to it
-  bool first_ = false;    // the request did not directly follow an answer
-  int more_at_once_ = 8;  // requests to send directly after an answer
-  TimePoint asked_;
+  int64_t number_ = 0;        // sequence number of the latest request
+  bool waiting_ = false;      // the latest request has no reply yet
+  bool is_periodic_ = false;  // the latest request was sent by tick(), not as a follow-up
+  int follow_ups_left_ = 8;   // requests still to be sent directly after a reply
+  TimePoint sent_at_;
 };
 
 }  // namespace o2lab

@@ -10,7 +10,7 @@ TraceLine mark(const std::string& number, double guest_seconds) {
   return {guest_seconds, "tracing_mark_write", {{"clock", number}}};
 }
 
-TEST(ClockPinger, AsksOneAtATimeAndAFewToBeginWith) {
+TEST(ClockPinger, SendsOneRequestAtATimeWithAnInitialBurst) {
   std::vector<std::string> sent;
   ClockPinger pinger([&](std::string_view text) {
     sent.emplace_back(text);
@@ -31,7 +31,7 @@ TEST(ClockPinger, AsksOneAtATimeAndAFewToBeginWith) {
   ASSERT_FALSE(pinger.clock().stretches().empty());
 }
 
-TEST(ClockPinger, LateAnswerToAnEarlierQuestionIsTakenButCountsForNothing) {
+TEST(ClockPinger, StaleReplyIsConsumedButNotSampled) {
   ClockPinger pinger([](std::string_view) { return true; });
   pinger.tick(Clock::now());
   pinger.tick(Clock::now() + 11s);
@@ -41,13 +41,13 @@ TEST(ClockPinger, LateAnswerToAnEarlierQuestionIsTakenButCountsForNothing) {
   EXPECT_EQ(pinger.clock().stretches().size(), 1U);
 }
 
-TEST(ClockPinger, LeavesOtherMarksAlone) {
+TEST(ClockPinger, IgnoresOtherTraceMarks) {
   ClockPinger pinger([](std::string_view) { return true; });
   EXPECT_FALSE(pinger.take({1, "tracing_mark_write", {{"mark", "1"}, {"phase", "begin"}}}, Clock::now()));
   EXPECT_FALSE(pinger.take({1, "o2hb_node_event", {{"clock", "1"}}}, Clock::now()));
 }
 
-TEST(ClockPinger, GuestThatCannotBeAskedIsAskedAgain) {
+TEST(ClockPinger, RetriesAfterAFailedSend) {
   int sent = 0;
   ClockPinger pinger([&](std::string_view) { return ++sent > 1; });
   pinger.tick(Clock::now());

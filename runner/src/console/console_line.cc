@@ -8,25 +8,25 @@ namespace o2lab {
 
 namespace {
 
-bool digit(char c) {
+bool is_ascii_digit(char c) {
   return c >= '0' && c <= '9';
 }
 
-/// Length of "[   12.345678]" at the start of `text`; 0 when it does not begin so.
+/// Returns the length of the time stamp "[   12.345678]" at the start of `text`, or 0 if there is none.
 size_t stamp_length(std::string_view text) {
   if (text.empty() || text[0] != '[') return 0;
   size_t i = 1;
   while (i < text.size() && text[i] == ' ') ++i;
   const size_t seconds = i;
-  while (i < text.size() && digit(text[i])) ++i;
+  while (i < text.size() && is_ascii_digit(text[i])) ++i;
   if (i == seconds || i >= text.size() || text[i] != '.') return 0;
   const size_t fraction = ++i;
-  while (i < text.size() && digit(text[i])) ++i;
+  while (i < text.size() && is_ascii_digit(text[i])) ++i;
   if (i - fraction != 6 || i >= text.size() || text[i] != ']') return 0;
   return i + 1;
 }
 
-/// Takes "[  T123]" off the front of `text`.
+/// Removes a printk caller such as "[  T123]" from the front of `text`, and returns "T123".
 std::string_view take_caller(std::string_view& text) {
   if (text.empty() || text[0] != '[') return {};
   size_t i = 1;
@@ -35,7 +35,7 @@ std::string_view take_caller(std::string_view& text) {
   if (i >= text.size() || (text[i] != 'T' && text[i] != 'C')) return {};
   ++i;
   const size_t number = i;
-  while (i < text.size() && digit(text[i])) ++i;
+  while (i < text.size() && is_ascii_digit(text[i])) ++i;
   if (i == number || i >= text.size() || text[i] != ']') return {};
   const std::string_view caller = text.substr(start, i - start);
   text.remove_prefix(i + 1);
@@ -47,7 +47,7 @@ std::string_view take_caller(std::string_view& text) {
 ConsoleLine parse_console_line(std::string_view text) {
   ConsoleLine line;
   std::string_view rest = text;
-  if (rest.size() > 2 && rest[0] == '<' && digit(rest[1])) {
+  if (rest.size() > 2 && rest[0] == '<' && is_ascii_digit(rest[1])) {
     const size_t end = rest.find('>');
     if (end <= 4) rest.remove_prefix(end + 1);
   }

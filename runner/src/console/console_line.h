@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Splits a line of the kernel console into printk's prefixes and the message.
 #pragma once
 
 #include <string_view>
@@ -13,7 +14,8 @@ struct ConsoleLine {
   bool stamped = false;     ///< has a time stamp, so the kernel printed it
 };
 
-/// Also finds a time stamp inside a line, where a kernel message follows a prompt without a line end.
+/// Parses one console line. The time stamp may also be inside the line, where a kernel message follows a
+/// shell prompt.
 ConsoleLine parse_console_line(std::string_view text);
 
 }  // namespace o2lab

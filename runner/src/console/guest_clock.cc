@@ -8,20 +8,21 @@ namespace o2lab {
 
 namespace {
 
-/// Limit for the drift between the clocks. Both sides read the same counter, the guest with a rate in whole
-/// kHz (tsc_early_khz). What remains is how far NTP slews the host's clock, which is tens of ppm.
+/// The maximum drift between the clocks. Host and guest read the same counter, the guest with its rate
+/// rounded to whole kHz (tsc_early_khz). The remaining drift comes from NTP slewing the host's clock, by tens
+/// of ppm.
 constexpr int64_t kDriftPpm = 100;
-constexpr int64_t kResolution = 1000;                      // ftrace prints microseconds
-constexpr int64_t kPointEvery = 5LL * 1000 * 1000 * 1000;  // guest time between two stored points
+constexpr int64_t kResolution = 1000;                         // ftrace prints microseconds
+constexpr int64_t kPointInterval = 5LL * 1000 * 1000 * 1000;  // guest time between two stored points
 
-int64_t drift(int64_t a, int64_t b) {
+int64_t max_drift(int64_t a, int64_t b) {
   return std::abs(a - b) / 1'000'000 * kDriftPpm + 1;
 }
 
 struct Bounds {
   int64_t guest, low, high;
-  void join(const Bounds& other) {
-    const int64_t wider = drift(guest, other.guest);
+  void intersect(const Bounds& other) {
+    const int64_t wider = max_drift(guest, other.guest);
     low = std::max(low, other.low - wider);
     high = std::min(high, other.high + wider);
   }
@@ -32,27 +33,27 @@ ClockPoint point_of(const Bounds& b) {
 }
 
 ClockStretch stretch_of(const std::vector<Bounds>& forward, std::vector<Bounds> all,
-                        const std::vector<int64_t>& trips) {
-  // The limits from a later sample hold for earlier ones, too.
-  for (size_t i = all.size() - 1; i-- > 0;) all[i].join(all[i + 1]);
+                        const std::vector<int64_t>& round_trips) {
+  // The bounds from a later sample also constrain the earlier samples.
+  for (size_t i = all.size() - 1; i-- > 0;) all[i].intersect(all[i + 1]);
   for (size_t i = 0; i < all.size(); ++i) {
     all[i].low = std::max(all[i].low, forward[i].low);
     all[i].high = std::min(all[i].high, forward[i].high);
   }
   ClockStretch out;
   out.samples = static_cast<int64_t>(all.size());
-  out.round_trip_ns = *std::min_element(trips.begin(), trips.end());
+  out.round_trip_ns = *std::min_element(round_trips.begin(), round_trips.end());
   for (size_t i = 0; i < all.size(); ++i)
-    if (i == 0 || i + 1 == all.size() || all[i].guest - out.points.back().guest_ns >= kPointEvery)
+    if (i == 0 || i + 1 == all.size() || all[i].guest - out.points.back().guest_ns >= kPointInterval)
       out.points.push_back(point_of(all[i]));
   return out;
 }
 
 HostMoment at_point(const ClockPoint& p, int64_t guest_ns) {
-  return {guest_ns + p.offset_ns, p.error_ns + drift(guest_ns, p.guest_ns)};
+  return {guest_ns + p.offset_ns, p.error_ns + max_drift(guest_ns, p.guest_ns)};
 }
 
-HostMoment within(const ClockStretch& stretch, int64_t guest_ns) {
+HostMoment host_time_in(const ClockStretch& stretch, int64_t guest_ns) {
   const auto& points = stretch.points;
   const auto after = std::lower_bound(points.begin(), points.end(), guest_ns,
                                       [](const ClockPoint& p, int64_t g) { return p.guest_ns < g; });
@@ -66,37 +67,38 @@ HostMoment within(const ClockStretch& stretch, int64_t guest_ns) {
 
 GuestClock::GuestClock(const std::vector<ClockSample>& samples) {
   std::vector<Bounds> forward, all;
-  std::vector<int64_t> trips;
-  const auto close = [&] {
-    if (!all.empty()) stretches_.push_back(stretch_of(forward, all, trips));
+  std::vector<int64_t> round_trips;
+  const auto finish_stretch = [&] {
+    if (!all.empty()) stretches_.push_back(stretch_of(forward, all, round_trips));
     forward.clear();
     all.clear();
-    trips.clear();
+    round_trips.clear();
   };
   for (const ClockSample& sample : samples) {
     const Bounds own{sample.guest_ns, sample.sent_ns - sample.guest_ns - kResolution,
                      sample.received_ns - sample.guest_ns};
     Bounds joined = own;
-    if (!forward.empty()) joined.join(forward.back());
+    if (!forward.empty()) joined.intersect(forward.back());
     if (joined.low > joined.high) {
-      close();
+      finish_stretch();
       joined = own;
     }
     forward.push_back(joined);
     all.push_back(own);
-    trips.push_back(sample.round_trip_ns());
+    round_trips.push_back(sample.round_trip_ns());
   }
-  close();
+  finish_stretch();
 }
 
 std::optional<HostMoment> GuestClock::host(int64_t guest_ns, int64_t arrived_ns) const {
   if (stretches_.empty()) return {};
   size_t at = 0;
   while (at + 1 < stretches_.size() && stretches_[at + 1].points.front().guest_ns <= guest_ns) ++at;
-  HostMoment moment = within(stretches_[at], guest_ns);
-  // Between two stretches: the event came after the pause, unless it had arrived by then.
+  HostMoment moment = host_time_in(stretches_[at], guest_ns);
+  // An event between two stretches happened after the pause, unless it had already arrived at the host by
+  // then.
   if (at + 1 < stretches_.size() && guest_ns > stretches_[at].points.back().guest_ns) {
-    const HostMoment later = within(stretches_[at + 1], guest_ns);
+    const HostMoment later = host_time_in(stretches_[at + 1], guest_ns);
     if (later.ns - later.error_ns <= arrived_ns) moment = later;
   }
   moment.ns = std::min(moment.ns, arrived_ns);

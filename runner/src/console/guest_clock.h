@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Converts time stamps of a guest's trace clock to the host's clock, with an error bound.
 #pragma once
 
 #include <cstdint>
@@ -8,11 +9,11 @@
 
 namespace o2lab {
 
-/// One clock sample: the host sent a request, the guest noted its clock, the answer came back.
+/// One clock sample: the host sends a request, the guest reads its clock, and the host receives the reply.
 struct ClockSample {
   int64_t sent_ns = 0;      ///< host time before the request was sent
   int64_t guest_ns = 0;     ///< guest time, between the other two; ftrace truncates it to microseconds
-  int64_t received_ns = 0;  ///< host time after the answer had arrived
+  int64_t received_ns = 0;  ///< host time after the reply had arrived
   int64_t round_trip_ns() const { return received_ns - sent_ns; }
 };
 
@@ -20,14 +21,14 @@ struct ClockSample {
 struct ClockPoint {
   int64_t guest_ns = 0;
   int64_t offset_ns = 0;
-  int64_t error_ns = 0;  ///< half of the interval that the samples leave, drift between them included
+  int64_t error_ns = 0;  ///< half the width of the range that the samples allow, including drift
   bool operator==(const ClockPoint&) const = default;
 };
 
-/// A period in which the guest's clock ran along with the host's. It ends where the guest was suspended.
+/// A period in which the guest's clock ran without interruption. A stretch ends when the guest is suspended.
 struct ClockStretch {
   int64_t samples = 0;
-  int64_t round_trip_ns = 0;  ///< the smallest
+  int64_t round_trip_ns = 0;  ///< the shortest round trip of the samples
   std::vector<ClockPoint> points;
   bool operator==(const ClockStretch&) const = default;
 };
@@ -38,16 +39,17 @@ struct HostMoment {
   int64_t error_ns = 0;
 };
 
-/// Converts times of one incarnation of a node to the host's clock. Each sample proves that the offset lies
-/// between sent - guest and received - guest. Samples near each other limit each other's offset, widened by
-/// the allowed drift. Where two contradict each other, the guest's clock was stopped in between.
+/// Converts the times of one boot of a node to the host's clock. Each sample proves that the offset is
+/// between sent - guest and received - guest. The ranges of neighbouring samples are intersected, after being
+/// widened by the maximum drift. If two ranges do not overlap, the guest's clock was stopped between the
+/// samples.
 class GuestClock {
  public:
   GuestClock() = default;
   explicit GuestClock(const std::vector<ClockSample>& samples);
 
-  /// Host time of an event that the guest stamped `guest_ns` and that had reached the host at `arrived_ns`;
-  /// never later than that. Empty without a sample.
+  /// Returns the host time of an event with the guest time stamp `guest_ns`. The result is never later than
+  /// `arrived_ns`, the time at which the event reached the host. It is empty if there are no samples.
   std::optional<HostMoment> host(int64_t guest_ns, int64_t arrived_ns) const;
   const std::vector<ClockStretch>& stretches() const { return stretches_; }
 

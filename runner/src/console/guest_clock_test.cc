@@ -9,12 +9,13 @@ namespace guest_clock_test {
 constexpr int64_t kMs = 1'000'000;
 constexpr int64_t kS = 1000 * kMs;
 
-/// A sample of a guest that is `offset` behind the host. The request took `out`, the answer `back`.
+/// Returns a sample of a guest whose clock is `offset` behind the host's. The request took `out`, and the
+/// reply took `back`.
 ClockSample ping(int64_t guest, int64_t offset, int64_t out, int64_t back) {
   return {guest + offset - out, guest, guest + offset + back};
 }
 
-TEST(GuestClock, OneSampleIsHalfItsRoundTrip) {
+TEST(GuestClock, ErrorOfOneSampleIsHalfItsRoundTrip) {
   const GuestClock clock({ping(10 * kS, 500 * kS, 3 * kMs, 1 * kMs)});
   ASSERT_EQ(clock.stretches().size(), 1U);
   EXPECT_EQ(clock.stretches()[0].round_trip_ns, 4 * kMs);
@@ -25,8 +26,8 @@ TEST(GuestClock, OneSampleIsHalfItsRoundTrip) {
   EXPECT_LE(at->error_ns, 2 * kMs + 2000);
 }
 
-TEST(GuestClock, SamplesCutEachOtherDown) {
-  // One has a slow request, the other a slow answer: together they leave 0.2 ms.
+TEST(GuestClock, SamplesNarrowEachOthersBounds) {
+  // One sample has a slow request, the other a slow reply. Together they narrow the range to 0.2 ms.
   const GuestClock clock(
       {ping(10 * kS, 500 * kS, 9 * kMs, kMs / 10), ping(10 * kS + kMs, 500 * kS, kMs / 10, 9 * kMs)});
   const auto at = clock.host(10 * kS, 600 * kS);
@@ -40,7 +41,7 @@ TEST(GuestClock, ErrorGrowsAwayFromSamples) {
   EXPECT_NEAR(static_cast<double>(clock.host(110 * kS, 700 * kS)->error_ns), 11e6, 1e4);
 }
 
-TEST(GuestClock, TheTruthIsWithinTheErrorWhateverTheDelays) {
+TEST(GuestClock, TrueTimeIsWithinTheErrorForAnyDelays) {
   std::vector<ClockSample> samples;
   for (int i = 0; i < 60; ++i) {
     const int64_t guest = (5 + i) * kS;
@@ -71,17 +72,17 @@ TEST(GuestClock, SuspendedGuestHasTwoStretches) {
   EXPECT_NEAR(host(24 * kS, 555 * kS), 554, 0.002);
 }
 
-TEST(GuestClock, NothingIsLaterThanItsArrival) {
+TEST(GuestClock, EventIsNeverDatedAfterItsArrival) {
   const GuestClock clock({ping(10 * kS, 500 * kS, 9 * kMs, kMs)});
   EXPECT_EQ(clock.host(10 * kS, 505 * kS)->ns, 505 * kS);
 }
 
-TEST(GuestClock, WithoutSamplesNothingIsSaid) {
+TEST(GuestClock, ReturnsNothingWithoutSamples) {
   EXPECT_FALSE(GuestClock().host(1, 2));
   EXPECT_FALSE(GuestClock(std::vector<ClockSample>{}).host(1, 2));
 }
 
-TEST(GuestClock, AsJsonAndBack) {
+TEST(GuestClock, RoundTripsThroughJson) {
   const GuestClock clock({ping(10 * kS, 500 * kS, kMs, kMs), ping(20 * kS, 540 * kS, kMs, kMs)});
   const auto back = nlohmann::json::parse(nlohmann::json(clock).dump()).get<GuestClock>();
   EXPECT_EQ(back.stretches(), clock.stretches());

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Recognises kernel reports (WARN, BUG, Oops, lockdep, KASAN and others) and node state changes in the
+// console log.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +16,7 @@
 
 namespace o2lab {
 
-/// The meaning of a console line or block of lines, with the kernel file that prints it.
+/// The type of a console line or block of lines. Each comment names the kernel file that prints it.
 enum class ReportKind {
   // Faults of the kernel.
   warning,       ///< WARN(), list and object debugging, refcount_t: kernel/panic.c __warn
@@ -30,37 +32,35 @@ enum class ReportKind {
   hard_lockup,   ///< kernel/watchdog_hld.c
   rcu_stall,     ///< kernel/rcu/tree_stall.h
   panic,         ///< kernel/panic.c
-  ocfs2_error,   ///< data in danger: fs/ocfs2/super.c __ocfs2_error, __ocfs2_abort, fs/ocfs2/journal.c,
-                 ///< fs/jbd2
-  // What happens to a node.
+  ocfs2_error,   ///< file system or journal error: fs/ocfs2/super.c, fs/ocfs2/journal.c, fs/jbd2, fs/gfs2
+  // State changes of a node.
   ocfs2_fence,         ///< the node fences itself: fs/ocfs2/cluster/quorum.c o2quo_fence_self
   o2hb_write_timeout,  ///< fs/ocfs2/cluster/heartbeat.c o2hb_write_timeout
-  quorum_decision,     ///< fs/ocfs2/cluster/quorum.c o2quo_make_decision, either way
-  own_link_removed,  ///< user mode: the link of a node that still has the volume mounted is gone, so it will
-                     ///< fence itself
-  oom_kill,          ///< mm/oom_kill.c
-  boot,              ///< "Linux version …": a kernel starts
-  init_started,      ///< "Run … as init process"
-  ready,             ///< "o2lab: ready node=N …"
-  lost_lines,        ///< the kernel dropped lines of this console: kernel/printk/printk.c
-  power_down,        ///< kernel/reboot.c
-  restart,           ///< kernel/reboot.c
+  quorum_decision,     ///< fs/ocfs2/cluster/quorum.c o2quo_make_decision, whether it fences or not
+  own_link_removed,    ///< user mode: the node's own link was removed while mounted, so it will fence itself
+  oom_kill,            ///< mm/oom_kill.c
+  boot,                ///< "Linux version …": a kernel starts
+  init_started,        ///< "Run … as init process"
+  ready,               ///< "o2lab: ready node=N …"
+  lost_lines,          ///< the kernel dropped lines of this console: kernel/printk/printk.c
+  power_down,          ///< kernel/reboot.c
+  restart,             ///< kernel/reboot.c
 };
 
 const char* name_of(ReportKind kind);
-/// True for what fails a case at once on any node (DESIGN, "How a case is judged", 2).
+/// Returns true for the kinds that show a kernel fault. Such a report on any node fails the case immediately.
 bool is_fault(ReportKind kind);
 
 struct KernelReport {
   ReportKind kind = ReportKind::warning;
   std::string title;        ///< a title that is the same in every run: "WARNING in o2net_…"
-  std::string after;        ///< panic: title of the fault that led to it, when one came just before
+  std::string after;        ///< for a panic: the title of the fault that directly preceded it, if any
   std::string text;         ///< the lines of the block as received, with prefixes
-  TimePoint at;             ///< arrival of its first line
-  uint64_t first_line = 0;  ///< number of lines of this console before it
+  TimePoint at;             ///< when the first line arrived at the host
+  uint64_t first_line = 0;  ///< index of the first line in the console log, from 0
   uint64_t last_line = 0;
-  bool complete = true;  ///< false: its end is missing (the node died or went quiet)
-  bool fatal = false;    ///< the node does not continue
+  bool complete = true;  ///< false if the node died or fell silent before the end of the report
+  bool fatal = false;    ///< the node stops running after this report
 };
 
 /// Finds the reports in the lines of one console. Used by one thread at a time.
@@ -72,10 +72,10 @@ class KernelReportParser {
  public:
   using Callback = std::function<void(const KernelReport&)>;
 
-  /// `on_report` gets each report once, when it is finished.
+  /// `on_report` is called once for each report, when the report is finished.
   explicit KernelReportParser(Callback on_report) : on_report_(std::move(on_report)) {}
 
-  /// Takes the next line, without its line end.
+  /// Parses the next line, given without its newline.
   void feed(std::string_view text, TimePoint at);
   /// Ends blocks that got no line for 500 ms.
   void flush(TimePoint now);
@@ -87,33 +87,34 @@ class KernelReportParser {
     KernelReport report;
     std::vector<std::string> bodies;
     TimePoint last;
-    bool tail = false;  ///< its main part is over; only certain lines still belong to it
+    bool tail = false;  ///< the main part has ended; only lines that pass is_tail_line() still belong to it
   };
-  struct Prelude {  ///< "cut here" and "=====" lines and what follows, until a headline shows which report
-                    ///< they begin
+  /// A "cut here" or "=====" line and the lines after it, kept until a headline shows the kind of report.
+  struct Prelude {
     std::vector<std::string> texts;
     std::vector<std::string> bodies;
     TimePoint at;
     uint64_t first_line = 0;
   };
-  struct Stream {  ///< one printk caller
+  struct Stream {  ///< the parser state for one printk caller
     std::optional<Block> block;
     std::optional<Prelude> prelude;
   };
 
-  void take(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
+  void handle_line(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
   void open(Stream& stream, ReportKind kind, const ConsoleLine& line, std::string_view text, TimePoint at);
   void append(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
   void close(Stream& stream, bool complete);
   void close_all(bool complete);
-  void note(ReportKind kind, const std::string& title, std::string_view text, TimePoint at);
-  void hold(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
+  void emit_single_line_report(ReportKind kind, const std::string& title, std::string_view text,
+                               TimePoint at);
+  void add_to_prelude(Stream& stream, const ConsoleLine& line, std::string_view text, TimePoint at);
 
   const Callback on_report_;
   std::map<std::string, Stream> streams_;
   bool stamped_ = false;
   uint64_t line_ = 0;
-  std::string last_fault_;  ///< title, and where it ended
+  std::string last_fault_;  ///< title of the latest fault report; last_fault_line_ is its last line
   uint64_t last_fault_line_ = 0;
 };
 

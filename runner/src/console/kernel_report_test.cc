@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Golden tests: testdata/console/NAME.log is a console log, NAME.expected lists the reports in it, one per
-// line: "KIND FIRST-LAST FLAGS TITLE". Line numbers start at 1; flags: F fatal, I incomplete, - none. Folders
-// are named after the kernel version that printed the log; cut.sh beside them creates them anew.
+// line: "KIND FIRST-LAST FLAGS TITLE". Line numbers start at 1; flags: F fatal, I incomplete, - none.
+// Directories are named after the kernel version that printed the log; cut.sh beside them regenerates them.
 // O2LAB_UPDATE_GOLDEN=1 rewrites the expected files: read the diff before you commit it.
 #include "console/kernel_report.h"
 
@@ -64,7 +64,7 @@ INSTANTIATE_TEST_SUITE_P(KernelReport, Golden, testing::ValuesIn(golden_names())
   return name;
 });
 
-TEST(KernelReport, DangerToDataIsReported) {
+TEST(KernelReport, DataIntegrityErrorsAreReported) {
   const auto kinds = [](const std::string& body) {
     std::string out;
     for (const KernelReport& report : reports_in("[   41.100000] " + body + "\n"))
@@ -120,7 +120,7 @@ TEST(KernelReport, HeadlinesOfEveryVersionAreKnown) {
             std::nullopt);
 }
 
-TEST(KernelReport, HoldsTheWholeBlockAsItCame) {
+TEST(KernelReport, KeepsTheWholeBlockVerbatim) {
   const std::string log = read_file(fs::path(O2LAB_TESTDATA) / "console" / "kasan.log");
   const auto found = reports_in(log);
   ASSERT_EQ(found.size(), 1u);
@@ -128,7 +128,7 @@ TEST(KernelReport, HoldsTheWholeBlockAsItCame) {
   EXPECT_THAT(found[0].text, testing::HasSubstr("Freed by task 231"));
 }
 
-TEST(KernelReport, EndsWhenNothingMoreComes) {
+TEST(KernelReport, BlockEndsAfterTheIdleTimeout) {
   std::vector<std::string> whole;
   KernelReportParser parser([&](const KernelReport& r) { whole.push_back(r.title); });
   const TimePoint start = Clock::now();
@@ -141,7 +141,7 @@ TEST(KernelReport, EndsWhenNothingMoreComes) {
   EXPECT_EQ(whole.size(), 1u);
 }
 
-TEST(KernelReport, AnEndlessBlockIsCut) {
+TEST(KernelReport, OverlongBlockIsTruncated) {
   std::string log = "[    1.000000] WARNING: CPU: 0 PID: 1 at a.c:1 f+0x1/0x2\n";
   for (int i = 0; i < 2000; ++i) log += "[    1.000000] more\n";
   const auto found = reports_in(log);
@@ -149,7 +149,7 @@ TEST(KernelReport, AnEndlessBlockIsCut) {
   EXPECT_EQ(found[0].last_line, 499u);
 }
 
-TEST(KernelReport, FaultsAreToldFromEvents) {
+TEST(KernelReport, DistinguishesFaultsFromStateChanges) {
   EXPECT_TRUE(is_fault(ReportKind::lockdep));
   EXPECT_TRUE(is_fault(ReportKind::panic));
   EXPECT_TRUE(is_fault(ReportKind::ocfs2_error));
@@ -157,7 +157,7 @@ TEST(KernelReport, FaultsAreToldFromEvents) {
   EXPECT_FALSE(is_fault(ReportKind::ready));
 }
 
-TEST(KernelReport, NoGarbageBreaksIt) {
+TEST(KernelReport, SurvivesGarbageInput) {
   std::string log;
   uint32_t state = 7;
   for (int i = 0; i < 200000; ++i) {
@@ -188,7 +188,7 @@ TEST(KernelReport, NoGarbageBreaksIt) {
   reports_in(log);
 }
 
-TEST(ConsoleLine, PrefixesAreTakenOff) {
+TEST(ConsoleLine, StripsPrintkPrefixes) {
   const ConsoleLine line = parse_console_line("<4>[   12.345678][  T123] body");
   EXPECT_EQ(line.body, "body");
   EXPECT_EQ(line.caller, "T123");

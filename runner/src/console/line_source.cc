@@ -15,7 +15,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr size_t kBudget = size_t{256} * 1024;
+constexpr size_t kMaxBytesPerWakeup = size_t{256} * 1024;
 
 }  // namespace
 
@@ -61,7 +61,7 @@ void LineSource::accept_client() {
     if (client_) end_client();
   }
   client_ = std::move(client);
-  loop_.watch(client_.get(), [this] { read_client(kBudget); });
+  loop_.watch(client_.get(), [this] { read_client(kMaxBytesPerWakeup); });
 }
 
 void LineSource::read_client(size_t budget) {
@@ -76,7 +76,7 @@ void LineSource::read_client(size_t budget) {
     }
     const std::string_view bytes(buffer, static_cast<size_t>(n));
     taken += bytes.size();
-    keep_raw(bytes);
+    append_to_raw_file(bytes);
     splitter_.feed(bytes, Clock::now());
   }
 }
@@ -88,7 +88,7 @@ void LineSource::end_client() {
   if (options_.on_end) options_.on_end();
 }
 
-void LineSource::keep_raw(std::string_view bytes) {
+void LineSource::append_to_raw_file(std::string_view bytes) {
   while (raw_ && !bytes.empty()) {
     const ssize_t n = ::write(raw_.get(), bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Receives the output of a QEMU serial port or channel through a unix socket.
 #pragma once
 
 #include <functional>
@@ -17,13 +18,14 @@ class LineSource {
  public:
   struct Options {
     fs::path socket;    ///< at most 107 bytes
-    fs::path raw_file;  ///< every byte is appended at once, until a write fails; empty: none
-    std::function<void(const StampedLine&)>
-        on_line;                   ///< callbacks run on the loop's thread, and must not throw
-    std::function<void()> on_end;  ///< end of stream, after the last line: this QEMU is gone
+    fs::path raw_file;  ///< receives every byte unbuffered, until a write fails; empty for no file
+    /// Both callbacks run on the loop's thread, and must not throw.
+    std::function<void(const StampedLine&)> on_line;
+    std::function<void()> on_end;  ///< called after the last line, when QEMU has closed the connection
   };
 
-  /// Starts to listen; throws infra or environment naming the path. `loop` must outlive it.
+  /// Starts to listen. Throws an infra or environment error that names the path. `loop` must outlive this
+  /// object.
   LineSource(ReaderLoop& loop, Options options);
   /// No callback runs after this. Do not call it from a callback.
   ~LineSource();
@@ -32,7 +34,7 @@ class LineSource {
 
   /// Reads what has already arrived, to get the last output of a QEMU that has just ended.
   void drain();
-  /// Writes `text` to the connected QEMU; false when there is none or it takes no more just now.
+  /// Writes `text` to the connected QEMU. Returns false if no QEMU is connected or the socket buffer is full.
   bool send(std::string_view text);
 
  private:
@@ -41,7 +43,7 @@ class LineSource {
   /// others.
   void read_client(size_t budget);
   void end_client();
-  void keep_raw(std::string_view bytes);
+  void append_to_raw_file(std::string_view bytes);
 
   ReaderLoop& loop_;
   const Options options_;

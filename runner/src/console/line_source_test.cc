@@ -62,7 +62,7 @@ class LineSourceTest : public testing::Test {
   std::optional<LineSource> source_;
 };
 
-TEST_F(LineSourceTest, LinesComeStampedAndTheFileIsCompleteAtAnyTime) {
+TEST_F(LineSourceTest, StampsLinesAndKeepsTheRawFileUpToDate) {
   const UniqueFd qemu = connect_unix(dir_ / "console");
   const TimePoint before = Clock::now();
   send(qemu, "[    0.1] one\r\n[    0.2] tw");
@@ -76,7 +76,7 @@ TEST_F(LineSourceTest, LinesComeStampedAndTheFileIsCompleteAtAnyTime) {
   EXPECT_LE(stamps_[0], Clock::now());
 }
 
-TEST_F(LineSourceTest, EndOfAQemuDeliversItsLastWordsAndTheNextIsTaken) {
+TEST_F(LineSourceTest, DeliversTheLastLineOnDisconnectAndAcceptsTheNextClient) {
   {
     const UniqueFd qemu = connect_unix(dir_ / "console");
     send(qemu, "Kernel panic");
@@ -90,7 +90,7 @@ TEST_F(LineSourceTest, EndOfAQemuDeliversItsLastWordsAndTheNextIsTaken) {
   EXPECT_EQ(read_file(dir_ / "node1.console"), "Kernel panicboot\n");
 }
 
-TEST_F(LineSourceTest, ASourceMadeAgainGoesOnInTheSameFile) {
+TEST_F(LineSourceTest, RecreatedSourceAppendsToTheSameFile) {
   {
     const UniqueFd qemu = connect_unix(dir_ / "console");
     send(qemu, "first power-on\n");
@@ -105,7 +105,7 @@ TEST_F(LineSourceTest, ASourceMadeAgainGoesOnInTheSameFile) {
   EXPECT_EQ(read_file(dir_ / "node1.console"), "first power-on\nsecond\n");
 }
 
-TEST_F(LineSourceTest, DrainTakesWhatIsThereOnTheCallersThread) {
+TEST_F(LineSourceTest, DrainReadsPendingOutputOnTheCallersThread) {
   const UniqueFd qemu = connect_unix(dir_ / "console");
   send(qemu, "first\n");
   wait_for(1);

@@ -13,8 +13,9 @@ namespace o2lab {
 
 namespace {
 
-// The tag of an event: descriptor and generation. An event may wait in the batch while its descriptor is
-// closed and reopened; the generation shows that it is stale. 32 bits of it do not wrap within a batch.
+// Packs a descriptor and its generation into an epoll tag. A descriptor may be closed and reopened while its
+// event waits in the batch; the generation then shows that the event is stale. A 32-bit generation cannot
+// wrap within one batch.
 uint64_t tag_of(int fd, uint64_t generation) {
   return (generation << 32) | static_cast<uint32_t>(fd);
 }
@@ -63,15 +64,15 @@ void ReaderLoop::exclusively(const std::function<void()>& job) {
 }
 
 void ReaderLoop::serve() {
-  constexpr Duration every = 200ms;
+  constexpr Duration tick_interval = 200ms;
   epoll_event events[16];
-  TimePoint next = Clock::now() + every;
+  TimePoint next = Clock::now() + tick_interval;
   while (!stop_.raised()) {
     const int n = ::epoll_wait(epoll_.get(), events, 16, Deadline::at(next).poll_ms());
     for (int i = 0; i < n; ++i)
       dispatch(static_cast<int>(events[i].data.u64 & 0xffffffffu), events[i].data.u64 >> 32);
     if (Clock::now() < next) continue;
-    next = Clock::now() + every;
+    next = Clock::now() + tick_interval;
     run_ticks();
   }
 }
@@ -85,7 +86,7 @@ void ReaderLoop::dispatch(int fd, uint64_t generation) {
   const std::lock_guard lock(mutex_);
   const auto found = watched_.find(fd);
   if (found == watched_.end() || found->second.generation != generation) return;
-  // A copy, since the callback may unwatch itself.
+  // Keep a reference, because the callback may unwatch its own descriptor.
   const std::shared_ptr<Ready> ready = found->second.ready;
   (*ready)();
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The event loop that reads the consoles and trace ports of all nodes.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ class ReaderLoop {
   ReaderLoop(const ReaderLoop&) = delete;
   ReaderLoop& operator=(const ReaderLoop&) = delete;
 
-  /// Starts watching; throws infra. The descriptor must stay open until unwatch().
+  /// Starts to watch the descriptor, which must stay open until unwatch(). Throws an infra error.
   void watch(int fd, Ready ready);
   /// Stops watching. From another thread this waits for a running callback to end, so the caller must not
   /// hold a lock that a callback takes.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Extracts function names from the stack trace of a kernel report.
 #pragma once
 
 #include <string>
@@ -7,13 +8,16 @@
 
 namespace o2lab {
 
-/// The function name "o2net_x" of "o2net_x.isra.0+0x12/0x34 [ocfs2_nodemanager]"; empty when it is no symbol.
+/// Returns the function name "o2net_x" of "o2net_x.isra.0+0x12/0x34 [ocfs2_nodemanager]", or an empty string
+/// if the text is not a symbol.
 std::string symbol_of(std::string_view text);
 
-/// The first `most` reliable functions after "Call Trace:", without those that only print a report or wait.
-/// `bodies`: the lines of a report without printk's prefixes, searched from index `from`.
-std::vector<std::string> telling_frames(const std::vector<std::string>& bodies, size_t from, size_t most);
-/// The same for the text of a report, prefixes included.
-std::vector<std::string> telling_frames(const std::string& text, size_t most);
+/// Returns the first `max_frames` reliable functions after "Call Trace:", except those that only print a
+/// report or wait. `bodies` are the lines of a report without printk's prefixes; the search starts at index
+/// `from`.
+std::vector<std::string> telling_frames(const std::vector<std::string>& bodies, size_t from,
+                                        size_t max_frames);
+/// Does the same for the full text of a report, including printk's prefixes.
+std::vector<std::string> telling_frames(const std::string& text, size_t max_frames);
 
 }  // namespace o2lab

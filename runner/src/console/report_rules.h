@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The text patterns by which KernelReportParser finds the start, the end and the title of a kernel report.
 #pragma once
 
 #include <optional>
@@ -11,34 +12,35 @@
 
 namespace o2lab {
 
-/// The kind of block that a line begins, if it is a headline. Only the start of the line counts, as the same
-/// words may occur inside other text.
+/// If the line is the headline of a multi-line report, returns the kind of that report. Only the start of the
+/// line is matched, because the same words may occur inside other text.
 std::optional<ReportKind> headline_kind(std::string_view body);
 
 struct Note {
   ReportKind kind;
   std::string title;
 };
-/// The report that a single line makes, without a block.
+/// Returns the report if this line is a complete report by itself.
 std::optional<Note> note_of(std::string_view body);
 
-/// Whether a report of kind ocfs2_error says only that the disk returned errors and what the node gave up for
-/// it.
+/// Returns true if a report of kind ocfs2_error is only a consequence of disk errors, such as an aborted
+/// journal.
 bool follows_from_io_errors(std::string_view title);
 
-/// Whether lockdep only says that fs/dlm walks a list under SRCU with the macro for plain RCU, as it does in
-/// Linux 6.12 at each start.
+/// Returns true for lockdep's false positive about fs/dlm walking a list under SRCU with the plain RCU macro.
+/// Linux 6.12 prints it whenever the DLM starts.
 bool is_dlm_list_under_srcu(std::string_view text);
 
 /// Whether the line is the last of a block of this kind.
 bool ends_block(ReportKind kind, std::string_view body);
-/// After the line, only tail lines still belong to a block of this kind.
+/// Returns true if the line ends the main part of a block. After it, only lines that pass is_tail_line()
+/// belong to the block.
 bool begins_tail(ReportKind kind, std::string_view body);
 bool is_tail_line(ReportKind kind, std::string_view body);
 /// Whether a headline inside a block of this kind is part of it ("Oops: 0002 [#1]" after "BUG: kernel NULL
 /// pointer …").
 bool belongs_to(ReportKind open, std::string_view body);
-/// Whether a headline may follow the line: "cut here" or "======".
+/// Returns true for a line that may precede a headline, such as "cut here" or "======".
 bool is_prelude(std::string_view body);
 
 /// The title of a block, from its lines without prefixes; `headline` is the index of the headline in them.

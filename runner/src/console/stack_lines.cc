@@ -4,23 +4,23 @@
 #include <elfutils/libdwfl.h>
 
 #include <algorithm>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
 namespace {
 
-int no_other_file(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*, const char*, GElf_Word,
-                  char**) {
+int refuse_debuginfo_lookup(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*, const char*,
+                            GElf_Word, char**) {
   return -1;
 }
 
 /// Uses only the debug information of the build and never looks for it elsewhere.
-const Dwfl_Callbacks kOffline = {dwfl_build_id_find_elf, no_other_file, dwfl_offline_section_address,
-                                 nullptr};
+const Dwfl_Callbacks kOffline = {dwfl_build_id_find_elf, refuse_debuginfo_lookup,
+                                 dwfl_offline_section_address, nullptr};
 
 std::string as_module_name(std::string name) {
   std::replace(name.begin(), name.end(), '-', '_');
@@ -37,7 +37,7 @@ fs::path find_module(const fs::path& dir, const std::string& module) {
 
 }  // namespace
 
-/// A file with debug information, open.
+/// An open ELF file with debug information.
 class StackLines::File {
  public:
   explicit File(const fs::path& path) : dwfl_(dwfl_begin(&kOffline), &dwfl_end) {
@@ -74,7 +74,8 @@ class StackLines::File {
     GElf_Addr address;
     uint64_t size;
   };
-  /// Drops the build's own folders: "../src/fs/ocfs2/super.c" and "./include/linux/fs.h".
+  /// Removes the build directory prefixes from paths such as "../src/fs/ocfs2/super.c" and
+  /// "./include/linux/fs.h".
   static std::string shorten(std::string source) {
     for (const std::string_view prefix : {"../src/", "./"})
       if (const size_t at = source.rfind(prefix); at != std::string::npos)
@@ -115,15 +116,14 @@ std::optional<std::string> StackLines::line_of(const std::string& function, uint
 std::string StackLines::decode(const std::string& text) {
   static const Pattern place(
       R"(([A-Za-z_][A-Za-z0-9_.]*)\+0x([0-9a-f]{1,16})/0x([0-9a-f]{1,16})(?: \[([A-Za-z0-9_]+)\])?)");
-  std::istringstream in(text);
   std::string out;
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split_lines(text)) {
     std::string rest = line;
-    if (rest.find("+0x") == std::string::npos) {
+    if (!contains(rest, "+0x")) {
       out += line + "\n";
       continue;
     }
-    const bool is_exact = rest.find("RIP: ") != std::string::npos;
+    const bool is_exact = contains(rest, "RIP: ");
     while (const auto match = place.first(rest)) {
       const std::vector<std::string>& found = match->groups;
       const uint64_t offset = std::stoull(found[2], nullptr, 16);

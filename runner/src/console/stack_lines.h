@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Adds source files and line numbers to kernel stack traces.
 #pragma once
 
 #include <map>
@@ -10,21 +11,21 @@
 
 namespace o2lab {
 
-/// Adds file and line to "function+0x1c/0x70 [module]", as printed in kernel reports and /proc/PID/stack,
-/// from the debug information of the kernel that printed it. It goes by symbol, so KASLR and load addresses
-/// do not matter.
+/// Adds file and line to each "function+0x1c/0x70 [module]" in kernel reports and /proc/PID/stack, from the
+/// debug information of the kernel. Frames are resolved by symbol name, so KASLR and load addresses do not
+/// matter.
 class StackLines {
  public:
-  /// `kernel_dir`: output of kernel-config/build.sh, with vmlinux.debug and modules/**/NAME.ko with symbols.
-  /// Places without debug information or line numbers (most of vmlinux) are left as they are.
+  /// `kernel_dir` is the output of kernel-config/build.sh, with vmlinux.debug and unstripped
+  /// modules/**/NAME.ko. Frames without line information (most of vmlinux) are left unchanged.
   explicit StackLines(fs::path kernel_dir);
   ~StackLines();
 
-  /// Returns the text with " (fs/ocfs2/super.c:123)" after each known place. For a return address that is the
-  /// line of the call.
+  /// Returns the text with " (fs/ocfs2/super.c:123)" after each frame that can be resolved. A return address
+  /// resolves to the line of the call.
   std::string decode(const std::string& text);
-  /// "fs/ocfs2/super.c:123". `size`: the number that the kernel prints after the slash; it distinguishes
-  /// functions of the same name.
+  /// Returns a source location such as "fs/ocfs2/super.c:123". `size` is the number that the kernel prints
+  /// after the slash; it distinguishes functions of the same name.
   std::optional<std::string> line_of(const std::string& function, uint64_t offset, uint64_t size,
                                      const std::string& module);
 

@@ -28,7 +28,7 @@ class StackLinesOfThisProgram : public testing::Test {
   StackLines lines_{dir_.path()};
 };
 
-TEST_F(StackLinesOfThisProgram, AKnownPlaceGetsItsLine) {
+TEST_F(StackLinesOfThisProgram, AddsTheSourceLineToAKnownFrame) {
   EXPECT_GT(o2lab_function_with_lines(3), 0);
   const std::string out = lines_.decode(
       "[   12.5]  ? o2lab_function_with_lines+0x2/0x800\n"
@@ -40,7 +40,7 @@ TEST_F(StackLinesOfThisProgram, AKnownPlaceGetsItsLine) {
           "\\[   12.6\\] RIP: 0010:o2lab_function_with_lines\\+0x0/0x800 \\(.*stack_lines_test.cc:1[0-9]\\)\n"));
 }
 
-TEST_F(StackLinesOfThisProgram, WhatIsNotKnownStaysAsItIs) {
+TEST_F(StackLinesOfThisProgram, LeavesUnknownFramesUnchanged) {
   const std::string text =
       "[    1.0] ocfs2: Registered\n"
       "  no_such_function_anywhere+0x1/0x2\n"

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the lines of a node's ftrace output.
 #pragma once
 
 #include <map>
@@ -16,7 +17,7 @@ struct TraceLine {
   std::map<std::string, std::string> fields;
 };
 
-/// Empty for anything that is not such a line ("CPU:0 [LOST 12 EVENTS]" and the like).
+/// Returns nothing for a line of another format, such as "CPU:0 [LOST 12 EVENTS]".
 std::optional<TraceLine> parse_trace_line(std::string_view text);
 
 }  // namespace o2lab

@@ -6,7 +6,7 @@
 namespace o2lab {
 namespace trace_line_test {
 
-TEST(TraceLine, GivesEventTimeAndFields) {
+TEST(TraceLine, ParsesEventTimeAndFields) {
   const auto line = parse_trace_line(
       "  o2hb-5F3A-211     [000] .....    42.123456: o2hb_node_event: region=5F3A node=3 event=down class=region");
   ASSERT_TRUE(line);
@@ -17,14 +17,14 @@ TEST(TraceLine, GivesEventTimeAndFields) {
   EXPECT_EQ(line->fields.at("region"), "5F3A");
 }
 
-TEST(TraceLine, AnEmptyValueIsAValue) {
+TEST(TraceLine, KeepsEmptyValues) {
   const auto line = parse_trace_line(
       "   <idle>-0       [000] ..s1.     7.000001: o2hb_node_event: region= node=1 event=up");
   ASSERT_TRUE(line);
   EXPECT_EQ(line->fields.at("region"), "");
 }
 
-TEST(TraceLine, OtherLinesAreNone) {
+TEST(TraceLine, RejectsOtherLines) {
   EXPECT_FALSE(parse_trace_line("CPU:0 [LOST 12 EVENTS]"));
   EXPECT_FALSE(parse_trace_line(""));
   EXPECT_FALSE(parse_trace_line("# tracer: nop"));

@@ -17,16 +17,16 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kTurn = 100ms;
+constexpr Duration kThrottlePeriod = 100ms;
 
 }  // namespace
 
 CpuThrottle::CpuThrottle(pid_t pid, int percent) {
   if (percent < 0 || percent > 99)
-    fail(ErrorKind::input, "a CPU slowed to {} %: 0 to 99 is possible", percent);
+    fail(ErrorKind::input, "cannot throttle a CPU to {} %: use 0 to 99", percent);
   process_ = UniqueFd(pid <= 0 ? -1 : static_cast<int>(::syscall(SYS_pidfd_open, pid, 0)));
   if (!process_)
-    fail(ErrorKind::node_gone, "process {} cannot be slowed: {}", pid,
+    fail(ErrorKind::node_gone, "cannot throttle process {}: {}", pid,
          pid <= 0 ? "it is not on this host" : std::strerror(errno));
   thread_ = std::thread([this, percent] { run(percent); });
 }
@@ -40,20 +40,20 @@ CpuThrottle::~CpuThrottle() {
 void CpuThrottle::run(int percent) const {
   for (bool stopped = true;; stopped = !stopped) {
     signal(stopped ? SIGSTOP : SIGCONT);
-    // Half of the maximum, as host_nap() adds to it.
-    const Duration turn =
-        percent == 0 ? Duration::max() / 2 : kTurn * (stopped ? 100 - percent : percent) / 100;
-    if (!pass(turn)) return;
+    // Use half of the maximum duration, so that host_nap() can add to it without overflow.
+    const Duration duration =
+        percent == 0 ? Duration::max() / 2 : kThrottlePeriod * (stopped ? 100 - percent : percent) / 100;
+    if (!sleep_for(duration)) return;
   }
 }
 
-bool CpuThrottle::pass(Duration turn) const {
+bool CpuThrottle::sleep_for(Duration duration) const {
   std::array<pollfd, 2> watched{{{stop_.get(), POLLIN, 0}, {process_.get(), POLLIN, 0}}};
   const TimePoint begun = Clock::now();
-  for (Duration left = turn; left > Duration::zero(); left = turn - (Clock::now() - begun)) {
+  for (Duration left = duration; left > Duration::zero(); left = duration - (Clock::now() - begun)) {
     const int64_t nap = std::min<int64_t>(host_nap(left).count(), 1'000'000'000);
-    const timespec most{nap / 1'000'000'000, nap % 1'000'000'000};
-    if (::ppoll(watched.data(), watched.size(), &most, nullptr) > 0) return false;
+    const timespec timeout{nap / 1'000'000'000, nap % 1'000'000'000};
+    if (::ppoll(watched.data(), watched.size(), &timeout, nullptr) > 0) return false;
   }
   return true;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Simulates a slow or hung host by limiting the CPU time of a QEMU process.
 #pragma once
 
 #include <sys/types.h>
@@ -10,13 +11,13 @@
 
 namespace o2lab {
 
-/// Slows a process by SIGSTOP and SIGCONT: it runs for a share of the time only, in turns of 100 ms, until
-/// the object is destroyed. For a QEMU this slows the guest's CPU but not its clocks. libvirt's vcpu_quota
-/// needs a cgroup, which its embedded driver does not get.
+/// Throttles a process with SIGSTOP and SIGCONT until the object is destroyed. The process runs only for a
+/// fraction of each 100 ms period. For QEMU this slows the guest's CPU but not its clocks. libvirt's
+/// vcpu_quota is no alternative, because it needs a cgroup, which the embedded driver does not get.
 class CpuThrottle {
  public:
-  /// `percent`: share of the time, 0 to 99; 0 stops the process, like a host that hangs. Throws node_gone
-  /// when there is no such process.
+  /// `percent` is the fraction of the time that the process runs, from 0 to 99; 0 simulates a hung host.
+  /// Throws a node_gone error if there is no such process.
   CpuThrottle(pid_t pid, int percent);
   ~CpuThrottle();
   CpuThrottle(const CpuThrottle&) = delete;
@@ -24,8 +25,8 @@ class CpuThrottle {
 
  private:
   void run(int percent) const;
-  /// Waits for `turn`; false when the fault or the process has ended.
-  bool pass(Duration turn) const;
+  /// Sleeps for `duration`. Returns false early if the fault or the process has ended.
+  bool sleep_for(Duration duration) const;
   void signal(int number) const;
 
   UniqueFd process_;  ///< a pidfd, so that signals never hit a new process with the same PID

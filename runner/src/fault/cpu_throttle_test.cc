@@ -28,7 +28,7 @@ void wait_state(pid_t pid, bool stopped) {
       1ms);
 }
 
-TEST(CpuThrottle, StopsAndGoesOnInTurnsAndRunsAtTheEnd) {
+TEST(CpuThrottle, AlternatesStopAndContinueAndLeavesTheProcessRunning) {
   const Process busy = Process::start({{"sh", "-c", "while :; do :; done"}, {}, {}});
   {
     const CpuThrottle slow(busy.pid(), 50);
@@ -40,7 +40,7 @@ TEST(CpuThrottle, StopsAndGoesOnInTurnsAndRunsAtTheEnd) {
   wait_state(busy.pid(), false);
 }
 
-TEST(CpuThrottle, OutlivesItsProcessAndRefusesNonsense) {
+TEST(CpuThrottle, OutlivesItsProcessAndRejectsInvalidArguments) {
   std::optional<Process> short_lived = Process::start({{"sleep", "1000"}, {}, {}});
   {
     const CpuThrottle slow(short_lived->pid(), 10);

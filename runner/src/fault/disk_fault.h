@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Describes the disk faults that a case can inject: hangs, I/O errors, delays and rate limits.
 #pragma once
 
 #include "cluster/heartbeat_block.h"
@@ -6,9 +7,10 @@
 
 namespace o2lab {
 
-/// A fault of a node's requests to a volume, for Lab::fault_disk(). Reads as a sentence:
+/// A fault that affects a node's requests to a volume, for Lab::fault_disk(). The methods narrow the fault
+/// and can be chained:
 /// `disk_delay(3s, 1s).writes().to_heartbeat()`, `disk_hang().but_heartbeat().of_volume(1)`.
-/// By default it affects all reads and writes of volume 0.
+/// By default the fault affects all reads and writes of volume 0.
 struct DiskFault {
   enum class Range { all, heartbeat, but_heartbeat };
   DiskRule rule;
@@ -20,20 +22,20 @@ struct DiskFault {
     out.rule.writes = false;
     return out;
   }
-  /// Only writes, trim and zero included.
+  /// Limits the fault to writes, including trim and write-zeroes requests.
   DiskFault writes() const {
     DiskFault out = *this;
     out.rule.reads = false;
     return out;
   }
-  /// Only the volume's heartbeat region.
+  /// Limits the fault to the volume's heartbeat region.
   DiskFault to_heartbeat() const {
     DiskFault out = *this;
     out.range = Range::heartbeat;
     return out;
   }
-  /// Everything but the heartbeat region. QEMU has at most 16 requests in flight (event disk_path_full): when
-  /// all of them are held, heartbeat waits as well.
+  /// Exempts the heartbeat region from the fault. QEMU has at most 16 requests in flight, so the heartbeat
+  /// stalls too once 16 requests are held (event disk_path_full).
   DiskFault but_heartbeat() const {
     DiskFault out = *this;
     out.range = Range::but_heartbeat;
@@ -62,12 +64,13 @@ inline DiskFault disk_delay(Duration delay, Duration jitter = Duration::zero()) 
 inline DiskFault disk_rate(uint64_t bytes_per_second) {
   return {{.action = DiskRule::Action::rate, .bytes_per_second = bytes_per_second}};
 }
-/// Any row of kDiskActions that needs no values, by its name. Throws input for other names.
+/// Returns the fault of kDiskActions with this name. Throws an input error if the name is unknown or the
+/// action needs parameters.
 DiskFault disk_fault(std::string_view name);
 
 /// Name of the range in events.
 const char* name_of(DiskFault::Range range);
-/// The rule for one node's path. `region` is not used when the range is all; `seed` is for the jitter.
+/// Returns the rule for one node's disk server. `region` is unused for Range::all. `seed` seeds the jitter.
 DiskRule rule_of(const DiskFault& fault, const HeartbeatRegion& region, uint64_t seed);
 
 }  // namespace o2lab

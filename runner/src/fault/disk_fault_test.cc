@@ -15,7 +15,7 @@ std::string text(const DiskFault& fault) {
   return text_of(rule_of(fault, kRegion, 42));
 }
 
-TEST(DiskFault, ReadsAsASentenceAndIsTheRuleItSays) {
+TEST(DiskFault, ChainedMethodsBuildTheMatchingRule) {
   EXPECT_EQ(text(disk_hang()), "hang rw all");
   EXPECT_EQ(text(disk_eio().writes().to_heartbeat()), "eio w in 1118208 130560");
   EXPECT_EQ(text(disk_eio().reads().but_heartbeat()), "eio r out 1118208 130560");
@@ -25,7 +25,7 @@ TEST(DiskFault, ReadsAsASentenceAndIsTheRuleItSays) {
   EXPECT_EQ(disk_hang().of_volume(1).volume, 1);
 }
 
-TEST(DiskFault, EveryRowOfTheTableIsACommandAndARuleThatTheFilterReads) {
+TEST(DiskFault, EveryActionHasACommandAndAParsableRule) {
   for (const DiskAction& row : kDiskActions) {
     const FaultRequest request{.what = row.command, .nodes = {1}, .by = 1s, .rate = 512};
     EXPECT_EQ(check(request).hits, FaultKind::Hits::disk);
@@ -33,7 +33,7 @@ TEST(DiskFault, EveryRowOfTheTableIsACommandAndARuleThatTheFilterReads) {
   }
 }
 
-TEST(DiskFault, ByNameOnlyWhereNoValueIsMissing) {
+TEST(DiskFault, LookupByNameAcceptsOnlyActionsWithoutParameters) {
   EXPECT_EQ(text(disk_fault("eio").reads()), "eio r all");
   EXPECT_THROW(disk_fault("rate"), Error);
   EXPECT_THROW(disk_fault("eoi"), Error);

@@ -12,40 +12,41 @@
 
 namespace o2lab {
 
-using Hits = FaultKind::Hits;
+using Target = FaultKind::Hits;
 
 static std::vector<FaultKind> all_kinds() {
   std::vector<FaultKind> kinds{
-      {"kill", Hits::node, "cut the power", "", false},
-      {"power-on", Hits::node, "boot a node that is off and set o2cb up; in a lab of `up` it mounts again",
-       "", false},
-      {"power-cut", Hits::all,
-       "cut the power of all nodes and disks: --percent of what was not flushed is lost (100)", "", false},
-      {"reset", Hits::node, "cut the power and boot again", "", false},
-      {"panic", Hits::node, "panic by SysRq", "", false},
-      {"reboot", Hits::node, "reboot in the guest, volumes mounted", "", false},
-      {"power-down", Hits::node, "power off in the guest, volumes mounted", "", false},
-      {"pause", Hits::node, "stop its CPUs", "", true},
-      {"cpu", Hits::node, "let its CPUs run --percent of the time", "--percent", true},
-      {"memory", Hits::node, "leave it --left MiB of memory", "--left", true},
-      {"clock", Hits::node, "step its wall clock --by seconds", "--by", true},
-      {"clock-drift", Hits::node, "run its clocks --percent faster (-10 to 10)", "--percent", true},
-      {"cut", Hits::link, "drop all frames", "", true},
-      {"drop", Hits::link, "drop --percent of the frames", "--percent", true},
-      {"delay", Hits::link, "delay frames --by, give or take --jitter", "--by", true},
-      {"reset-connections", Hits::link, "answer TCP segments with a reset", "", true},
+      {"kill", Target::node, "cut the power", "", false},
+      {"power-on", Target::node,
+       "boot a node that is off and configure o2cb; in a lab started by `up`, also mount", "", false},
+      {"power-cut", Target::all,
+       "cut the power of all nodes and disks: --percent of the unflushed writes are lost (default 100)", "",
+       false},
+      {"reset", Target::node, "cut the power and boot again", "", false},
+      {"panic", Target::node, "panic by SysRq", "", false},
+      {"reboot", Target::node, "run reboot in the guest without unmounting", "", false},
+      {"power-down", Target::node, "run poweroff in the guest without unmounting", "", false},
+      {"pause", Target::node, "stop the node's CPUs", "", true},
+      {"cpu", Target::node, "run the node's CPUs only --percent of the time", "--percent", true},
+      {"memory", Target::node, "fill the node's memory until --left MiB remain", "--left", true},
+      {"clock", Target::node, "step the node's wall clock --by seconds", "--by", true},
+      {"clock-drift", Target::node, "run the node's clocks --percent faster (-10 to 10)", "--percent", true},
+      {"cut", Target::link, "drop all frames", "", true},
+      {"drop", Target::link, "drop --percent of the frames", "--percent", true},
+      {"delay", Target::link, "delay frames --by, plus or minus --jitter", "--by", true},
+      {"reset-connections", Target::link, "answer TCP segments with a reset", "", true},
   };
   for (const DiskAction& row : kDiskActions) {
     const char* needs = row.values == DiskAction::Values::delay  ? "--by"
                         : row.values == DiskAction::Values::rate ? "--rate"
                                                                  : "";
-    kinds.push_back({row.command, Hits::disk, row.does, needs, true});
+    kinds.push_back({row.command, Target::disk, row.does, needs, true});
   }
-  kinds.push_back({"expect-death", Hits::node, "fail the case unless the node dies by --cause within --by",
+  kinds.push_back({"expect-death", Target::node, "fail the case unless the node dies by --cause within --by",
                    "--by", false});
-  kinds.push_back({"expect-report", Hits::all,
+  kinds.push_back({"expect-report", Target::all,
                    "fail the case unless the title of a kernel report contains --text", "--text", false});
-  kinds.push_back({"expect-audit", Hits::all,
+  kinds.push_back({"expect-audit", Target::all,
                    "fail the case unless the --audit has a finding that contains --text", "--audit", false});
   return kinds;
 }
@@ -57,17 +58,16 @@ const std::vector<FaultKind>& fault_kinds() {
 
 namespace {
 
-bool has(const FaultRequest& request, const std::string& option) {
+bool has_option(const FaultRequest& request, const std::string& option) {
   return (option == "--by" && request.by) || (option == "--percent" && request.percent) ||
          (option == "--left" && request.left_mib) || (option == "--rate" && request.rate) ||
          (option == "--text" && !trimmed(request.text).empty()) ||
          (option == "--audit" && !request.audit.empty());
 }
 
-void check_range(const FaultRequest& request, double least, double most) {
-  if (!(*request.percent >= least && *request.percent <= most))  // so that NaN is refused, too
-    fail(ErrorKind::input, "fault {}: --percent {}: use {} to {}", request.what, *request.percent, least,
-         most);
+void check_range(const FaultRequest& request, double min, double max) {
+  if (!(*request.percent >= min && *request.percent <= max))  // so that NaN is refused, too
+    fail(ErrorKind::input, "fault {}: --percent {}: use {} to {}", request.what, *request.percent, min, max);
 }
 
 }  // namespace
@@ -80,22 +80,22 @@ const FaultKind& check(const FaultRequest& request) {
     std::vector<std::string> names;
     for (const FaultKind& one : kinds) names.emplace_back(one.name);
     const std::string nearest = nearest_name(request.what, names);
-    fail(ErrorKind::input, "fault {}: there is none{}: use {}", request.what,
+    fail(ErrorKind::input, "fault {}: unknown fault{}: use one of {}", request.what,
          nearest.empty() ? "" : " (" + nearest + "?)", fmt::join(names, ", "));
   }
-  if (kind->hits == Hits::all && !request.nodes.empty())
-    fail(ErrorKind::input, "fault {}: it hits all nodes: name none", request.what);
-  if (kind->hits != Hits::all && request.nodes.empty())
-    fail(ErrorKind::input, "fault {}: name a node, say node2", request.what);
-  if (*kind->needs != '\0' && !has(request, kind->needs))
+  if (kind->hits == Target::all && !request.nodes.empty())
+    fail(ErrorKind::input, "fault {}: this fault applies to all nodes: do not name a node", request.what);
+  if (kind->hits != Target::all && request.nodes.empty())
+    fail(ErrorKind::input, "fault {}: name a node, for example node2", request.what);
+  if (*kind->needs != '\0' && !has_option(request, kind->needs))
     fail(ErrorKind::input, "fault {}: needs {}: {}", request.what, kind->needs, kind->does);
   if (request.lasts && !kind->lasts)
-    fail(ErrorKind::input, "fault {}: --for has no effect: it is over at once", request.what);
-  if (kind->hits != Hits::disk &&
+    fail(ErrorKind::input, "fault {}: --for has no effect, because this fault has no duration", request.what);
+  if (kind->hits != Target::disk &&
       (request.reads || request.writes || request.heartbeat || request.data || request.volume != 0))
     fail(ErrorKind::input,
          "fault {}: --reads, --writes, --heartbeat, --data and --volume are for disk faults", request.what);
-  if (kind->hits != Hits::link && request.one_way)
+  if (kind->hits != Target::link && request.one_way)
     fail(ErrorKind::input, "fault {}: --one-way is for link faults", request.what);
   if (request.no_mount && request.what != "power-on" && request.what != "reset")
     fail(ErrorKind::input, "fault {}: --no-mount is for power-on and reset", request.what);
@@ -121,9 +121,9 @@ const FaultKind& check(const FaultRequest& request) {
     fail(ErrorKind::input, "fault clock: --by {}: use whole seconds", human(*request.by));
   if (request.rate == 0U) fail(ErrorKind::input, "fault {}: --rate 0: use disk-hang", request.what);
   if (request.what != "clock" && request.by && *request.by <= Duration::zero())
-    fail(ErrorKind::input, "fault {}: --by must be longer than nothing", request.what);
+    fail(ErrorKind::input, "fault {}: --by must be greater than zero", request.what);
   if (request.jitter && (!request.by || *request.jitter > *request.by))
-    fail(ErrorKind::input, "fault {}: --jitter is at most --by", request.what);
+    fail(ErrorKind::input, "fault {}: --jitter must not exceed --by", request.what);
   return *kind;
 }
 
@@ -167,10 +167,10 @@ std::string text_of(const FaultRequest& request) {
   if (request.percent) out += fmt::format(", {} %", *request.percent);
   if (request.rate) out += fmt::format(", {} bytes a second", *request.rate);
   if (request.left_mib) out += fmt::format(", {} MiB left", *request.left_mib);
-  for (const auto& [is, word] :
+  for (const auto& [is_set, word] :
        {std::pair(request.reads, "reads"), std::pair(request.writes, "writes"),
         std::pair(request.heartbeat, "heartbeat region"), std::pair(request.data, "all but heartbeat")})
-    if (is) out += fmt::format(", {}", word);
+    if (is_set) out += fmt::format(", {}", word);
   if (request.volume != 0) out += fmt::format(", volume {}", request.volume);
   return out;
 }

@@ -17,11 +17,11 @@ std::string refused(const FaultRequest& request) {
   return refusal_of([&] { check(request); });
 }
 
-TEST(FaultRequest, WhatMakesNoSenseIsRefusedWithWhatToWrite) {
-  EXPECT_THAT(refused({.what = "kil", .nodes = {2}}), HasSubstr("use kill, power-on"));
+TEST(FaultRequest, InvalidRequestIsRejectedWithARemedy) {
+  EXPECT_THAT(refused({.what = "kil", .nodes = {2}}), HasSubstr("use one of kill, power-on"));
   EXPECT_THAT(refused({.what = "kill"}), HasSubstr("name a node"));
   EXPECT_THAT(refused({.what = "delay", .nodes = {2}}), HasSubstr("needs --by"));
-  EXPECT_THAT(refused({.what = "kill", .nodes = {2}, .lasts = 5s}), HasSubstr("over at once"));
+  EXPECT_THAT(refused({.what = "kill", .nodes = {2}, .lasts = 5s}), HasSubstr("has no duration"));
   EXPECT_THAT(refused({.what = "cut", .nodes = {2}, .writes = true}), HasSubstr("for disk faults"));
   EXPECT_THAT(refused({.what = "cpu", .nodes = {2}, .percent = 100}), HasSubstr("1 to 99"));
   EXPECT_THAT(refused({.what = "drop", .nodes = {2}, .percent = std::nan("")}), HasSubstr("0 to 100"));
@@ -36,7 +36,7 @@ TEST(FaultRequest, WhatMakesNoSenseIsRefusedWithWhatToWrite) {
   EXPECT_EQ(refused({.what = "cut", .nodes = {2, 3}, .one_way = true, .lasts = 5s}), "accepted");
 }
 
-TEST(FaultRequest, SaysWhatTheLabIsToDo) {
+TEST(FaultRequest, ConvertsToLinkAndDiskFaults) {
   const LinkPolicy late = link_policy_of({.what = "delay", .nodes = {1}, .by = 50ms, .jitter = 10ms});
   EXPECT_EQ(late.delay, 50ms);
   EXPECT_EQ(late.jitter, 10ms);
@@ -50,7 +50,7 @@ TEST(FaultRequest, SaysWhatTheLabIsToDo) {
   EXPECT_EQ(writes.volume, 1);
 }
 
-TEST(FaultRequest, GoesOverTheWireWhole) {
+TEST(FaultRequest, RoundTripsThroughJson) {
   const FaultRequest request{.what = "disk-rate", .nodes = {2, 3}, .rate = 65536, .data = true, .lasts = 10s};
   const auto back = nlohmann::json(request).get<FaultRequest>();
   EXPECT_EQ(nlohmann::json(back), nlohmann::json(request));

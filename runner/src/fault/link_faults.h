@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Combines overlapping network faults into one policy per link.
 #pragma once
 
 #include <functional>
@@ -10,16 +11,17 @@
 
 namespace o2lab {
 
-/// The network faults in force. Where several hit the same link, one that drops every frame (a cut cable)
-/// wins, else the one that began last. When it ends, the remaining ones decide.
+/// The active network faults. If several affect the same link, a fault that drops every frame (a cut cable)
+/// takes precedence; otherwise the most recent fault does. When a fault ends, the policy is recomputed from
+/// the remaining ones.
 class LinkFaults {
  public:
-  /// Single directions, each {from, to}.
+  /// Directed links, each as {from, to}.
   using Links = std::vector<std::pair<int, int>>;
   /// `set` is called with the new policy of a link; LinkPolicy{} when the link has no fault left.
   explicit LinkFaults(std::function<void(int from, int to, const LinkPolicy&)> set) : set_(std::move(set)) {}
 
-  /// Starts a fault and returns its id for end(), the only way to end it. Both throw what `set` throws.
+  /// Starts a fault and returns its id, which end() needs. Exceptions from `set` propagate from both methods.
   size_t begin(const Links& links, const LinkPolicy& policy);
   void end(size_t fault);
 

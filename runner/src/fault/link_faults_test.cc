@@ -18,10 +18,10 @@ class LinkFaultsTest : public testing::Test {
   LinkFaults faults{[this](int from, int to, const LinkPolicy& policy) { links[{from, to}] = policy; }};
 };
 
-TEST_F(LinkFaultsTest, TheEndOfOneLeavesTheOther) {
+TEST_F(LinkFaultsTest, EndingOneFaultKeepsTheOther) {
   const size_t late = faults.begin({{1, 2}, {1, 3}}, kLate);
   const size_t lossy = faults.begin({{1, 2}}, kLossy);
-  EXPECT_EQ((links[{1, 2}]), kLossy) << "the last one begun";
+  EXPECT_EQ((links[{1, 2}]), kLossy) << "the most recent fault wins";
   EXPECT_EQ((links[{1, 3}]), kLate);
   faults.end(lossy);
   EXPECT_EQ((links[{1, 2}]), kLate);
@@ -30,7 +30,7 @@ TEST_F(LinkFaultsTest, TheEndOfOneLeavesTheOther) {
   EXPECT_EQ((links[{1, 3}]), LinkPolicy{});
 }
 
-TEST_F(LinkFaultsTest, ACutHoldsWhateverComesAfterIt) {
+TEST_F(LinkFaultsTest, CutTakesPrecedenceOverLaterFaults) {
   const size_t cut = faults.begin({{1, 2}}, kCut);
   const size_t late = faults.begin({{1, 2}}, kLate);
   EXPECT_EQ((links[{1, 2}]), kCut);
@@ -40,7 +40,7 @@ TEST_F(LinkFaultsTest, ACutHoldsWhateverComesAfterIt) {
   EXPECT_EQ((links[{1, 2}]), LinkPolicy{});
 }
 
-TEST_F(LinkFaultsTest, OneThatEndsTwiceTakesNoOtherWithIt) {
+TEST_F(LinkFaultsTest, EndingAFaultTwiceDoesNotEndAnother) {
   const size_t first = faults.begin({{1, 2}}, kLate);
   faults.end(first);
   faults.begin({{1, 2}}, kLossy);

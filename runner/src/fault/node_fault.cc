@@ -8,11 +8,11 @@ namespace o2lab::node_fault {
 namespace {
 
 /// Mount point of the tmpfs that fills the guest's memory.
-constexpr const char* kTaken = "/run/taken";
+constexpr const char* kMemoryFillerDir = "/run/taken";
 
-/// Runs a command that ends the node. Such a command never answers, so this waits for the node to end.
-void end_by(Node& node, const std::string& command) {
-  const auto last = node.start(command);
+/// Runs a command that stops the node. Such a command never returns, so this waits for the node to stop.
+void run_until_node_stops(Node& node, const std::string& command) {
+  const auto process = node.start(command);
   WaitHub().wait(
       fmt::format("{} to end by: {}", node.name(), command), Deadline::in(60s),
       [&] {
@@ -29,7 +29,8 @@ void pause(Node& node, EventLog& events) {
 }
 
 void resume(Node& node, EventLog& events) {
-  if (node.running() && node.suspended()) node.resume();  // not if it was fenced and booted since
+  // the node may have been fenced and rebooted meanwhile
+  if (node.running() && node.suspended()) node.resume();
   events.add(node.number(), event_type::kNodeResumed);
 }
 
@@ -45,12 +46,12 @@ void crash(Node& node, EventLog& events) {
 
 void power_down(Node& node, EventLog& events) {
   events.add(node.number(), event_type::kPowerDown);
-  end_by(node, "poweroff");
+  run_until_node_stops(node, "poweroff");
 }
 
 void reboot(Node& node, EventLog& events) {
   events.add(node.number(), event_type::kReboot);
-  end_by(node, "reboot");
+  run_until_node_stops(node, "reboot");
 }
 
 void take_memory(Node& node, int left_mib, EventLog& events) {
@@ -62,15 +63,16 @@ void take_memory(Node& node, int left_mib, EventLog& events) {
           "mount -t tmpfs -o size=100% none {0}\n"
           "there=$(awk '/^MemAvailable/ {{ print int($2 / 1024) }}' /proc/meminfo)\n"
           "head -c $((there - {1}))M /dev/zero >{0}/taken\n"
-          // The OOM killer may take the program that wants memory, but not the shell that restarts it.
+          // The OOM killer may kill the memory hog, but not the shell that restarts it.
           "setsid sh -c 'echo $$ >{0}/pid; echo -1000 >/proc/self/oom_score_adj; while :; do (echo 0 >/proc/self/oom_score_adj; exec tail /dev/zero); done' </dev/null >/dev/null 2>&1 &",
-          kTaken, left_mib),
+          kMemoryFillerDir, left_mib),
       120s);
   events.add(node.number(), event_type::kMemoryTaken, {{"left_mib", left_mib}});
 }
 
 void give_memory(Node& node, int left_mib, EventLog& events) {
-  if (node.running()) node.sh(fmt::format("kill -9 -$(cat {0}/pid) && umount -l {0}", kTaken), 120s);
+  if (node.running())
+    node.sh(fmt::format("kill -9 -$(cat {0}/pid) && umount -l {0}", kMemoryFillerDir), 120s);
   events.add(node.number(), event_type::kMemoryReturned, {{"left_mib", left_mib}});
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Injects faults into a whole node: pause, crash, reboot, memory pressure and clock changes.
 #pragma once
 
 #include <chrono>
@@ -8,10 +9,10 @@
 
 namespace o2lab {
 
-/// Faults of a whole node. Those that last have a start and an end, each an event of source "fault" with the
-/// same fields: node_paused and node_resumed, cpu_slow_on and cpu_slow_off, memory_taken and memory_given,
-/// clock_step (once more for the step back), clock_drift_on and clock_drift_off. Ending a fault of a node
-/// that is gone is no error.
+/// A fault with a duration logs a start event and an end event of source "fault", both with the same fields:
+/// node_paused and node_resumed, cpu_slow_on and cpu_slow_off, memory_taken and memory_given, clock_step
+/// (logged again for the step back), clock_drift_on and clock_drift_off. Ending a fault on a node that has
+/// stopped is not an error.
 namespace node_fault {
 
 /// Stops all vCPUs. Disk path and network port stay connected, and requests in flight there complete. The
@@ -28,16 +29,17 @@ void crash(Node& node, EventLog& events);
 void power_down(Node& node, EventLog& events);
 void reboot(Node& node, EventLog& events);
 
-/// Leaves `left_mib` MiB of the node's memory available and runs a program that always wants more. The kernel
-/// kills it again and again, and looks for an OOM victim each time (oom_kill_process() in mm/oom_kill.c).
+/// Fills the node's memory until `left_mib` MiB remain, and runs a program that allocates without limit. The
+/// program is restarted whenever it is killed, so the kernel selects an OOM victim again and again
+/// (oom_kill_process() in mm/oom_kill.c).
 void take_memory(Node& node, int left_mib, EventLog& events);
 void give_memory(Node& node, int left_mib, EventLog& events);
 
-/// `kill -SIGNAL` of all processes of that name.
+/// Sends the signal to all processes with the name `program`.
 void signal(Node& node, const std::string& program, const std::string& signal, EventLog& events);
 
-/// Steps the guest's wall clock, and no other clock, by `by` seconds. The heartbeat takes its sequence from
-/// that clock, in seconds (o2hb_prepare_block() in fs/ocfs2/cluster/heartbeat.c), and times one round by it.
+/// Steps the guest's wall clock, and no other clock, by `by` seconds. The heartbeat uses that clock for its
+/// sequence number (o2hb_prepare_block() in fs/ocfs2/cluster/heartbeat.c) and to time each round.
 void step_clock(Node& node, std::chrono::seconds by, EventLog& events);
 /// Makes the guest's clocks, wall and monotonic, and its timers run `percent` faster (adjtimex(2): -10 to 10;
 /// negative: slower). 0 restores normal speed.

@@ -53,27 +53,27 @@ class NodeFault : public testing::Test {
   Node node_{NodeServices{&events_, &hub_, &hypervisor_, &readers_, &keys_}, plan()};
 };
 
-TEST_F(NodeFault, PauseAndResumeAreAStartAndAnEnd) {
+TEST_F(NodeFault, PauseAndResumeLogStartAndEndEvents) {
   node_fault::pause(node_, events_);
   node_fault::resume(node_, events_);
   EXPECT_THAT(calls(), ElementsAre("suspend o2lab-test-node3", "resume o2lab-test-node3"));
   EXPECT_THAT(faults(), ElementsAre("node_paused node3", "node_resumed node3"));
 }
 
-TEST_F(NodeFault, APauseThatTheHypervisorRefusesIsNoFault) {
+TEST_F(NodeFault, FailedPauseLogsNoFault) {
   hypervisor_.fail_next("o2lab-test-node3", "suspend");
   EXPECT_THROW(node_fault::pause(node_, events_), Error);
   EXPECT_THAT(faults(), IsEmpty());
 }
 
-TEST_F(NodeFault, AResumeThatTheHypervisorRefusesIsTold) {
+TEST_F(NodeFault, FailedResumeIsReported) {
   node_fault::pause(node_, events_);
   hypervisor_.fail_next("o2lab-test-node3", "resume");
   EXPECT_THROW(node_fault::resume(node_, events_), Error);
-  EXPECT_THAT(faults(), ElementsAre("node_paused node3")) << "it stands still for all that is known";
+  EXPECT_THAT(faults(), ElementsAre("node_paused node3")) << "the node must still count as paused";
 }
 
-TEST_F(NodeFault, ANodeThatNobodyResumesCanBeLetRun) {
+TEST_F(NodeFault, NodeLeftPausedCanBeResumed) {
   EXPECT_FALSE(node_.let_run()) << "nobody had paused it";
   node_fault::pause(node_, events_);
   EXPECT_TRUE(node_.let_run());
@@ -81,20 +81,20 @@ TEST_F(NodeFault, ANodeThatNobodyResumesCanBeLetRun) {
   EXPECT_THAT(calls(), ElementsAre("suspend o2lab-test-node3", "resume o2lab-test-node3"));
 }
 
-TEST_F(NodeFault, AResumeThatFailedIsStillToDo) {
+TEST_F(NodeFault, FailedResumeCanBeRetried) {
   node_fault::pause(node_, events_);
   hypervisor_.fail_next("o2lab-test-node3", "resume");
   EXPECT_THROW(node_fault::resume(node_, events_), Error);
   EXPECT_TRUE(node_.let_run());
 }
 
-TEST_F(NodeFault, AnNmiNeedsNothingOfTheGuest) {
+TEST_F(NodeFault, NmiWorksWithoutTheGuest) {
   node_fault::inject_nmi(node_, events_);
   EXPECT_THAT(calls(), ElementsAre("inject_nmi o2lab-test-node3"));
   EXPECT_THAT(faults(), ElementsAre("nmi node3"));
 }
 
-TEST_F(NodeFault, WhatNeedsTheGuestFailsWithoutIt) {
+TEST_F(NodeFault, GuestFaultsFailWithoutAGuest) {
   EXPECT_THROW(node_fault::step_clock(node_, 1h, events_), Error);
   EXPECT_THROW(node_fault::drift_clock(node_, 10, events_), Error);
   EXPECT_THAT(faults(), IsEmpty());

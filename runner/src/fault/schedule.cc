@@ -18,36 +18,36 @@ constexpr std::array kFatalFaults = {FatalFault::power_cut, FatalFault::crash, F
 constexpr std::array kTolerableFaults = {TolerableFault::slow_disk, TolerableFault::late_frames,
                                          TolerableFault::lost_frames, TolerableFault::short_pause,
                                          TolerableFault::clock_step};
-constexpr int kMostNodes = 32;
+constexpr int kMaxScheduleNodes = 32;
 
 /// Random numbers that are the same for a seed with every standard library, unlike std's distributions.
-class Dice {
+class PortableRandom {
  public:
-  explicit Dice(uint64_t seed) : engine_(seed) {}
-  /// From 0 to `sides` - 1.
-  size_t roll(size_t sides) { return static_cast<size_t>(engine_() % sides); }
-  int node(int nodes) { return 1 + static_cast<int>(roll(static_cast<size_t>(nodes))); }
+  explicit PortableRandom(uint64_t seed) : engine_(seed) {}
+  /// Returns a number from 0 to `bound` - 1.
+  size_t below(size_t bound) { return static_cast<size_t>(engine_() % bound); }
+  int node(int nodes) { return 1 + static_cast<int>(below(static_cast<size_t>(nodes))); }
 
  private:
   std::mt19937_64 engine_;
 };
 
-ScheduleRound random_round(Dice& dice, int nodes, bool must_strike) {
+ScheduleRound random_round(PortableRandom& random, int nodes, bool must_be_fatal) {
   ScheduleRound round;
-  round.lead = std::chrono::milliseconds(1000 + 500 * dice.roll(7));
-  for (size_t troubles = dice.roll(3); troubles > 0; --troubles) {
-    const ScheduleRound::Trouble trouble{kTolerableFaults[dice.roll(kTolerableFaults.size())],
-                                         dice.node(nodes)};
-    if (std::find(round.troubles.begin(), round.troubles.end(), trouble) == round.troubles.end())
-      round.troubles.push_back(trouble);
+  round.lead = std::chrono::milliseconds(1000 + 500 * random.below(7));
+  for (size_t remaining = random.below(3); remaining > 0; --remaining) {
+    const ScheduleRound::Trouble tolerable{kTolerableFaults[random.below(kTolerableFaults.size())],
+                                           random.node(nodes)};
+    if (std::find(round.troubles.begin(), round.troubles.end(), tolerable) == round.troubles.end())
+      round.troubles.push_back(tolerable);
   }
-  const bool strikes = dice.roll(4) > 0;
-  const FatalFault blow = kFatalFaults[dice.roll(kFatalFaults.size())];
-  const int victim = dice.node(nodes);
-  if (!strikes && !must_strike) return round;
-  round.blow = blow;
+  const bool is_fatal_round = random.below(4) > 0;
+  const FatalFault fatal = kFatalFaults[random.below(kFatalFaults.size())];
+  const int victim = random.node(nodes);
+  if (!is_fatal_round && !must_be_fatal) return round;
+  round.blow = fatal;
   // When two nodes lose each other, the one with the higher number fences itself, whichever was cut off.
-  round.victim = blow == FatalFault::isolation && nodes == 2 ? 2 : victim;
+  round.victim = fatal == FatalFault::isolation && nodes == 2 ? 2 : victim;
   return round;
 }
 
@@ -55,7 +55,7 @@ template <class Enum, size_t N>
 Enum by_name(const std::array<Enum, N>& all, const std::string& name, const char* what) {
   for (const Enum one : all)
     if (name == name_of(one)) return one;
-  fail(ErrorKind::input, "schedule: \"{}\" is no {}", name, what);
+  fail(ErrorKind::input, "schedule: \"{}\" is not a valid {}", name, what);
 }
 
 int node_in(const nlohmann::json& json, const char* key, int nodes) {
@@ -68,11 +68,12 @@ int node_in(const nlohmann::json& json, const char* key, int nodes) {
 ScheduleRound round_from_json(const nlohmann::json& json, int nodes) {
   ScheduleRound round;
   const int64_t lead = json.at("lead_ms").get<int64_t>();
-  if (lead < 0 || lead > 600'000) fail(ErrorKind::input, "schedule: lead_ms {} is not 0 to 600000", lead);
+  if (lead < 0 || lead > 600'000)
+    fail(ErrorKind::input, "schedule: lead_ms {} is out of range: use 0 to 600000", lead);
   round.lead = std::chrono::milliseconds(lead);
-  for (const nlohmann::json& trouble : json.value("nuisances", nlohmann::json::array()))
-    round.troubles.push_back({by_name(kTolerableFaults, trouble.at("what").get<std::string>(), "nuisance"),
-                              node_in(trouble, "node", nodes)});
+  for (const nlohmann::json& tolerable : json.value("nuisances", nlohmann::json::array()))
+    round.troubles.push_back({by_name(kTolerableFaults, tolerable.at("what").get<std::string>(), "nuisance"),
+                              node_in(tolerable, "node", nodes)});
   if (!json.contains("blow")) return round;
   round.blow = by_name(kFatalFaults, json.at("blow").get<std::string>(), "blow");
   round.victim = node_in(json, "victim", nodes);
@@ -85,7 +86,7 @@ class Shrinker {
   Shrinker(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails)
       : best_(std::move(failing)), budget_(budget), fails_(fails) {}
 
-  bool keeps_failing(const Schedule& smaller) {
+  bool keep_if_failing(const Schedule& smaller) {
     if (budget_ <= 0) return false;
     --budget_;
     if (!fails_(smaller)) return false;
@@ -93,8 +94,8 @@ class Shrinker {
     return true;
   }
 
-  /// Tries chunks of half the rounds, then of a quarter, down to single rounds.
-  void leave_out_rounds() {
+  /// Tries to drop half of the rounds at a time, then a quarter, and so on down to single rounds.
+  void drop_rounds() {
     for (size_t chunk = (best_.rounds.size() + 1) / 2; chunk > 0 && best_.rounds.size() > 1;
          chunk = chunk == 1 ? 0 : (chunk + 1) / 2)
       for (size_t at = best_.rounds.size(); at > 0 && best_.rounds.size() > 1;) {
@@ -102,19 +103,19 @@ class Shrinker {
         Schedule smaller = best_;
         smaller.rounds.erase(smaller.rounds.begin() + static_cast<ptrdiff_t>(from),
                              smaller.rounds.begin() + static_cast<ptrdiff_t>(at));
-        if (!smaller.rounds.empty()) keeps_failing(smaller);
+        if (!smaller.rounds.empty()) keep_if_failing(smaller);
         at = std::min(from, best_.rounds.size());
       }
   }
-  void leave_out_troubles() {
+  void drop_tolerable_faults() {
     for (size_t r = best_.rounds.size(); r-- > 0;)
       for (size_t t = best_.rounds[r].troubles.size(); t-- > 0;) {
         Schedule smaller = best_;
         smaller.rounds[r].troubles.erase(smaller.rounds[r].troubles.begin() + static_cast<ptrdiff_t>(t));
-        keeps_failing(smaller);
+        keep_if_failing(smaller);
       }
   }
-  void leave_out_blows() {
+  void drop_fatal_faults() {
     for (ScheduleRound& round : std::vector(best_.rounds)) {
       const auto at = std::find(best_.rounds.begin(), best_.rounds.end(), round);
       if (at == best_.rounds.end() || !round.blow || round.troubles.empty()) continue;
@@ -122,7 +123,7 @@ class Shrinker {
       ScheduleRound& mild = smaller.rounds[static_cast<size_t>(at - best_.rounds.begin())];
       mild.blow.reset();
       mild.victim = 0;
-      keeps_failing(smaller);
+      keep_if_failing(smaller);
     }
   }
   Schedule best() const { return best_; }
@@ -135,8 +136,8 @@ class Shrinker {
 
 }  // namespace
 
-const char* name_of(FatalFault blow) {
-  switch (blow) {
+const char* name_of(FatalFault fault) {
+  switch (fault) {
     case FatalFault::power_cut:
       return "power_cut";
     case FatalFault::crash:
@@ -149,8 +150,8 @@ const char* name_of(FatalFault blow) {
   return "?";
 }
 
-const char* name_of(TolerableFault nuisance) {
-  switch (nuisance) {
+const char* name_of(TolerableFault fault) {
+  switch (fault) {
     case TolerableFault::slow_disk:
       return "slow_disk";
     case TolerableFault::late_frames:
@@ -166,19 +167,19 @@ const char* name_of(TolerableFault nuisance) {
 }
 
 Schedule make_schedule(uint64_t seed, int nodes, int rounds) {
-  if (nodes < 2 || nodes > kMostNodes)
-    fail(ErrorKind::input, "a schedule is for 2 to {} nodes, not {}", kMostNodes, nodes);
-  if (rounds < 1) fail(ErrorKind::input, "a schedule has at least one round, not {}", rounds);
+  if (nodes < 2 || nodes > kMaxScheduleNodes)
+    fail(ErrorKind::input, "a fault schedule needs 2 to {} nodes, not {}", kMaxScheduleNodes, nodes);
+  if (rounds < 1) fail(ErrorKind::input, "a fault schedule needs at least one round, not {}", rounds);
   Schedule schedule{seed, nodes, {}};
-  Dice dice(seed);
-  for (int i = 0; i < rounds; ++i) schedule.rounds.push_back(random_round(dice, nodes, i == 0));
+  PortableRandom random(seed);
+  for (int i = 0; i < rounds; ++i) schedule.rounds.push_back(random_round(random, nodes, i == 0));
   return schedule;
 }
 
 std::string describe(const ScheduleRound& round) {
   std::vector<std::string> parts;
-  for (const ScheduleRound::Trouble& trouble : round.troubles)
-    parts.push_back(fmt::format("{} on node {}", name_of(trouble.what), trouble.node));
+  for (const ScheduleRound::Trouble& tolerable : round.troubles)
+    parts.push_back(fmt::format("{} on node {}", name_of(tolerable.what), tolerable.node));
   if (round.blow) parts.push_back(fmt::format("{} of node {}", name_of(*round.blow), round.victim));
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(round.lead).count();
   return parts.empty() ? fmt::format("{} ms of quiet", ms)
@@ -190,8 +191,8 @@ nlohmann::json to_json(const Schedule& schedule) {
   for (const ScheduleRound& round : schedule.rounds) {
     nlohmann::json out = {
         {"lead_ms", std::chrono::duration_cast<std::chrono::milliseconds>(round.lead).count()}};
-    for (const ScheduleRound::Trouble& trouble : round.troubles)
-      out["nuisances"].push_back({{"what", name_of(trouble.what)}, {"node", trouble.node}});
+    for (const ScheduleRound::Trouble& tolerable : round.troubles)
+      out["nuisances"].push_back({{"what", name_of(tolerable.what)}, {"node", tolerable.node}});
     if (round.blow) {
       out["blow"] = name_of(*round.blow);
       out["victim"] = round.victim;
@@ -204,8 +205,9 @@ nlohmann::json to_json(const Schedule& schedule) {
 Schedule schedule_from_json(const nlohmann::json& json) {
   try {
     Schedule schedule{json.at("seed").get<uint64_t>(), json.at("nodes").get<int>(), {}};
-    if (schedule.nodes < 2 || schedule.nodes > kMostNodes)
-      fail(ErrorKind::input, "schedule: nodes {} is not 2 to {}", schedule.nodes, kMostNodes);
+    if (schedule.nodes < 2 || schedule.nodes > kMaxScheduleNodes)
+      fail(ErrorKind::input, "schedule: nodes {} is out of range: use 2 to {}", schedule.nodes,
+           kMaxScheduleNodes);
     for (const nlohmann::json& round : json.at("rounds"))
       schedule.rounds.push_back(round_from_json(round, schedule.nodes));
     if (schedule.rounds.empty()) fail(ErrorKind::input, "schedule: no rounds");
@@ -217,9 +219,9 @@ Schedule schedule_from_json(const nlohmann::json& json) {
 
 Schedule shrink(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails) {
   Shrinker shrinker(std::move(failing), budget, fails);
-  shrinker.leave_out_rounds();
-  shrinker.leave_out_troubles();
-  shrinker.leave_out_blows();
+  shrinker.drop_rounds();
+  shrinker.drop_tolerable_faults();
+  shrinker.drop_fatal_faults();
   return shrinker.best();
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Random, reproducible sequences of faults for stress cases, and the minimisation of a failing sequence.
 #pragma once
 
 #include <cstdint>
@@ -29,24 +30,25 @@ enum class TolerableFault {
   clock_step,   ///< its wall clock jumps
 };
 
-/// Their names in older case files.
+/// Names in earlier releases.
 using Blow = FatalFault;
 using Nuisance = TolerableFault;
 
-const char* name_of(FatalFault blow);
-const char* name_of(TolerableFault nuisance);
+const char* name_of(FatalFault fault);
+const char* name_of(TolerableFault fault);
 
 /// The faults between one steady state of the cluster and the next.
 struct ScheduleRound {
+  /// A tolerable fault and the node that it affects.
   struct Trouble {
     TolerableFault what = TolerableFault::slow_disk;
     int node = 0;
     bool operator==(const Trouble&) const = default;
   };
-  Duration lead = Duration::zero();  ///< from `troubles` to `blow`, or to the end of a round without one
+  Duration lead = Duration::zero();  ///< time from the tolerable faults to the fatal fault or the round's end
   std::vector<Trouble> troubles;     ///< tolerable faults, in force until the round ends
-  std::optional<FatalFault> blow;
-  int victim = 0;  ///< node that the blow hits; 0 without one
+  std::optional<FatalFault> blow;    ///< the fatal fault of this round, if any
+  int victim = 0;                    ///< target of the fatal fault; 0 if there is none
   bool operator==(const ScheduleRound&) const = default;
 };
 
@@ -59,19 +61,21 @@ struct Schedule {
   bool operator==(const Schedule&) const = default;
 };
 
-/// `nodes`: at least 2, `rounds`: at least 1. The schedule has at least one blow. With two nodes an isolation
-/// always kills node 2, as quorum decides (o2quo_make_decision, fs/ocfs2/cluster/quorum.c).
+/// Generates a schedule with at least one fatal fault. `nodes` must be at least 2 and `rounds` at least 1.
+/// With two nodes an isolation always kills node 2, as quorum decides (o2quo_make_decision() in
+/// fs/ocfs2/cluster/quorum.c).
 Schedule make_schedule(uint64_t seed, int nodes, int rounds);
 
 /// A round in one line, for messages.
 std::string describe(const ScheduleRound& round);
 
 nlohmann::json to_json(const Schedule& schedule);
-/// Throws input naming the field that is missing or out of range.
+/// Throws an input error that names the field that is missing or out of range.
 Schedule schedule_from_json(const nlohmann::json& json);
 
-/// Looks for a smaller schedule that still fails: leaves out rounds (halves first), then troubles, then
-/// blows. Calls `fails` at most `budget` times and goes on only from schedules that fail.
+/// Searches for a smaller schedule that still fails, by dropping rounds (halves first), then tolerable
+/// faults, then fatal faults. Calls `fails` at most `budget` times, and keeps a reduction only if it still
+/// fails.
 Schedule shrink(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails);
 
 }  // namespace o2lab

@@ -13,30 +13,30 @@ namespace schedule_test {
 
 using testing::HasSubstr;
 
-bool strikes(const ScheduleRound& round, FatalFault blow) {
+bool has_fatal_fault(const ScheduleRound& round, FatalFault blow) {
   return round.blow == blow;
 }
 
-TEST(Schedule, SameSeedMakesTheSameAndAnotherOneADifferentOne) {
+TEST(Schedule, SeedDeterminesTheSchedule) {
   EXPECT_EQ(make_schedule(7, 3, 10), make_schedule(7, 3, 10));
   EXPECT_NE(make_schedule(7, 3, 10).rounds, make_schedule(8, 3, 10).rounds);
 }
 
 // A reported seed must reproduce the same schedule on every machine.
-TEST(Schedule, SeedMeansTheSameEverywhere) {
+TEST(Schedule, SeedGivesTheSameScheduleOnEveryMachine) {
   const Schedule schedule = make_schedule(1, 3, 2);
   EXPECT_EQ(describe(schedule.rounds.at(0)), "disk_hang of node 1 (lead 2000 ms)");
   EXPECT_EQ(describe(schedule.rounds.at(1)),
             "slow_disk on node 3, clock_step on node 3, crash of node 3 (lead 1000 ms)");
 }
 
-TEST(Schedule, KeepsTheRules) {
+TEST(Schedule, GeneratedSchedulesAreValid) {
   std::set<FatalFault> blows;
   std::set<TolerableFault> nuisances;
   for (uint64_t seed = 0; seed < 200; ++seed) {
     const Schedule two = make_schedule(seed, 2, 3);
     for (const ScheduleRound& round : two.rounds)
-      if (strikes(round, FatalFault::isolation)) {
+      if (has_fatal_fault(round, FatalFault::isolation)) {
         EXPECT_EQ(round.victim, 2);
       }
     const Schedule schedule = make_schedule(seed, 3, 4);
@@ -55,14 +55,14 @@ TEST(Schedule, KeepsTheRules) {
   EXPECT_EQ(nuisances.size(), 5U);
 }
 
-TEST(Schedule, GoesThroughJson) {
+TEST(Schedule, RoundTripsThroughJson) {
   for (uint64_t seed = 0; seed < 20; ++seed) {
     const Schedule schedule = make_schedule(seed, 5, 6);
     EXPECT_EQ(schedule_from_json(to_json(schedule)), schedule);
   }
 }
 
-TEST(Schedule, BadJsonIsNamed) {
+TEST(Schedule, InvalidJsonErrorNamesTheField) {
   const auto error_of = [](const char* text) -> std::string {
     try {
       schedule_from_json(nlohmann::json::parse(text));
@@ -76,7 +76,7 @@ TEST(Schedule, BadJsonIsNamed) {
   EXPECT_THAT(error_of(R"({"seed":1,"rounds":[]})"), HasSubstr("nodes"));
   EXPECT_THAT(error_of(R"({"seed":1,"nodes":99,"rounds":[]})"), HasSubstr("nodes 99"));
   EXPECT_THAT(error_of(R"({"seed":1,"nodes":3,"rounds":[{"lead_ms":1,"blow":"flood","victim":1}]})"),
-              HasSubstr("\"flood\" is no blow"));
+              HasSubstr("\"flood\" is not a valid blow"));
   EXPECT_THAT(error_of(R"({"seed":1,"nodes":3,"rounds":[{"lead_ms":1,"blow":"crash","victim":4}]})"),
               HasSubstr("victim 4"));
   EXPECT_THAT(error_of(R"({"seed":1,"nodes":3,"rounds":[{"lead_ms":-1}]})"), HasSubstr("lead_ms -1"));
@@ -106,7 +106,7 @@ TEST(Shrink, KeepsTwoRoundsThatFailOnlyTogether) {
   EXPECT_EQ(small.rounds.size(), 2U);
 }
 
-TEST(Shrink, LeavesOutWhatTheRoundDoesNotNeed) {
+TEST(Shrink, DropsFaultsThatTheFailureDoesNotNeed) {
   Schedule failing{
       1, 3, {{2s, {{TolerableFault::slow_disk, 1}, {TolerableFault::clock_step, 2}}, FatalFault::crash, 3}}};
   const Schedule small = shrink(failing, 100, [](const Schedule& s) {
@@ -119,7 +119,7 @@ TEST(Shrink, LeavesOutWhatTheRoundDoesNotNeed) {
   EXPECT_EQ(small, wanted);
 }
 
-TEST(Shrink, AsksNoMoreThanItMay) {
+TEST(Shrink, StaysWithinItsBudget) {
   int asked = 0;
   shrink(make_schedule(5, 3, 16), 5, [&](const Schedule&) {
     ++asked;

@@ -39,10 +39,10 @@ uint64_t CappedFile::read_new_lines(const std::function<void(std::string_view)>&
     read_ += block.size();
     for (std::string_view rest = block; !rest.empty();) {
       const size_t newline = rest.find('\n');
-      open_line_ += rest.substr(0, std::min(newline, kMaxLine - open_line_.size()));
+      partial_line_ += rest.substr(0, std::min(newline, kMaxLine - partial_line_.size()));
       if (newline == std::string_view::npos) break;
-      on_line(open_line_);
-      open_line_.clear();
+      on_line(partial_line_);
+      partial_line_.clear();
       rest.remove_prefix(newline + 1);
     }
   }
@@ -51,7 +51,7 @@ uint64_t CappedFile::read_new_lines(const std::function<void(std::string_view)>&
 
 void CappedFile::release_middle(uint64_t size) {
   if (size <= released_ + kept_) return;
-  // Where the file system has no holes, the space is freed only by cut_middle().
+  // If the file system cannot punch holes, the space is freed only by cut_middle().
   ::fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(kept_),
               static_cast<off_t>(size - 2 * kept_));
   released_ = size - kept_;

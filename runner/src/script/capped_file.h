@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A log file with bounded size, for the output of script cases.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +27,8 @@ class CappedFile {
   /// Calls `on_line` for each line that was completed since the last call, cut to kMaxLine. Returns the
   /// number of bytes that have been read in all.
   uint64_t read_new_lines(const std::function<void(std::string_view)>& on_line);
-  /// Frees the disk space of the bytes that a file of this size does not keep. Offsets stay valid.
+  /// Frees the disk space between the kept start and the kept end of the first `size` bytes. Offsets stay
+  /// valid.
   void release_middle(uint64_t size);
   /// Replaces the middle by one line that gives its size. Call it when all writers have ended.
   void cut_middle() noexcept;
@@ -35,7 +37,7 @@ class CappedFile {
   UniqueFd fd_;
   const uint64_t kept_;
   uint64_t read_ = 0, released_;
-  std::string open_line_;
+  std::string partial_line_;
 };
 
 }  // namespace o2lab

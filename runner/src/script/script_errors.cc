@@ -5,6 +5,7 @@
 #include <array>
 #include <charconv>
 
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "bash/script_files.h"
 #include "script/script_failure.h"
@@ -18,12 +19,12 @@ constexpr size_t kMaxBashMessage = 4096;
 
 /// True for the last line of bash's message about an invalid number.
 bool ends_number_error(std::string_view line) {
-  return line.find("(error token is") != std::string_view::npos ||
-         line.ends_with("substring expression < 0") || line.ends_with("integer expression expected") ||
-         line.ends_with("integer expected");
+  return contains(line, "(error token is") || line.ends_with("substring expression < 0") ||
+         line.ends_with("integer expression expected") || line.ends_with("integer expected");
 }
 
-/// True for the message of `[` about its operands. Other commands use some of these words, too.
+/// Returns true for an error message of `[` about its operands. Other commands use some of these phrases,
+/// too.
 bool is_operand_error(std::string_view line) {
   static constexpr std::array kEndings{"operator expected", "argument expected", "too many arguments",
                                        "' unexpected"};

@@ -18,12 +18,13 @@ class ArithmeticErrors {
   /// `script`: the user's file, with this text. `run_as`: the path that bash was given.
   ArithmeticErrors(fs::path script, std::string_view text, const fs::path& run_as);
 
-  /// Takes the next line of the output.
+  /// Parses the next line of the script's output.
   void add(std::string_view line);
 
-  /// The first error in an expansion. Bash has dropped the whole command, such as a loop, and gone on.
+  /// Returns the first error in an expansion. Bash then skips the whole command, such as a loop, and
+  /// continues.
   const std::optional<Finding>& failure() const { return failure_; }
-  /// The errors in tests such as `((…))`, by line. Bash has taken the test for false.
+  /// Returns the errors in tests such as `((…))`, by line. Bash treats such a test as false.
   const std::map<int, Finding>& warnings() const { return warnings_; }
 
  private:
@@ -32,7 +33,7 @@ class ArithmeticErrors {
   const fs::path script_;
   const std::string run_as_;
   std::vector<fs::path> sourced_;
-  std::optional<Finding> message_;  ///< the last one of bash, which may go on in the next lines
+  std::optional<Finding> message_;  ///< bash's latest message, which may continue on the next lines
   std::optional<Finding> failure_;
   std::map<int, Finding> warnings_;
 };

@@ -25,11 +25,10 @@ std::string source_line(const ScriptSource& script, int number) {
   return one_line(trimmed(line));
 }
 
-/// Joins the lines of a text that have content.
+/// Joins the non-blank lines of a text.
 std::string joined_lines(const std::string& text, std::string_view separator) {
-  std::istringstream in(text);
   std::string out;
-  for (std::string line; std::getline(in, line);)
+  for (std::string line : split_lines(text))
     if (line = trimmed(line); !line.empty()) out += fmt::format("{}{}", out.empty() ? "" : separator, line);
   return out;
 }
@@ -38,13 +37,12 @@ std::string short_command(const std::string& command) {
   return one_line(joined_lines(command, "\\n"), kCommandColumns);
 }
 
-/// Returns the last line with content. If `nodes` has failed on some nodes, it is the last line of the first
-/// of them, because the order of the lines of different nodes is random.
+/// Returns the last non-blank line. If the `nodes` command failed on some nodes, only the output of the first
+/// of them is used, because the lines of different nodes arrive in random order.
 std::string last_output_line(const std::string& output, const std::vector<std::string>& nodes) {
   const std::string prefix = nodes.empty() ? "" : nodes.front() + ": ";
-  std::istringstream in(output);
   std::string last;
-  for (std::string line; std::getline(in, line);) {
+  for (std::string line : split_lines(output)) {
     if (line.starts_with(prefix))
       line.erase(0, prefix.size());
     else if (line.starts_with("node") && line.find(": ") <= std::string_view("node16").size())
@@ -69,7 +67,7 @@ std::string host_command(const ScriptSource& script, const ScriptFailure& failur
   return is_traced && pipeline.text.find('$') != std::string::npos ? traced : pipeline.text;
 }
 
-/// Returns what happened to a command, without its name. `output`: its last line.
+/// Describes how a command failed, without naming the command. `output` is the last line of its output.
 std::string outcome_of(const ScriptFailure::Details& details, const std::string& output) {
   const std::string where =
       details.nodes.empty() ? "" : fmt::format(" on {}", fmt::join(details.nodes, ", "));

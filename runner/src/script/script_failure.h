@@ -24,16 +24,16 @@ struct TracedCommand {
   std::string text;
 };
 
-/// `last`: the last command that the script ran.
+/// Describes a failed command. `last` is the last command that the script ran.
 Finding describe_failure(const ScriptSource& script, const ScriptFailure& failure, const TracedCommand& last);
-/// For a script that ended with an error although no command failed, for example by `exit 1`.
+/// Describes a script that ended with an error although no command failed, for example by `exit 1`.
 Finding describe_exit(const ScriptSource& script, const ExitStatus& status, const TracedCommand& last,
                       const ScriptEnd& end);
-/// For a failure with `is_warning`.
+/// Describes a failure that is only a warning (ScriptFailure::is_warning).
 Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure& failure);
-/// For an `expect` that held only on these nodes.
+/// Describes an `expect` that held only on these nodes.
 Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes);
-/// For the failed `a` of `a && b`.
+/// Describes a failed `a` in `a && b`, whose status nothing checks.
 Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed);
 /// Returns a finding about a line of the script; line 0 stands for the whole file.
 Finding finding_at_line(const fs::path& file, int line, std::string_view text);

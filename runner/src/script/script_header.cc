@@ -26,10 +26,10 @@ namespace {
 struct SettingLine {
   std::string written_key, separator, value;
   std::string key;     ///< the setting that it resembles
-  bool exact = false;  ///< `# Key: value`, in any case of the letters
+  bool exact = false;  ///< the line has the form `# Key: value`, ignoring case
 };
 
-/// The keys, each with the value that applies without it if that is fixed.
+/// Returns the setting keys, each with its default value, or an empty string if the default is not fixed.
 const std::map<std::string, std::string>& setting_defaults() {
   static const std::map<std::string, std::string> all{
       {"Guards", ""},  {"Nodes", "3"},    {"Volumes", "1"},  {"Format", ""},       {"Topology", ""},
@@ -45,8 +45,8 @@ std::string key_resembling(std::string written) {
   if (written == "fstype" || written == "fss" || !nearest_name(written, {"filesystem"}).empty()) return "Fs";
   if (written == "clusterstack") return "Stack";
   std::vector<std::string> keys;
-  // The first letter tells "Inodes" and "Code" from misspellings.
-  for (const auto& [key, usual] : setting_defaults())
+  // Requiring the same first letter keeps words such as "Inodes" and "Code" from counting as misspellings.
+  for (const auto& [key, default_value] : setting_defaults())
     if (lower_case(key).front() == written.front()) keys.push_back(key);
   return nearest_name(written, keys);
 }
@@ -102,7 +102,8 @@ std::string bare_value(const SettingLine& line) {
 
 enum class Meaning { comment, ambiguous, setting };
 
-/// Reports have lines such as "Stack: ffff8881…", "FS: OCFS2 on iSCSI" and "Stack: corosync" (crm_mon).
+/// Classifies a "Stack:" or "Fs:" line. Pasted bug reports contain similar lines, such as "Stack: ffff8881…",
+/// "FS: OCFS2 on iSCSI" and "Stack: corosync" (crm_mon).
 Meaning meaning_of_stack_or_fs(const SettingLine& line) {
   if (line.written_key == "Fs") return Meaning::setting;
   std::string list = lower_case(line.value);
@@ -125,7 +126,7 @@ Meaning meaning_of_stack_or_fs(const SettingLine& line) {
   return is_misspelt ? Meaning::setting : Meaning::ambiguous;
 }
 
-/// For a misplaced or misspelt line whose value, as a whole, is no typical one.
+/// Classifies a misplaced or misspelt line whose value is not typical for the setting.
 Meaning meaning_of_other_value(const SettingLine& line, const std::string& value) {
   if (trimmed(line.separator) != ":" || value.empty() ||
       lower_case(line.written_key) + "s" == lower_case(line.key))
@@ -168,7 +169,7 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
     const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
     const Meaning meaning = meaning_of(*line, in_header);
     const std::string place = fmt::format("{}:{}", script.native(), number);
-    // The description changes nothing about the run, so it may be anywhere.
+    // The description does not affect the run, so it is accepted anywhere in the script.
     const bool is_late_description = line->exact && line->key == "Guards" && in_effect["Guards"].empty();
     if ((meaning == Meaning::setting && line->exact && in_header) || is_late_description) {
       out.settings.push_back({line->key, line->value, place});

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the `# Key: value` lines of a script, and tells them from pasted text that looks similar.
+// Finds the `# Key: value` settings of a script, and distinguishes them from pasted text that looks similar.
 #pragma once
 
 #include <string>
@@ -22,7 +22,7 @@ struct ScriptHeader {
   std::vector<Finding> warnings;        ///< about comments that may be meant as a setting
 };
 
-/// Throws an input error for a line that is plainly a setting, but is misspelt or below the first command.
+/// Throws an input error for a line that is clearly a setting, but is misspelt or below the first command.
 ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax);
 
 }  // namespace o2lab

@@ -11,7 +11,7 @@ namespace o2lab {
 
 namespace {
 
-/// Failures of jobs and substitutions that are kept. Only the first one that is not excused is reported.
+/// The maximum number of stored failures of jobs and substitutions. Only the first unexcused one is reported.
 constexpr size_t kMaxFailures = 1000;
 constexpr uint64_t kOutputTail = 4096;
 
@@ -80,22 +80,24 @@ void ScriptNotes::add(std::string_view line) {
     std::erase_if(failures_, [&](const ScriptFailure& job) { return job.process == note_number(fields[3]); });
 }
 
-/// The fields: status, and start and end of the output of the last command.
+/// Handles an "ending" note. Its fields are the exit status, and the start and end offsets of the last
+/// command's output.
 void ScriptNotes::add_ending(const std::vector<std::string>& fields) {
   const auto to = note_number<uint64_t>(fields[3]);
   end_ = {note_number(fields[1]), last_log_line(log_, to, note_number<uint64_t>(fields[2])),
           last_log_line(log_, to), exit_function_, exit_call_line_};
 }
 
-/// The fields: line, status, process, command, start and end of the output, function, PIPESTATUS if the
-/// status may be an answer, and the details.
+/// Handles a "failed" note. Its fields are: line, status, process, command, start and end offsets of the
+/// output, function, PIPESTATUS (only if the status may be the result of a test), and the details.
 void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   ScriptFailure failure;
   failure.line = note_number(fields[1]);
   failure.code = note_number(fields[2]);
   failure.process = note_number(fields[3]);
   if (failure.code == 0) {
-    // After `set +e`. The argument of a command that has several lines is noted with a later line.
+    // Status 0 is noted after `set +e`. The failure of an argument of a multi-line command is noted with a
+    // later line.
     if (failure.process == script_)
       std::erase_if(failures_, [&](const ScriptFailure& earlier) {
         return earlier.process != script_ && earlier.line >= failure.line;
@@ -129,9 +131,10 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   failures_.push_back(std::move(failure));
 }
 
-/// Decides about the exit status 1 of a host command in `$(…)`. It does not count if the command reports a
-/// result that way, or the script expects it by hiding stderr or by reading `$?`. The commands in a function
-/// or a group are judged on their own. Any other command may be a test, unless it has printed a message.
+/// Rates the exit status 1 of a host command in `$(…)`. The status is ignored if the command reports a result
+/// that way (such as grep), or if the script expects it by hiding stderr or reading `$?`. Commands in a
+/// function or a group are rated individually. Any other command is an error if it printed a message, and
+/// otherwise a warning, because it may be a test.
 ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure& failure,
                                                             const std::vector<std::string>& statuses) const {
   const bool printed = !failure.output.empty();
@@ -153,8 +156,8 @@ ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure&
   return printed ? std::ranges::max(severities) : std::ranges::min(severities);
 }
 
-/// The fields: line, `$?` before the next command, process, command, and the line of the next command. If
-/// that line is 0, the command has noted its own status, before any `!`.
+/// Handles an "ended" note. Its fields are: line, `$?` before the next command, process, command, and the
+/// line of the next command. If that line is 0, the command noted its own status, before any `!` was applied.
 void ScriptNotes::add_ended(const std::vector<std::string>& fields) {
   const std::vector<ScriptSyntax::Match> matches = syntax_.find(note_number(fields[1]), fields[4]);
   const auto has_failed = [&](const ScriptSyntax::Match& match) {

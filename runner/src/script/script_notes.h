@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads the notes that lab/steps.bash writes about failed commands, and decides which of them count.
+// Reads the records ("notes") that lab/steps.bash writes about failed commands, and decides which failures
+// count.
 #pragma once
 
 #include <sys/types.h>
@@ -18,7 +19,7 @@ namespace o2lab {
 
 /// A command of a script that failed.
 struct ScriptFailure {
-  /// What a command of lab/steps.bash adds to its failure.
+  /// The additional information that a helper of lab/steps.bash records about its failure.
   struct Details {
     std::string check;               ///< "expect", "refuse", "wait_until", or "run" for the other commands
     std::string argument;            ///< the text of expect, the seconds of wait_until
@@ -30,10 +31,10 @@ struct ScriptFailure {
   int line = 0;
   int code = 0;
   pid_t process = 0;
-  std::string command;        ///< as BASH_COMMAND has it; empty if unknown
+  std::string command;        ///< the value of BASH_COMMAND; empty if unknown
   std::string function;       ///< "node1", "nodes", "expect", …
-  std::string output;         ///< the end of what was printed while the command ran
-  std::string last_log_line;  ///< whichever command printed it
+  std::string output;         ///< the end of the output that was printed while the command ran
+  std::string last_log_line;  ///< the last line of the log, from any command
   std::optional<Details> details;
   bool ended_script = false;  ///< false: the command ran in the background or in an argument
   bool in_exit_trap = false;
@@ -44,7 +45,7 @@ struct ScriptFailure {
 struct ScriptEnd {
   int code = 0;
   std::string last_output;    ///< the last line that its last command printed
-  std::string last_log_line;  ///< whichever command printed it
+  std::string last_log_line;  ///< the last line of the log, from any command
   std::string function;       ///< the function that called `exit`, if any
   int call_line = 0;          ///< the line that called this function
 };
@@ -55,7 +56,7 @@ class ScriptNotes {
   ScriptNotes(const ScriptSyntax& syntax, const CappedFile& log, pid_t script)
       : syntax_(syntax), log_(log), script_(script) {}
 
-  /// Takes the next line of the notes. The log must still have the output that it refers to.
+  /// Parses the next line of the notes. The log must still contain the output that the line refers to.
   void add(std::string_view line);
 
   /// Returns the failure that decides the verdict. A failure does not count if the script has checked the
@@ -64,7 +65,7 @@ class ScriptNotes {
                                        bool with_exit_trap = true) const;
   /// Returns the failures that only get a warning.
   std::vector<ScriptFailure> warnings() const;
-  /// By line: the nodes on which an `expect` held, if it failed on the others.
+  /// Returns, by line, the nodes on which an `expect` held while it failed on the others.
   const std::map<int, std::vector<std::string>>& partial_matches() const { return partial_matches_; }
   /// Empty if bash ran no EXIT trap, as after `exec` or SIGKILL.
   const std::optional<ScriptEnd>& end() const { return end_; }
@@ -90,7 +91,8 @@ class ScriptNotes {
   std::map<size_t, const ScriptPipeline*> unchecked_;  ///< by the position of the list
 };
 
-/// Returns the last line with text that the log had between two offsets, shortened; empty if there is none.
+/// Returns the last non-blank line of the log between the offsets `from` and `to`, shortened; empty if there
+/// is none.
 std::string last_log_line(const CappedFile& log, uint64_t to, uint64_t from = 0);
 
 }  // namespace o2lab

@@ -24,7 +24,7 @@ ScriptSource load_source(const fs::path& file) {
   return {file, std::move(text), std::move(syntax)};
 }
 
-/// " 3 4 9 ", which bash can search with a pattern.
+/// Formats line numbers as " 3 4 9 ", which bash can search with a pattern.
 std::string line_list(const std::set<int>& lines) {
   return fmt::format(" {} ", fmt::join(lines, " "));
 }
@@ -48,8 +48,9 @@ ScriptRun::~ScriptRun() {
   for (CappedFile* file : {&log_, &trace_, &notes_file_}) file->cut_middle();
 }
 
-/// Bash runs the user's file, so that `$0` and BASH_SOURCE name it. A file that needs conversion, such as one
-/// with CR LF, runs as a copy in a folder of links to the files beside it.
+/// Returns the file that bash runs. Normally this is the user's file, so that `$0` and BASH_SOURCE name it. A
+/// file that needs conversion, such as one with CR LF, runs as a copy in a directory of links to its sibling
+/// files.
 fs::path ScriptRun::file_for_bash() const {
   if (read_file(source_.file) == source_.text) return source_.file;
   const fs::path dir = scratch_.path() / "converted";
@@ -90,7 +91,7 @@ bool ScriptRun::poll() {
   // The notes refer to the log, so its middle is released only as far as they have been read.
   const uint64_t printed = log_.size();
   notes_file_.release_middle(notes_file_.read_new_lines([this](std::string_view line) { notes_.add(line); }));
-  // As late as possible, because `>/dev/stderr` makes the log start again.
+  // The log is read as late as possible, because a redirection to `/dev/stderr` truncates it.
   if (status_ || printed > CappedFile::kKeptBytes)
     log_.read_new_lines([this](std::string_view line) { errors_.add(line); });
   log_.release_middle(printed);
@@ -122,7 +123,8 @@ std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const
       failed ? describe_failure(source_, *failed, last_) : describe_exit(source_, *status_, last_, whole);
   const std::optional<ScriptEnd>& end = notes_.end();
   if (!end || end->code == 0 || status_->ok() || status_->signal != 0) return with_exit_trap;
-  // The script had failed before its EXIT trap. Known failures match the text that includes the trap.
+  // The script had failed before its EXIT trap ran. Patterns of known failures match the legacy text, which
+  // includes the trap.
   const std::optional<ScriptFailure> earlier = notes_.failure(false, dead_nodes, false);
   Finding out = earlier ? describe_failure(source_, *earlier, last_)
                         : describe_exit(source_, {.code = end->code}, last_, *end);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs the bash script of a script case, and turns its failures into findings.
 #pragma once
 
 #include <functional>
@@ -16,7 +17,7 @@
 
 namespace o2lab {
 
-/// The name of a script's copy in the folder of its case, and of the script in the folder of a bug.
+/// The file name of the script's copy in a case's result directory, and of the script in a bug's directory.
 inline constexpr const char* kScriptName = "steps.sh";
 
 /// The bash process of a script case, with the commands of lab/steps.bash.
@@ -25,7 +26,7 @@ class ScriptRun {
   struct Options {
     fs::path script;   ///< absolute
     fs::path log_dir;  ///< gets a copy of the script, its output and its trace
-    fs::path program;  ///< the o2lab that the commands call
+    fs::path program;  ///< the o2lab executable that the script's helpers call
     std::string lab_id;
     int nodes = 0;
     std::function<void(const std::string&)> on_step;  ///< called with "line 12: node1 sync" for each command
@@ -42,8 +43,8 @@ class ScriptRun {
   bool poll();
   const ScriptSource& source() const { return source_; }
 
-  // After the end of the script:
-  /// `dead_nodes`: see ScriptNotes::failure().
+  // Call the following methods only after the script has ended.
+  /// Returns the finding that fails the case, if any. For `dead_nodes`, see ScriptNotes::failure().
   std::optional<Finding> failure(const std::set<int>& dead_nodes) const;
   std::vector<Finding> warnings() const;
 
@@ -60,7 +61,7 @@ class ScriptRun {
   ArithmeticErrors errors_;
   Process process_;
   ScriptNotes notes_;
-  TracedCommand last_;  ///< before the EXIT trap
+  TracedCommand last_;  ///< the last command before the EXIT trap
   bool in_exit_trap_ = false;
   std::optional<ExitStatus> status_;
 };

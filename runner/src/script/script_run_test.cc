@@ -67,7 +67,7 @@ class ScriptRunTest : public testing::Test {
   const fs::path script_ = dir_.path() / "a.sh";
 };
 
-TEST_F(ScriptRunTest, FailureCountsAlthoughBashWentOn) {
+TEST_F(ScriptRunTest, FailureCountsAlthoughBashContinued) {
   for (const std::string text : {
            "node1 false & node2 true & wait",
            "(node1 false; true) & wait",
@@ -270,7 +270,7 @@ TEST_F(ScriptRunTest, FailureNamesTheLineThatEndedTheScript) {
   EXPECT_EQ(run("trap 'echo $?' EXIT\nexit 3").log, "3\n");
 }
 
-TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
+TEST_F(ScriptRunTest, FailureOnTheLeftOfAnAndListIsAWarning) {
   for (const std::string text : {
            "node1 false && node2 true\ntrue",
            "node1 true && node1 false && node2 true; true",
@@ -311,7 +311,7 @@ TEST_F(ScriptRunTest, FailureBeforeAndIsAWarning) {
     EXPECT_THAT(run(text).warnings, ElementsAre(testing::HasSubstr("failed before &&"))) << text;
 }
 
-TEST_F(ScriptRunTest, LoopOverLinesRunsEveryRound) {
+TEST_F(ScriptRunTest, LoopOverLinesRunsEveryIteration) {
   write_file(dir_.path() / "list", "a\nb\n");
   for (const std::string text : {
            "while read -r x; do node1 echo $x; done <<<$'a\\nb'",
@@ -328,7 +328,7 @@ TEST_F(ScriptRunTest, LoopOverLinesRunsEveryRound) {
     EXPECT_EQ(run("cd \"$(dirname \"$0\")\"\n" + text).log, "a\nb\n") << text;
 }
 
-TEST_F(ScriptRunTest, FindsTheFilesBesideIt) {
+TEST_F(ScriptRunTest, ScriptFindsFilesInItsDirectory) {
   write_file(dir_.path() / "lib.bash", "greet() { echo hello; }\n");
   EXPECT_EQ(run("echo \"$0\" \"${BASH_SOURCE[0]}\"").log, fmt::format("{0} {0}\n", script_.native()));
   for (const char* end : {"\n", "\r\n"})

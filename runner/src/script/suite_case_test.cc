@@ -21,10 +21,10 @@ std::string refused(const std::string& given) {
 
 TEST(SuiteCase, SaysWhatIsWrongWithAFolder) {
   const TemporaryDir dir(testing::TempDir());
-  EXPECT_THAT(refused(dir.path()), HasSubstr("it is empty"));
+  EXPECT_THAT(refused(dir.path()), HasSubstr("the directory is empty"));
   write_file(dir.path() / "run", "");
   EXPECT_EQ(refused(dir.path()), "accepted");
-  EXPECT_THAT(refused(dir.path() / "run"), HasSubstr("not a folder"));
+  EXPECT_THAT(refused(dir.path() / "run"), HasSubstr("not a directory"));
   EXPECT_THAT(refused(dir.path() / "none"), HasSubstr("No such file"));
   EXPECT_THAT(refused("/usr/bin"), HasSubstr("copy it to another place"));
 }

@@ -10,11 +10,11 @@ namespace o2lab {
 
 namespace {
 
-// Changes go to RAM, as the disk with the folder is read-only and the same for all nodes.
-constexpr const char* kBring = R"sh(set -e
+// Changes go to a tmpfs overlay, because the suite's disk is read-only and shared by all nodes.
+constexpr const char* kInstallSuiteScript = R"sh(set -e
 own=/run/o2lab-suite
 mkdir -p {0} $own/lower $own/changes
-blockdev --flushbufs /dev/suite # a node that was saved may remember another disk
+blockdev --flushbufs /dev/suite # a node restored from a checkpoint may have cached another disk
 mount -t erofs -o ro /dev/suite $own/lower
 mount -t tmpfs -o mode=0755 suite $own/changes
 mkdir $own/changes/written $own/changes/work
@@ -22,23 +22,24 @@ mount -t overlay -o lowerdir=$own/lower,upperdir=$own/changes/written,workdir=$o
 (umask 077 && mkdir -p /root/.ssh && cat >/root/.ssh/id_ed25519) <<'KEY'
 {1}
 KEY
-# Open MPI 4 reads the first, 5 the second.
+# Open MPI 4 reads the first file, Open MPI 5 the second.
 echo '{2}' | tee /etc/openmpi/openmpi-default-hostfile >/etc/openmpi/prte-default-hostfile
 )sh";
 
-constexpr const char* kWritten = R"sh(cd /run/o2lab-suite/changes &&
+constexpr const char* kArchiveWrittenFilesScript = R"sh(cd /run/o2lab-suite/changes &&
 find written -type f -size -4097k -print0 | tar --null --files-from=- --hard-dereference -cf -)sh";
 
-std::string hosts(int nodes, const char* each) {
+std::string host_list(int nodes, const char* separator) {
   std::string out;
-  for (int node = 1; node <= nodes; ++node) out += (out.empty() ? "" : each) + fmt::format("node{}", node);
+  for (int node = 1; node <= nodes; ++node)
+    out += (out.empty() ? "" : separator) + fmt::format("node{}", node);
   return out;
 }
 
 }  // namespace
 
 std::string bring_script(const fs::path& dir, const std::string& key, int nodes) {
-  return fmt::format(fmt::runtime(kBring), shell_quoted(dir), key, hosts(nodes, "\n"));
+  return fmt::format(fmt::runtime(kInstallSuiteScript), shell_quoted(dir), key, host_list(nodes, "\n"));
 }
 
 void bring_suite(Lab& lab, const fs::path& dir) {
@@ -51,13 +52,13 @@ void bring_suite(Lab& lab, const fs::path& dir) {
 std::string suite_command(const SuiteProgram& program, int nodes, int node) {
   return fmt::format(
       "exec 2>&1; cd {} || exit; export O2LAB_NODE={} O2LAB_NODES={} O2LAB_HOSTS='{}' O2LAB_MOUNT={} O2LAB_DEVICE={}\n{}",
-      shell_quoted(program.dir), node, nodes, hosts(nodes, " "), o2cb_script::mount_point(0),
+      shell_quoted(program.dir), node, nodes, host_list(nodes, " "), o2cb_script::mount_point(0),
       o2cb_script::device(0), program.command);
 }
 
 std::string fetch_written(Node& node, const fs::path& into) {
   try {
-    const CommandResult found = node.run(kWritten, 60s).check();
+    const CommandResult found = node.run(kArchiveWrittenFilesScript, 60s).check();
     const TemporaryDir staging(into.parent_path());
     const fs::path archive = staging.path() / "written.tar";
     write_file(archive, found.out);

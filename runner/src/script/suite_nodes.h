@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Installs an external test suite on the nodes, runs it there and fetches the files that it wrote.
 #pragma once
 
 #include <string>
@@ -8,18 +9,19 @@
 
 namespace o2lab {
 
-/// Gives every node the folder of the suite, writable, and what MPI needs: a key for SSH from node to node,
-/// and the list of hosts.
+/// Mounts a writable copy of the suite's directory on every node. Also installs what MPI needs: an SSH key
+/// for logins between nodes, and the host list.
 void bring_suite(Lab& lab, const fs::path& dir);
 
-/// The script that does this on a node. `key`: private, for SSH.
+/// Returns the script that install_suite() runs on each node. `key` is the private SSH key.
 std::string bring_script(const fs::path& dir, const std::string& key, int nodes);
 
-/// The command of the suite for the shell of this node, in its folder and with its environment.
+/// Returns the shell command that runs the suite on this node, in the suite's directory and with its
+/// environment.
 std::string suite_command(const SuiteProgram& program, int nodes, int node);
 
-/// Copies the files that the suite has written below its folder on this node into `into`, except those above
-/// 4 MiB. Returns why it could not; empty if it did.
+/// Copies the files that the suite wrote in its directory on this node to `into`, except files above 4 MiB.
+/// Returns an error text, or an empty string on success.
 std::string fetch_written(Node& node, const fs::path& into);
 
 }  // namespace o2lab

@@ -15,9 +15,9 @@ namespace o2lab {
 namespace {
 
 /// Message and text of <failure>, <error> or <skipped>.
-std::string text_of(pugi::xml_node why) {
-  const std::string message = why.attribute("message").value();
-  std::string text = trimmed(why.text().get(), " \t\r\n");
+std::string text_of(pugi::xml_node element) {
+  const std::string message = element.attribute("message").value();
+  std::string text = trimmed(element.text().get(), " \t\r\n");
   // Many writers repeat the message at the beginning of the text.
   if (!message.empty() && !text.starts_with(message)) text = message + (text.empty() ? "" : "\n") + text;
   return text.substr(0, kLongestTestText);
@@ -29,16 +29,16 @@ TestResult test_of(pugi::xml_node node) {
   out.name = one_line(node.attribute("name").value());
   if (out.name.empty()) out.name = "unnamed";
   if (!group.empty() && !out.name.starts_with(group)) out.name = one_line(group) + "." + out.name;
-  // Longer than any test: a number that no duration can hold is none.
-  constexpr double kLongest = 1e8;
-  if (const double seconds = node.attribute("time").as_double(); seconds > 0 && seconds < kLongest)
+  // No test takes this long. A larger value could overflow Duration, so it is ignored.
+  constexpr double kMaxSeconds = 1e8;
+  if (const double seconds = node.attribute("time").as_double(); seconds > 0 && seconds < kMaxSeconds)
     out.took = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
   for (const char* kind : {"failure", "error", "skipped"}) {
-    const pugi::xml_node why = node.child(kind);
-    if (!why) continue;
+    const pugi::xml_node element = node.child(kind);
+    if (!element) continue;
     out.outcome =
-        why.name() == std::string_view("skipped") ? TestResult::Outcome::skip : TestResult::Outcome::fail;
-    out.text = text_of(why);
+        element.name() == std::string_view("skipped") ? TestResult::Outcome::skip : TestResult::Outcome::fail;
+    out.text = text_of(element);
     break;
   }
   return out;

@@ -29,7 +29,7 @@ TEST(JunitReport, ReadsNestedSuites) {
   EXPECT_THAT(report.problems, IsEmpty());
 }
 
-TEST(JunitReport, SaysWhatCannotBeRead) {
+TEST(JunitReport, ReportsUnreadableFiles) {
   EXPECT_THAT(read_junit("<testsuite><testcase name=\"a\"/>", "results/a.xml").problems,
               ElementsAre(HasSubstr("results/a.xml: not complete: ")));
   EXPECT_THAT(read_junit("<testsuite/>", "a.xml").problems,

@@ -13,12 +13,12 @@ namespace {
 
 using Outcome = TestResult::Outcome;
 
-/// The first line of a program: "t/lock.t .. ok", "t/lock.t ....... " with its name and what follows the
+/// The first line of a test program, such as "t/lock.t .. ok", split into the name and the text after the
 /// dots.
-struct Begin {
+struct ProgramHeader {
   std::string name, rest;
 };
-Begin begin_in(std::string line) {
+ProgramHeader parse_program_header(std::string line) {
   // prove --timer: "[10:00:01] t/lock.t .. ok      120 ms".
   if (line.starts_with('[') && line.size() > 11 && line[9] == ']') line.erase(0, 11);
   const size_t dots = line.find(" ..");
@@ -28,16 +28,16 @@ Begin begin_in(std::string line) {
   return {line.substr(0, dots), trimmed(std::string_view(line).substr(end))};
 }
 
-bool passed(const std::string& line) {
-  return line == "ok" || (line.starts_with("ok ") && line.find(" ms") != std::string::npos);
+bool is_pass_line(const std::string& line) {
+  return line == "ok" || (line.starts_with("ok ") && contains(line, " ms"));
 }
 
-/// What a program has printed between its first line and the next one's. The last line is the verdict.
+/// Derives the result of a test program from its output lines. The last line is the verdict.
 TestResult result_of(const std::string& name, const std::vector<std::string>& lines) {
   constexpr std::string_view kSkipped = "skipped: ";
   TestResult out{name, Outcome::fail, "", "", {}};
   const std::string last = lines.empty() ? "" : lines.back();
-  if (passed(last)) {
+  if (is_pass_line(last)) {
     out.outcome = Outcome::pass;
     long ms = 0;
     const size_t digit = std::min(last.find_first_of("0123456789"), last.size());
@@ -70,13 +70,14 @@ TestReport read_prove(std::string_view output) {
   std::istringstream in{std::string(output)};
   for (std::string line; std::getline(in, line);) {
     if (line.ends_with('\r')) line.pop_back();
-    if (line.size() == 10 && line.front() == '[' && line.back() == ']') continue;  // of --timer, at the end
-    Begin begin = begin_in(line);
-    if (!begin.name.empty()) {
+    // the final time stamp of --timer
+    if (line.size() == 10 && line.front() == '[' && line.back() == ']') continue;
+    ProgramHeader header = parse_program_header(line);
+    if (!header.name.empty()) {
       end_program();
-      is_prove = is_prove || begin.name.ends_with(".t");
-      name = std::move(begin.name);
-      line = std::move(begin.rest);
+      is_prove = is_prove || header.name.ends_with(".t");
+      name = std::move(header.name);
+      line = std::move(header.rest);
     }
     if (line.starts_with("Test Summary Report") || line.starts_with("All tests successful.") ||
         line.starts_with("Files=")) {

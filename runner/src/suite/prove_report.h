@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the output of Perl's `prove` test harness.
 #pragma once
 
 #include <string_view>
@@ -7,8 +8,8 @@
 
 namespace o2lab {
 
-/// Reads what Perl's `prove` prints. Each test program is one test; the text of a failed one has its failed
-/// lines if `prove` had -f or -v. Returns nothing if the output is of something else.
+/// Each test program counts as one test. The text of a failed test includes its failed lines if `prove` ran
+/// with -f or -v. Returns an empty report if the output is not from `prove`.
 TestReport read_prove(std::string_view output);
 
 }  // namespace o2lab

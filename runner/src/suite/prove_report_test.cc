@@ -43,7 +43,7 @@ TEST(ProveReport, EachProgramIsATest) {
                              {}}));
 }
 
-TEST(ProveReport, TimesAndTheLinesOfTheProgramsChangeNothing) {
+TEST(ProveReport, TimerAndVerboseOutputDoNotChangeResults) {
   const TestReport report = read_prove(
       "[10:00:01] t/a.t .. \n1..2\nok 1\nok\nok      120 ms ( 0.00 usr  0.01 sys)\n"
       "[10:00:01] t/b.t .. \n1..2\nok 1\nnot ok 2 - b\nFailed 1/2 subtests \n[10:00:02]\n");
@@ -52,7 +52,7 @@ TEST(ProveReport, TimesAndTheLinesOfTheProgramsChangeNothing) {
   EXPECT_EQ(report.tests[1].text, "not ok 2 - b\nFailed 1/2 subtests");
 }
 
-TEST(ProveReport, OtherOutputIsNone) {
+TEST(ProveReport, OtherOutputYieldsNoTests) {
   EXPECT_FALSE(read_prove("copying the files .. ok\n1..1\nok 1\n").found());
   EXPECT_FALSE(read_prove("").found());
 }

@@ -20,7 +20,7 @@ bool is_below(const fs::path& path, const fs::path& dir) {
   return std::mismatch(dir.begin(), dir.end(), path.begin(), path.end()).first == dir.end();
 }
 
-std::string last_words(std::string text) {
+std::string last_error_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
   return one_line(text.substr(text.rfind('\n') + 1));
 }
@@ -28,13 +28,15 @@ std::string last_words(std::string text) {
 }  // namespace
 
 std::string refused_on_node(const fs::path& dir) {
-  constexpr std::array kOwn{"/",    "/bin", "/etc", "/lib",       "/lib64", "/root", "/run", "/sbin",
-                            "/tmp", "/usr", "/var", "/usr/local", "/home",  "/opt",  "/srv"};
-  if (std::find(kOwn.begin(), kOwn.end(), dir) != kOwn.end()) return "name the folder of the suite alone";
-  for (const char* taken : {"/dev", "/proc", "/sys", "/usr/bin", "/usr/lib", "/usr/sbin", "/etc/ssh"})
-    if (is_below(dir, taken)) return "nodes have files of their own there: copy it to another place";
+  constexpr std::array kSystemDirs{"/",    "/bin", "/etc", "/lib",       "/lib64", "/root", "/run", "/sbin",
+                                   "/tmp", "/usr", "/var", "/usr/local", "/home",  "/opt",  "/srv"};
+  if (std::find(kSystemDirs.begin(), kSystemDirs.end(), dir) != kSystemDirs.end())
+    return "this is a system directory: name a directory that contains only the suite";
+  for (const char* reserved : {"/dev", "/proc", "/sys", "/usr/bin", "/usr/lib", "/usr/sbin", "/etc/ssh"})
+    if (is_below(dir, reserved))
+      return "the suite would hide system files of the nodes at this path: copy it to another place";
   for (const char* volume : {"/mnt", "/mnt1", "/mnt2", "/mnt3"})
-    if (is_below(dir, volume)) return "nodes have their volumes there: copy it to another place";
+    if (is_below(dir, volume)) return "the nodes mount their volumes at this path: copy it to another place";
   return {};
 }
 
@@ -42,16 +44,17 @@ fs::path suite_folder(const std::string& given) {
   std::error_code error;
   fs::path dir = fs::canonical(given, error);
   if (error) fail(ErrorKind::input, "--suite {}: {}", given, error.message());
-  if (!fs::is_directory(dir, error)) fail(ErrorKind::input, "--suite {}: not a folder", given);
+  if (!fs::is_directory(dir, error)) fail(ErrorKind::input, "--suite {}: not a directory", given);
   const bool empty = fs::is_empty(dir, error);
   if (error) fail(ErrorKind::input, "--suite {}: {}", given, error.message());
   if (empty)
-    fail(ErrorKind::input, "--suite {}: it is empty: name the folder of a suite that is built", given);
-  if (const std::string why = refused_on_node(dir); !why.empty())
-    fail(ErrorKind::input, "--suite {}: {}", given, why);
+    fail(ErrorKind::input, "--suite {}: the directory is empty: name the directory of a built suite", given);
+  if (const std::string reason = refused_on_node(dir); !reason.empty())
+    fail(ErrorKind::input, "--suite {}: {}", given, reason);
   if (is_below(fs::weakly_canonical(cache_dir()), dir))
-    fail(ErrorKind::input, "--suite {}: it holds {}: name the folder of the suite alone", given,
-         cache_dir().native());
+    fail(ErrorKind::input,
+         "--suite {}: the directory contains the cache {}: name a directory that contains only the suite",
+         given, cache_dir().native());
   return dir;
 }
 
@@ -77,8 +80,8 @@ SuiteImage::SuiteImage(const fs::path& dir, const Topology& topology, const Stop
     if (stop.raised()) fail(ErrorKind::environment, "interrupted");
   if (const ExitStatus status = *process.poll(); !status.ok())
     fail(free_bytes(staging_.path()) < (1ULL << 20) ? ErrorKind::environment : ErrorKind::input,
-         "--suite {}: it cannot be copied: {}: {}", dir.native(), status.text(),
-         last_words(read_file_or_empty(log)));
+         "--suite {}: cannot pack the directory into a disk image: {}: {}", dir.native(), status.text(),
+         last_error_line(read_file_or_empty(log)));
   if (fs::file_size(image) > kSize)
     fail(ErrorKind::input, "--suite {}: larger than {} GiB", dir.native(), kSize >> 30);
   fs::resize_file(image, kSize);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Packs the directory of an external test suite into a read-only disk image for the nodes.
 #pragma once
 
 #include <string>
@@ -8,20 +9,22 @@
 
 namespace o2lab {
 
-/// Returns the absolute path of a folder that a suite can be run from, without links. Throws an input error
-/// if there is no such folder, if it is empty, or if it would hide files that the nodes need at that path.
+/// Returns the canonical path of the suite's directory. Throws an input error if the directory does not
+/// exist, is empty, or would hide files that the nodes need at that path.
 fs::path suite_folder(const std::string& given);
 
-/// Why a node cannot have a suite at this absolute path; empty if it can.
+/// Returns the reason why a suite cannot be mounted at this absolute path on a node, or an empty string if it
+/// can.
 std::string refused_on_node(const fs::path& dir);
 
-/// The text of a topology file whose nodes have the guest image for suites.
+/// Returns the text of a topology file, changed so that its nodes use the guest image for suites.
 std::string with_suite_image(const std::string& topology);
 
-/// A folder of this host as a read-only disk for all nodes (cluster/suite_disk.h). Removed by the destructor.
+/// A host directory as a read-only disk for all nodes (cluster/suite_disk.h). The destructor removes the
+/// image.
 class SuiteImage {
  public:
-  /// All images have this size, so that a checkpoint can be continued with any of them. They are sparse.
+  /// All images have this size, so that a checkpoint can be restored with any of them. The files are sparse.
   static constexpr uint64_t kSize = 64ULL << 30;
 
   /// Throws an input error if a file cannot be read, and an environment error if the image cannot be written

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "suite/junit_report.h"
 #include "suite/prove_report.h"
@@ -16,41 +17,41 @@ namespace {
 
 /// Returns the text that the suite has appended to a file, or all of it if the suite has rewritten the file;
 /// empty if the file has not changed.
-std::string new_text(const SuiteTraces& traces, const fs::path& file) {
+std::string new_text(const SuiteTraces& outputs, const fs::path& file) {
   const std::string text = read_file_or_empty(file);
-  const std::string before = read_file_or_empty(traces.before / file.lexically_relative(traces.written));
+  const std::string before = read_file_or_empty(outputs.before / file.lexically_relative(outputs.written));
   return text.starts_with(before) ? text.substr(before.size()) : text;
 }
 
-std::vector<fs::path> written_files(const SuiteTraces& traces,
+std::vector<fs::path> written_files(const SuiteTraces& outputs,
                                     const std::function<bool(const fs::path&)>& wanted) {
   std::vector<fs::path> out;
-  std::error_code none;
-  for (fs::recursive_directory_iterator at(traces.written, none), end; at != end; at.increment(none))
-    if (at->is_regular_file(none) && wanted(at->path())) out.push_back(at->path());
+  std::error_code ignored;
+  for (fs::recursive_directory_iterator at(outputs.written, ignored), end; at != end; at.increment(ignored))
+    if (at->is_regular_file(ignored) && wanted(at->path())) out.push_back(at->path());
   std::sort(out.begin(), out.end());
   return out;
 }
 
-TestReport of_xfstests(const SuiteTraces& traces, const std::string& output) {
+TestReport find_xfstests_results(const SuiteTraces& outputs, const std::string& output) {
   std::vector<XfstestsFolder> folders;
   for (const fs::path& file :
-       written_files(traces, [](const fs::path& one) { return one.filename() == "check.log"; }))
-    if (std::string log = new_text(traces, file); !log.empty())
+       written_files(outputs, [](const fs::path& one) { return one.filename() == "check.log"; }))
+    if (std::string log = new_text(outputs, file); !log.empty())
       folders.push_back(
           {file.parent_path(), std::move(log), read_file_or_empty(file.parent_path() / "check.time")});
-  // `check` begins with this line.
-  const bool begun = output.starts_with("FSTYP  ") || output.find("\nFSTYP  ") != std::string::npos;
+  // xfstests' `check` starts its output with this line.
+  const bool begun = output.starts_with("FSTYP  ") || contains(output, "\nFSTYP  ");
   return folders.empty() && !begun ? TestReport{} : read_xfstests(folders, output);
 }
 
-TestReport of_junit(const SuiteTraces& traces) {
+TestReport find_junit_results(const SuiteTraces& outputs) {
   TestReport out;
   for (const fs::path& file :
-       written_files(traces, [](const fs::path& one) { return one.extension() == ".xml"; })) {
-    const std::string text = new_text(traces, file);
+       written_files(outputs, [](const fs::path& one) { return one.extension() == ".xml"; })) {
+    const std::string text = new_text(outputs, file);
     if (text.empty()) continue;
-    TestReport one = read_junit(read_file_or_empty(file), file.lexically_relative(traces.written).native());
+    TestReport one = read_junit(read_file_or_empty(file), file.lexically_relative(outputs.written).native());
     std::move(one.tests.begin(), one.tests.end(), std::back_inserter(out.tests));
     std::move(one.problems.begin(), one.problems.end(), std::back_inserter(out.problems));
   }
@@ -60,11 +61,11 @@ TestReport of_junit(const SuiteTraces& traces) {
 
 }  // namespace
 
-TestReport read_suite(const SuiteTraces& traces) {
-  const std::string output = unix_text(read_file_or_empty(traces.output));
-  if (TestReport found = of_xfstests(traces, output); found.found()) return found;
-  if (TestReport found = of_junit(traces); found.found()) return found;
-  // Its output may have the TAP of all its programs.
+TestReport read_suite(const SuiteTraces& outputs) {
+  const std::string output = unix_text(read_file_or_empty(outputs.output));
+  if (TestReport found = find_xfstests_results(outputs, output); found.found()) return found;
+  if (TestReport found = find_junit_results(outputs); found.found()) return found;
+  // Try `prove` before TAP, because its output may include the TAP of all its programs.
   if (TestReport found = read_prove(output); found.found()) return found;
   return read_tap(output);
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Finds the test results of an external suite in its output and in the files that it wrote.
 #pragma once
 
 #include "base/fd.h"
@@ -6,15 +7,15 @@
 
 namespace o2lab {
 
-/// Where the results of a suite may be.
+/// The files in which the results of a suite may be found.
 struct SuiteTraces {
-  fs::path output;   ///< file with what its command printed
-  fs::path written;  ///< folder with the files that it has written or changed; need not exist
-  fs::path before;   ///< folder with these files as they were before
+  fs::path output;   ///< file with the output of the suite's command
+  fs::path written;  ///< directory with the files that the suite created or changed; may not exist
+  fs::path before;   ///< directory with the original versions of those files
 };
 
-/// Returns the tests of the first kind of result that is there: those of xfstests, JUnit files, and in the
-/// output what `prove` printed, or TAP.
-TestReport read_suite(const SuiteTraces& traces);
+/// Returns the tests from the first result format that is present, in this order: xfstests, JUnit files, the
+/// output of `prove`, TAP.
+TestReport read_suite(const SuiteTraces& outputs);
 
 }  // namespace o2lab

@@ -26,7 +26,7 @@ class SuiteReport : public testing::Test {
   const TemporaryDir dir_{testing::TempDir()};
 };
 
-TEST_F(SuiteReport, OnlyWhatIsNewCounts) {
+TEST_F(SuiteReport, IgnoresResultsFromBeforeTheRun) {
   write("before/results/check.log", "Ran: generic/001\nFailures: generic/001\n");
   write("written/results/check.log",
         "Ran: generic/001\nFailures: generic/001\nRan: generic/002\nPassed all 1 tests\n");

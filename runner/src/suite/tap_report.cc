@@ -50,7 +50,7 @@ Directive take_directive(std::string_view& text) {
   return {};
 }
 
-/// The tests between two lines of a lower indentation: those of the whole output, or of a subtest.
+/// One nesting level of the output: the top level, or an indented subtest.
 struct Level {
   size_t indent = 0;
   std::string name;  ///< from "# Subtest: NAME"
@@ -59,7 +59,7 @@ struct Level {
   size_t first = 0;  ///< index of its first test in the report
 };
 
-class Reader {
+class TapReader {
  public:
   void line(std::string_view text) {
     const size_t indent = std::min(text.find_first_not_of(' '), text.size());
@@ -69,7 +69,7 @@ class Reader {
       return;
     }
     in_yaml_ = in_yaml_ && (indent > 0 || text.empty());
-    if (in_yaml_) return note(text);
+    if (in_yaml_) return add_diagnostic(text);
     if (text == "---" && !out_.tests.empty() && indent > 0) {
       in_yaml_ = true;
     } else if (text.starts_with("TAP version ") || text.starts_with("KTAP version ")) {
@@ -83,20 +83,20 @@ class Reader {
     } else if (starts_word(text, "not ok")) {
       test(indent, false, text.substr(6));
     } else if (text.starts_with("# Subtest: ")) {
-      // It stands at the indentation of the subtest, or of the test that it belongs to.
+      // This line may have the indentation of the subtest or that of its parent test.
       subtest_ = trimmed(text.substr(11));
     } else if (text.starts_with('#')) {
-      note(text.substr(1));
+      add_diagnostic(text.substr(1));
     } else if (text.starts_with("Bail out!")) {
-      const std::string why = trimmed(text.substr(9));
-      out_.problems.push_back("the suite has bailed out" + (why.empty() ? "" : ": " + one_line(why)));
+      const std::string reason = trimmed(text.substr(9));
+      out_.problems.push_back("the suite has bailed out" + (reason.empty() ? "" : ": " + one_line(reason)));
       is_tap_ = true;
     }
   }
 
   TestReport finish() {
     while (!levels_.empty()) {
-      // The output ended before the line that sums up this subtest.
+      // The output ended before the result line of this subtest.
       if (const Level& level = levels_.back(); !level.name.empty())
         for (size_t i = level.first; i < out_.tests.size(); ++i)
           out_.tests[i].name = level.name + "/" + out_.tests[i].name;
@@ -125,7 +125,7 @@ class Reader {
       out_.problems.push_back(fmt::format("{}{} tests were planned, {} have a result",
                                           level.name.empty() ? "" : level.name + ": ", *level.plan,
                                           level.seen));
-    left_ = level.first;
+    closed_subtest_start_ = level.first;
   }
 
   void plan(size_t indent, std::string_view text) {
@@ -145,49 +145,51 @@ class Reader {
   void test(size_t indent, bool ok, std::string_view text) {
     text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
     const std::optional<long> number = take_number(text);
-    // A program that merely says "ok then" writes no TAP.
+    // An unnumbered line such as "ok then" does not prove that the output is TAP.
     if (!number && !is_tap_) return;
     is_tap_ = true;
-    left_ = out_.tests.size();
+    closed_subtest_start_ = out_.tests.size();
     Level& level = enter(indent);
-    const size_t children = left_;  // from there on, the tests of the subtest that this line sums up
+    const size_t children =
+        closed_subtest_start_;  // index of the first test of the subtest that this line summarises
     ++level.seen;
-    TestResult one;
+    TestResult result;
     const Directive directive = take_directive(text);
-    one.name = one_line(trimmed(text, " -\t"));
+    result.name = one_line(trimmed(text, " -\t"));
     // The selftests of the kernel write "ok 3 # XFAIL name".
-    if (one.name.empty() && directive.word == "TODO") one.name = one_line(directive.reason);
-    if (one.name.empty()) one.name = fmt::format("test {}", number.value_or(level.seen));
-    one.text = directive.word == "TODO" ? "" : directive.reason;
-    if (!ok) one.outcome = TestResult::Outcome::fail;
-    if (directive.word == "SKIP") one.outcome = TestResult::Outcome::skip;
+    if (result.name.empty() && directive.word == "TODO") result.name = one_line(directive.reason);
+    if (result.name.empty()) result.name = fmt::format("test {}", number.value_or(level.seen));
+    result.text = directive.word == "TODO" ? "" : directive.reason;
+    if (!ok) result.outcome = TestResult::Outcome::fail;
+    if (directive.word == "SKIP") result.outcome = TestResult::Outcome::skip;
     if (directive.word == "TODO" && !ok)
-      one.known = directive.reason.empty() ? "marked as TODO" : directive.reason;
-    if (!ok && ktap_ && !notes_.empty()) one.text += (one.text.empty() ? "" : "\n") + notes_;
-    notes_.clear();
-    sum_up(children, std::move(one));
+      result.known = directive.reason.empty() ? "marked as TODO" : directive.reason;
+    if (!ok && ktap_ && !pending_diagnostics_.empty())
+      result.text += (result.text.empty() ? "" : "\n") + pending_diagnostics_;
+    pending_diagnostics_.clear();
+    add_test(children, std::move(result));
   }
 
-  /// Adds a test. If it sums up the tests from `children` on, those get its name before their own, and it is
-  /// left out unless it alone has failed.
-  void sum_up(size_t children, TestResult one) {
+  /// Adds a test. If the test summarises a subtest (the tests from index `children` on), its name becomes the
+  /// prefix of their names. The summary itself is then kept only if it failed while none of its children did.
+  void add_test(size_t children, TestResult result) {
     bool failed = false;
     for (size_t i = children; i < out_.tests.size(); ++i) {
       TestResult& child = out_.tests[i];
-      child.name = one.name + "/" + child.name;
-      if (!one.known.empty() && child.outcome == TestResult::Outcome::fail) child.known = one.known;
+      child.name = result.name + "/" + child.name;
+      if (!result.known.empty() && child.outcome == TestResult::Outcome::fail) child.known = result.known;
       failed = failed || child.outcome == TestResult::Outcome::fail;
     }
-    noted_ = false;
-    if (children < out_.tests.size() && (failed || one.outcome != TestResult::Outcome::fail)) return;
-    noted_ = one.outcome == TestResult::Outcome::fail && !ktap_;
-    out_.tests.push_back(std::move(one));
+    diagnostics_follow_test_ = false;
+    if (children < out_.tests.size() && (failed || result.outcome != TestResult::Outcome::fail)) return;
+    diagnostics_follow_test_ = result.outcome == TestResult::Outcome::fail && !ktap_;
+    out_.tests.push_back(std::move(result));
   }
 
-  /// A line about a test: in TAP about the last one, in KTAP about the next.
-  void note(std::string_view text) {
-    std::string& to = noted_ ? out_.tests.back().text : notes_;
-    if ((!noted_ && !ktap_) || to.size() >= kLongestTestText) return;
+  /// Stores a diagnostic line. In TAP it belongs to the previous test, in KTAP to the next one.
+  void add_diagnostic(std::string_view text) {
+    std::string& to = diagnostics_follow_test_ ? out_.tests.back().text : pending_diagnostics_;
+    if ((!diagnostics_follow_test_ && !ktap_) || to.size() >= kLongestTestText) return;
     if (text.starts_with(' ')) text.remove_prefix(1);
     if (!to.empty()) to += '\n';
     to += text.substr(0, kLongestTestText - std::min(to.size(), kLongestTestText));
@@ -195,9 +197,10 @@ class Reader {
 
   TestReport out_;
   std::vector<Level> levels_;
-  std::string subtest_, notes_;
-  size_t left_ = 0;  ///< first test of the subtest that was left last
-  bool is_tap_ = false, ktap_ = false, in_yaml_ = false, noted_ = false, nothing_planned_ = false;
+  std::string subtest_, pending_diagnostics_;
+  size_t closed_subtest_start_ = 0;  ///< index of the first test of the most recently closed subtest
+  bool is_tap_ = false, ktap_ = false, in_yaml_ = false, diagnostics_follow_test_ = false,
+       nothing_planned_ = false;
 };
 
 }  // namespace
@@ -205,7 +208,7 @@ class Reader {
 TestReport read_tap(std::string_view output) {
   constexpr std::string_view kBom = "\xEF\xBB\xBF";
   if (output.starts_with(kBom)) output.remove_prefix(kBom.size());
-  Reader reader;
+  TapReader reader;
   while (!output.empty()) {
     const size_t end = std::min(output.find('\n'), output.size());
     std::string_view line = output.substr(0, end);

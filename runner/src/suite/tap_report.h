@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses test results in the Test Anything Protocol (TAP) and the kernel's KTAP.
 #pragma once
 
 #include <string_view>
@@ -7,9 +8,9 @@
 
 namespace o2lab {
 
-/// Reads the tests from the output of a program that writes TAP (version 12 to 14) or the kernel's KTAP.
-/// Tests of a subtest are named "subtest/test". Lines that are neither are ignored; without a version, a plan
-/// or a numbered test the output is not TAP, and nothing is found.
+/// Reads the tests from output in TAP (version 12 to 14) or KTAP. Tests of a subtest are named
+/// "subtest/test". Other lines are ignored. Output without a version line, a plan or a numbered test is not
+/// TAP and yields an empty report.
 TestReport read_tap(std::string_view output);
 
 }  // namespace o2lab

@@ -34,7 +34,7 @@ TEST(TapReport, ReadsWhatTestProgramsWrite) {
                   "skip test 3: no reflink here", "fail quota (not yet)", "pass test 5"));
 }
 
-TEST(TapReport, LineEndsOfWindowsAndAByteOrderMarkChangeNothing) {
+TEST(TapReport, AcceptsCrLfAndAByteOrderMark) {
   const TestReport report = read_tap("\xEF\xBB\xBFTAP version 13\r\n1..2\r\nok 1 - a\r\nok 2 - a\r\n");
   ASSERT_EQ(report.tests.size(), 2U);
   EXPECT_EQ(report.tests[0].name, "a");
@@ -42,7 +42,7 @@ TEST(TapReport, LineEndsOfWindowsAndAByteOrderMarkChangeNothing) {
   EXPECT_THAT(report.problems, IsEmpty());
 }
 
-TEST(TapReport, SubtestsAreNamedByWhatSumsThemUp) {
+TEST(TapReport, SubtestsArePrefixedWithTheirParentName) {
   EXPECT_THAT(tests("TAP version 14\n1..3\n# Subtest: lock\n    1..2\n    ok 1 - read\n    not ok 2 - write\n"
                     "      ---\n      message: stale\n      ...\n"
                     "not ok 1 - lock\nok 2 - plain\n    1..1\n    ok 1 - only\nnot ok 3 - late\n"),
@@ -50,7 +50,7 @@ TEST(TapReport, SubtestsAreNamedByWhatSumsThemUp) {
                           "fail late"));
 }
 
-TEST(TapReport, ReadsTheKernelsOwnKind) {
+TEST(TapReport, ReadsKtap) {
   EXPECT_THAT(
       tests("KTAP version 1\n1..1\n  KTAP version 1\n  1..3\n  ok 1 clean\n"
             "  # expected 1, got 2\n  not ok 2 count\n  not ok 3 slow # TIMEOUT 45 s\n"
@@ -58,14 +58,14 @@ TEST(TapReport, ReadsTheKernelsOwnKind) {
       ElementsAre("pass ocfs2/clean", "fail ocfs2/count: expected 1, got 2", "fail ocfs2/slow: 45 s"));
 }
 
-TEST(TapReport, AFailureThatTheKernelExpectsIsKnown) {
+TEST(TapReport, XfailIsAKnownFailure) {
   EXPECT_THAT(
       tests("KTAP version 1\n1..3\nnot ok 1 quota # XFAIL not yet\nok 2 # XFAIL leak from the parent\n"
             "not ok 3 locks # XFAIL\n"),
       ElementsAre("fail quota (not yet)", "pass leak from the parent", "fail locks (marked as TODO)"));
 }
 
-TEST(TapReport, SaysWhatIsMissing) {
+TEST(TapReport, ReportsMissingResults) {
   EXPECT_THAT(read_tap("1..7\nok 1\nok 2\n").problems, ElementsAre("7 tests were planned, 2 have a result"));
   EXPECT_THAT(read_tap("ok 1\nBail out! no volume\n").problems,
               ElementsAre("the suite has bailed out: no volume"));
@@ -75,7 +75,7 @@ TEST(TapReport, SaysWhatIsMissing) {
               ElementsAre("2 tests were planned, 0 have a result"));
 }
 
-TEST(TapReport, AnythingElseIsNoTap) {
+TEST(TapReport, OtherOutputIsNotTap) {
   EXPECT_FALSE(read_tap("copying\nok then\nnot ok at all\n1..a\n").found());
   EXPECT_FALSE(read_tap("").found());
   EXPECT_FALSE(read_tap("1..0\n").found()) << "nothing was planned";

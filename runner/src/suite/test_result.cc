@@ -15,23 +15,23 @@ namespace o2lab {
 namespace {
 
 using Outcome = TestResult::Outcome;
-constexpr const char* kFile = "tests.json";
+constexpr const char* kTestsFile = "tests.json";
 
-CaseResult as_case(const nlohmann::json& test, const CaseResult& of) {
+CaseResult as_case(const nlohmann::json& test, const CaseResult& parent) {
   CaseResult out;
-  out.suite = of.suite;
-  out.name = of.name + "/" + test.at("name").get<std::string>();
-  out.family = of.family;
-  out.nodes = of.nodes;
-  out.flavour = of.flavour;
-  out.kernels = of.kernels;
-  out.kernel_description = of.kernel_description;
-  out.cluster = of.cluster;
-  out.lab = of.lab;
-  out.seed = of.seed;
-  out.dir = of.folder();
-  out.started = of.started;
-  out.ended = of.started + Duration(test.value("took_ns", int64_t{0}));
+  out.suite = parent.suite;
+  out.name = parent.name + "/" + test.at("name").get<std::string>();
+  out.family = parent.family;
+  out.nodes = parent.nodes;
+  out.flavour = parent.flavour;
+  out.kernels = parent.kernels;
+  out.kernel_description = parent.kernel_description;
+  out.cluster = parent.cluster;
+  out.lab = parent.lab;
+  out.seed = parent.seed;
+  out.dir = parent.folder();
+  out.started = parent.started;
+  out.ended = parent.started + Duration(test.value("took_ns", int64_t{0}));
   const std::string outcome = test.at("result");
   if (outcome == name_of(Outcome::pass)) return out;
   out.messages.push_back({test.value("text", "the suite gives no reason")});
@@ -59,9 +59,9 @@ const char* name_of(Outcome outcome) {
 }
 
 void make_names_unique(std::vector<TestResult>& tests) {
-  std::map<std::string, int> times;
+  std::map<std::string, int> occurrences;
   for (TestResult& one : tests)
-    if (const int now = ++times[one.name]; now > 1) one.name += fmt::format(" ({})", now);
+    if (const int count = ++occurrences[one.name]; count > 1) one.name += fmt::format(" ({})", count);
 }
 
 void judge_test(TestResult& test, const std::string& suite, const std::string& of_case,
@@ -89,7 +89,7 @@ void write_tests(const std::vector<TestResult>& tests, const fs::path& case_dir)
     if (!one.known.empty()) out.back()["known"] = one.known;
     if (one.took != Duration::zero()) out.back()["took_ns"] = one.took.count();
   }
-  write_file(case_dir / kFile, json_text(out, 1) + "\n");
+  write_file(case_dir / kTestsFile, json_text(out, 1) + "\n");
 }
 
 RunResult with_tests(const RunResult& run, const fs::path& run_dir) {
@@ -99,12 +99,12 @@ RunResult with_tests(const RunResult& run, const fs::path& run_dir) {
   for (const CaseResult& one : run.cases) {
     out.cases.push_back(one);
     const std::string text =
-        one.suite == kSuiteOfUser ? read_file_or_empty(run_dir / one.folder() / kFile) : std::string();
+        one.suite == kSuiteOfUser ? read_file_or_empty(run_dir / one.folder() / kTestsFile) : std::string();
     if (text.empty()) continue;
     try {
       for (const nlohmann::json& test : nlohmann::json::parse(text)) out.cases.push_back(as_case(test, one));
     } catch (const nlohmann::json::exception& error) {
-      fail(ErrorKind::infra, "{}: {}", (run_dir / one.folder() / kFile).native(), error.what());
+      fail(ErrorKind::infra, "{}: {}", (run_dir / one.folder() / kTestsFile).native(), error.what());
     }
   }
   return out;

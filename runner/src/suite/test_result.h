@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The results of the individual tests of an external suite, and their conversion to case results.
 #pragma once
 
 #include <functional>
@@ -16,14 +17,14 @@ struct TestResult {
   std::string name;
   Outcome outcome = Outcome::pass;
   std::string text;   ///< why it failed or was skipped; may have several lines
-  std::string known;  ///< why its failure is known to the suite; empty: it is not
-  Duration took{};    ///< zero if the suite does not tell
+  std::string known;  ///< the suite's reason for expecting this failure; empty if it is unexpected
+  Duration took{};    ///< zero if the suite reports no duration
   bool operator==(const TestResult&) const = default;
 };
 
 const char* name_of(TestResult::Outcome outcome);
 
-/// What a suite says about its tests.
+/// The results that a suite reported.
 struct TestReport {
   std::vector<TestResult> tests;
   std::vector<std::string> problems;  ///< missing or unreadable results, one line each
@@ -36,22 +37,22 @@ inline constexpr size_t kLongestTestText = 4000;
 /// Gives tests of the same name different ones: "a", "a (2)".
 void make_names_unique(std::vector<TestResult>& tests);
 
-/// The suite of all cases that run a program of the user.
+/// The suite name of all cases that run an external test suite (`o2lab run --suite`).
 inline constexpr const char* kSuiteOfUser = "Suite";
-/// Whether this is one test of such a case: "Suite.Case/test".
+/// Returns true if the result is a single test of an external suite: "Suite.Case/test".
 inline bool is_test(const CaseResult& result) {
   return result.suite == kSuiteOfUser && result.name.find('/') != std::string::npos;
 }
 
-/// Judges a test as if it were the case SUITE.CASE/TEST: marks a failure that `judge` expects, and fails a
-/// test that passes although it should not.
+/// Applies `judge` to a test as if it were the case SUITE.CASE/TEST. An expected failure is marked as known,
+/// and an unexpected pass becomes a failure.
 void judge_test(TestResult& test, const std::string& suite, const std::string& of_case,
                 const std::function<void(CaseResult&)>& judge);
 
-/// Writes tests.json to the folder of a case.
+/// Writes tests.json to the directory of a case.
 void write_tests(const std::vector<TestResult>& tests, const fs::path& case_dir);
-/// Returns the run with each test that a case has left in its folder as a result of its own after that case.
-/// A run that has them already stays as it is.
+/// Returns the run with the tests from each case's tests.json inserted as separate results after that case. A
+/// run that already contains them is returned unchanged.
 RunResult with_tests(const RunResult& run, const fs::path& run_dir);
 
 }  // namespace o2lab

@@ -10,7 +10,7 @@ namespace test_result_test {
 
 using Outcome = TestResult::Outcome;
 
-TEST(TestResult, BecomesAResultOfItsOwn) {
+TEST(TestResult, EachTestBecomesASeparateResult) {
   const TemporaryDir dir(testing::TempDir());
   RunResult run;
   run.cases.resize(2);

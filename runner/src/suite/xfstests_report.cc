@@ -27,7 +27,7 @@ std::string test_at_start(const std::string& line) {
   return number ? line.substr(0, end) : std::string();
 }
 
-std::vector<std::string> lines_of(std::string_view text) {
+std::vector<std::string> lines_without_cr(std::string_view text) {
   std::istringstream in{std::string(text)};
   std::vector<std::string> out;
   for (std::string line; std::getline(in, line);) {
@@ -37,31 +37,24 @@ std::vector<std::string> lines_of(std::string_view text) {
   return out;
 }
 
-std::vector<std::string> words(const std::string& text) {
-  std::istringstream in(text);
-  std::vector<std::string> out;
-  for (std::string word; in >> word;) out.push_back(word);
-  return out;
-}
-
 /// A test as `check` printed it: the rest of its line, and the lines up to the next test.
-struct Printed {
+struct PrintedTest {
   std::string section, name, text;
-  bool summed_up = false;  ///< the summary of its section came after it
+  bool has_summary = false;  ///< the summary of the test's section was printed
   bool used = false;
 
   TestResult result() const {
     constexpr std::string_view kNotRun = "[not run]";
-    const std::string said = trimmed(text, " \t\n");
-    TestResult out{name, Outcome::fail, said.substr(0, kLongestTestText), "", {}};
+    const std::string message = trimmed(text, " \t\n");
+    TestResult out{name, Outcome::fail, message.substr(0, kLongestTestText), "", {}};
     if (const size_t at = text.find(kNotRun); at != std::string::npos) {
       out.outcome = Outcome::skip;
       out.text = trimmed(text.substr(at + kNotRun.size()), " \t\n");
       if (out.text.starts_with(name + " -- ")) out.text.erase(0, name.size() + 4);  // check -T
-    } else if (said.empty() || said.ends_with(" ...")) {
+    } else if (message.empty() || message.ends_with(" ...")) {
       out.text = kNotEnded;
-    } else if (said.find('\n') == std::string::npos && said.ends_with('s') && said.size() > 1 &&
-               std::isdigit(static_cast<unsigned char>(said[said.size() - 2])) != 0) {
+    } else if (message.find('\n') == std::string::npos && message.ends_with('s') && message.size() > 1 &&
+               std::isdigit(static_cast<unsigned char>(message[message.size() - 2])) != 0) {
       out.outcome = Outcome::pass;  // "generic/001 4s ...  3s"
       out.text.clear();
     }
@@ -69,42 +62,43 @@ struct Printed {
   }
 };
 
-/// Where a summary begins in a line. After a signal it follows the name of the test that was running.
-size_t summary_in(const std::string& line, bool of_test) {
+/// Returns the position at which a summary begins in a line, or npos. After a signal, the summary follows the
+/// name of the running test on the same line.
+size_t summary_in(const std::string& line, bool starts_with_test) {
   size_t out = std::string::npos;
   for (const char* begin : {"Ran: ", "Interrupted!", "Not run: ", "Failures: ", "Passed all ", "SECTION  "})
-    if (const size_t at = line.find(begin); of_test || at == 0) out = std::min(out, at);
+    if (const size_t at = line.find(begin); starts_with_test || at == 0) out = std::min(out, at);
   return out;
 }
 
-std::vector<Printed> printed_tests(std::string_view output) {
-  std::vector<Printed> out;
+std::vector<PrintedTest> printed_tests(std::string_view output) {
+  std::vector<PrintedTest> out;
   std::string section;
   bool inside = false;
-  for (const std::string& line : lines_of(output)) {
+  for (const std::string& line : lines_without_cr(output)) {
     const std::string name = test_at_start(line);
     const size_t summary = summary_in(line, !name.empty());
-    if (line.starts_with("SECTION  ")) section = words(line).back();
+    if (line.starts_with("SECTION  ")) section = split_words(line).back();
     // A line about the repetitions of a test that has failed (check -L) belongs to that test.
-    const bool begins = !name.empty() && line.find(" aggregate results across ") == std::string::npos;
+    const bool begins = !name.empty() && !contains(line, " aggregate results across ");
     if (begins) out.push_back({section, name, "", false, false});
     if ((inside = inside || begins) && out.back().text.size() < kLongestTestText)
       out.back().text += line.substr(0, summary).substr(begins ? name.size() : 0) + "\n";
     if (summary == std::string::npos) continue;
     inside = false;
-    for (Printed& one : out) one.summed_up = true;
+    for (PrintedTest& one : out) one.has_summary = true;
   }
-  // Those that the user has excluded.
-  std::erase_if(out, [](const Printed& one) { return one.text.find("[expunged]") != std::string::npos; });
+  // Drop the tests that the user has excluded.
+  std::erase_if(out, [](const PrintedTest& one) { return contains(one.text, "[expunged]"); });
   // check -n names the tests, and runs none.
-  if (output.ends_with('\n') && std::all_of(out.begin(), out.end(), [](const Printed& one) {
-        return !one.summed_up && trimmed(one.text, " \t\n").empty();
+  if (output.ends_with('\n') && std::all_of(out.begin(), out.end(), [](const PrintedTest& one) {
+        return !one.has_summary && trimmed(one.text, " \t\n").empty();
       }))
     out.clear();
   return out;
 }
 
-/// What `check` adds to check.log at the end of a section.
+/// The summary that `check` appends to check.log at the end of a section.
 struct Summary {
   std::string text;
   std::vector<std::string> ran, not_run, failures;
@@ -113,13 +107,13 @@ struct Summary {
 
 std::vector<Summary> summaries_of(std::string_view log) {
   std::vector<Summary> out;
-  for (const std::string& line : lines_of(log)) {
+  for (const std::string& line : lines_without_cr(log)) {
     if (out.empty() || line.empty()) out.emplace_back();
     Summary& one = out.back();
     one.text += line + "\n";
-    if (line.starts_with("Ran:")) one.ran = words(line.substr(4));
-    if (line.starts_with("Not run:")) one.not_run = words(line.substr(8));
-    if (line.starts_with("Failures:")) one.failures = words(line.substr(9));
+    if (line.starts_with("Ran:")) one.ran = split_words(line.substr(4));
+    if (line.starts_with("Not run:")) one.not_run = split_words(line.substr(8));
+    if (line.starts_with("Failures:")) one.failures = split_words(line.substr(9));
     one.interrupted = one.interrupted || line == "Interrupted!";
   }
   return out;
@@ -143,16 +137,17 @@ class XfstestsReader {
       const auto is_in = [&](const std::vector<std::string>& names) {
         return std::find(names.begin(), names.end(), name) != names.end();
       };
-      Printed* same = nullptr;
-      for (Printed& one : printed_)
-        if (same == nullptr && !one.used && one.name == name && (section.empty() || one.section == section))
-          same = &one;
+      PrintedTest* printed_test = nullptr;
+      for (PrintedTest& one : printed_)
+        if (printed_test == nullptr && !one.used && one.name == name &&
+            (section.empty() || one.section == section))
+          printed_test = &one;
       TestResult test{name, Outcome::pass, "", "", {}};
-      if (same != nullptr) {
-        same->used = true;
-        test = same->result();
+      if (printed_test != nullptr) {
+        printed_test->used = true;
+        test = printed_test->result();
       }
-      const bool passed = test.outcome == Outcome::pass && same != nullptr;
+      const bool passed = test.outcome == Outcome::pass && printed_test != nullptr;
       test.outcome = is_in(summary.failures)  ? Outcome::fail
                      : is_in(summary.not_run) ? Outcome::skip
                                               : Outcome::pass;
@@ -166,7 +161,7 @@ class XfstestsReader {
         test.text.clear();
         if (const auto known = took.find(name); known != took.end()) test.took = known->second;
       }
-      put(std::move(test), same != nullptr && section.empty() ? same->section : section);
+      add_test(std::move(test), printed_test != nullptr && section.empty() ? printed_test->section : section);
     }
     if (summary.interrupted && all_ended)
       out_.problems.push_back("xfstests was interrupted" + (section.empty() ? "" : " in section " + section));
@@ -174,20 +169,20 @@ class XfstestsReader {
 
   TestReport finish() {
     const bool from_output = out_.tests.empty();
-    for (const Printed& one : printed_)
-      if (from_output || (!one.summed_up && !one.used)) put(one.result(), one.section);
+    for (const PrintedTest& one : printed_)
+      if (from_output || (!one.has_summary && !one.used)) add_test(one.result(), one.section);
     if (out_.tests.empty() && out_.problems.empty()) out_.problems.emplace_back("xfstests has run no test");
     make_names_unique(out_.tests);
     return std::move(out_);
   }
 
  private:
-  void put(TestResult test, const std::string& section) {
+  void add_test(TestResult test, const std::string& section) {
     if (!section.empty()) test.name = section + "/" + test.name;
     out_.tests.push_back(std::move(test));
   }
 
-  std::vector<Printed> printed_;
+  std::vector<PrintedTest> printed_;
   TestReport out_;
 };
 
@@ -197,7 +192,8 @@ TestReport read_xfstests(const std::vector<XfstestsFolder>& folders, std::string
   std::vector<std::vector<Summary>> logs;
   logs.reserve(folders.size());
   for (const XfstestsFolder& one : folders) logs.push_back(summaries_of(one.log));
-  // Take each summary from the folder of all results, and its section from the name of the other folder.
+  // Each summary is read from the top-level results directory. Its section is the name of the subdirectory
+  // that has a copy.
   XfstestsReader reader(output);
   for (size_t i = 0; i < folders.size(); ++i) {
     const std::map<std::string, Duration> took = durations(folders[i].times);

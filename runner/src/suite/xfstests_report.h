@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the results of the xfstests `check` script.
 #pragma once
 
 #include <string>
@@ -10,16 +11,16 @@
 
 namespace o2lab {
 
-/// What a run of xfstests' `check` has left in one folder. With sections, `check` writes each summary twice:
-/// to the folder of all results, and to the folder of the section in it.
+/// The logs that `check` wrote to one directory. With sections, `check` writes each summary twice: to the
+/// top-level results directory, and to the section's subdirectory.
 struct XfstestsFolder {
   fs::path dir;
-  std::string log;    ///< what it has added to check.log
-  std::string times;  ///< check.time
+  std::string log;    ///< the text that this run appended to check.log
+  std::string times;  ///< the content of check.time
 };
 
-/// Reads the results of a run of `check`. `folders`: empty if it was ended before its first summary.
-/// `output`: what it printed, which says why a test failed or was left out.
+/// Reads the results of a run of `check`. `folders` is empty if the run was stopped before its first summary.
+/// `output` is the output of `check`, which gives the reasons for failed and skipped tests.
 TestReport read_xfstests(const std::vector<XfstestsFolder>& folders, std::string_view output);
 
 }  // namespace o2lab

@@ -49,14 +49,14 @@ TEST(XfstestsReport, ReadsTheSummaryAndTheReasons) {
   EXPECT_THAT(report.tests[2].text, EndsWith("-atime changed"));
 }
 
-TEST(XfstestsReport, ARunThatWasKilledHasWhatItPrinted) {
+TEST(XfstestsReport, KilledRunIsReadFromItsOutput) {
   const TestReport report = read_xfstests({}, kBegin + kTests + "generic/004 2s ... ");
   EXPECT_THAT(results(report),
               ElementsAre("generic/001 pass", "generic/002 skip", "generic/003 fail", "generic/004 fail"));
   EXPECT_THAT(report.tests.back().text, HasSubstr("had not ended"));
 }
 
-TEST(XfstestsReport, TheTestThatASignalHasEndedFails) {
+TEST(XfstestsReport, TestInterruptedByASignalFails) {
   // `check` lists it under "Ran" only.
   const std::string summary = "Ran: generic/001 generic/004\nInterrupted!\nPassed all 2 tests\n";
   for (const char* begun : {"generic/004        ", "generic/004 2s ... "}) {
@@ -94,7 +94,7 @@ TEST(XfstestsReport, ASectionIsNamedAndCountsOnce) {
               ElementsAre("4k/generic/001 pass", "1k/generic/001 fail"));
 }
 
-TEST(XfstestsReport, ASectionThatWasKilledIsThereToo) {
+TEST(XfstestsReport, KilledSectionIsIncluded) {
   const std::string first = kHead + "Ran: generic/001\nPassed all 1 tests\n";
   const TestReport report = read_xfstests(
       {{"/x/results", first, ""}, {"/x/results/4k", first, ""}},
@@ -115,12 +115,12 @@ TEST(XfstestsReport, RepetitionsAreResults) {
   EXPECT_THAT(results(read(kHead + failed, output + failed)), ElementsAre("generic/001 fail"));
 }
 
-TEST(XfstestsReport, WhatTheUserHasExcludedIsNoResult) {
+TEST(XfstestsReport, ExcludedTestsHaveNoResult) {
   EXPECT_THAT(results(read_xfstests({}, kBegin + "generic/001       [expunged]\ngeneric/002        2s\n")),
               ElementsAre("generic/002 pass"));
 }
 
-TEST(XfstestsReport, TimestampsAreNoReason) {
+TEST(XfstestsReport, TimestampsAreStrippedFromReasons) {
   const TestReport report = read_xfstests(  // check -T
       {},
       kBegin +
@@ -129,7 +129,7 @@ TEST(XfstestsReport, TimestampsAreNoReason) {
   EXPECT_EQ(report.tests.back().text, "this test needs reflink");
 }
 
-TEST(XfstestsReport, NoTestIsAProblem) {
+TEST(XfstestsReport, RunWithoutTestsIsAProblem) {
   for (const std::string output : {"", "generic/001 \ngeneric/002 \n"})  // check -n
     EXPECT_THAT(read("\nTue Dec 22\n", kBegin + output).problems, ElementsAre("xfstests has run no test"));
 }

@@ -10,17 +10,17 @@ namespace o2lab {
 bool take_history_line(const std::string& text, int node, TimePoint at, std::vector<HistoryOp>& ops,
                        std::map<int, size_t>& open) {
   std::istringstream in(text);
-  std::string what;
+  std::string keyword;
   HistoryOp op;
   op.node = node;
-  if (!(in >> what >> op.thread >> op.number)) return false;
-  if (what == "begin" && in >> op.kind >> op.object >> op.version) {
+  if (!(in >> keyword >> op.thread >> op.number)) return false;
+  if (keyword == "begin" && in >> op.kind >> op.object >> op.version) {
     op.begun = at;
     open[op.thread] = ops.size();
     ops.push_back(std::move(op));
     return true;
   }
-  if (what != "end" || !(in >> op.result >> op.version >> op.seen >> op.board)) return false;
+  if (keyword != "end" || !(in >> op.result >> op.version >> op.seen >> op.board)) return false;
   const auto begun = open.find(op.thread);
   if (begun == open.end() || ops[begun->second].number != op.number) return false;
   HistoryOp& known = ops[begun->second];
@@ -29,7 +29,7 @@ bool take_history_line(const std::string& text, int node, TimePoint at, std::vec
   known.version = op.version;
   known.seen = op.seen;
   known.board = op.board;
-  // A look says at its end what it was at.
+  // A "look" operation names the object that it read only in its end line.
   if (std::string ns, object; in >> ns >> object) known.object = object;
   open.erase(begun);
   return true;
@@ -44,7 +44,7 @@ History::History(const std::vector<Node*>& nodes, WaitHub& hub, const HistoryPla
     source.process = node->start(
         fmt::format("exec o2work history {} --node {} --threads {} --pause-ms {} --seed {}{}", plan.directory,
                     node->number(), plan.threads, ms, plan.seed, plan.fcntl ? " --posix" : ""),
-        [this, &source](const StampedLine& line) { take(source, line); });
+        [this, &source](const StampedLine& line) { handle_line(source, line); });
   }
   hub_.wait("the workload to be ready on every node", Deadline::in(180s), [this] {
     std::string waiting;
@@ -57,7 +57,7 @@ History::History(const std::vector<Node*>& nodes, WaitHub& hub, const HistoryPla
   });
 }
 
-void History::take(Source& source, const StampedLine& line) {
+void History::handle_line(Source& source, const StampedLine& line) {
   {
     const std::lock_guard lock(mutex_);
     log_ << to_ns(line.at) << ' ' << source.node->name() << ' ' << line.text << '\n' << std::flush;
@@ -104,12 +104,12 @@ HistoryState History::read(Node& reader) const {
   std::istringstream in(reader.sh("o2work history-state " + plan_.directory, 120s));
   std::string object;
   int64_t version = 0;
-  for (std::string what; in >> what;) {
-    if (what == "done") return state;
-    if (what != "state" || !(in >> object >> version)) break;
+  for (std::string keyword; in >> keyword;) {
+    if (keyword == "done") return state;
+    if (keyword != "state" || !(in >> object >> version)) break;
     state[object] = version;
   }
-  fail(ErrorKind::infra, "{}: o2work history-state does not tell it all", reader.name());
+  fail(ErrorKind::infra, "{}: o2work history-state printed incomplete output", reader.name());
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs a concurrent file system workload on several nodes and records each operation, for check_history().
 #pragma once
 
 #include <fstream>
@@ -20,13 +21,14 @@ struct HistoryPlan {
   int threads = 2;        ///< per node, 1 to 16
   Duration pause = 20ms;  ///< between the starts of two operations of a thread
   uint64_t seed = 1;      ///< the same seed gives each thread the same operations
-  bool fcntl = false;     ///< count under an fcntl lock, not flock; o2cb does not carry it to other nodes
+  /// lock the counter with fcntl instead of flock; with o2cb, fcntl locks are node-local
+  bool fcntl = false;
 };
 
-/// Threads on several nodes that append to files, overwrite regions of their own (buffered, O_DIRECT,
-/// mapped), rename files, count under one shared lock, change what inodes and directories say, look at what
-/// the others have changed, and write the same blocks without a lock (o2work history). The host records the
-/// start and end of each operation, in memory and in `log`.
+/// Runs `o2work history` on several nodes. Its threads append to files, overwrite their own regions
+/// (buffered, O_DIRECT, mmap), rename files, increment a counter under one shared lock, change inode
+/// attributes and directories, read each other's changes, and write the same blocks without a lock. The host
+/// records the start and end of each operation, in memory and in `log`.
 class History {
  public:
   /// Returns when all threads have created their files.
@@ -42,7 +44,7 @@ class History {
   /// Stops the threads that still run and waits for their end. Operations that this interrupts are recorded
   /// without an end.
   void stop();
-  /// Nodes whose threads had ended before stop().
+  /// Returns the nodes whose workload had ended before stop(), for example because the node died.
   const std::set<int>& broken_off() const { return broken_off_; }
   /// Reads all objects on `reader`.
   HistoryState read(Node& reader) const;
@@ -56,18 +58,19 @@ class History {
     size_t done = 0;
     std::unique_ptr<RemoteProcess> process;
   };
-  void take(Source& source, const StampedLine& line);
+  void handle_line(Source& source, const StampedLine& line);
 
   WaitHub& hub_;
   HistoryPlan plan_;
   mutable std::mutex mutex_;
   std::ofstream log_;
   std::set<int> broken_off_;
-  std::map<int, Source> sources_;  // by node; declared last, as their threads use the above
+  // by node; declared last, because the sources' threads use the members above
+  std::map<int, Source> sources_;
 };
 
-/// Handles one line of o2work history: the start of an operation, or the end of one in `open`. False for any
-/// other line.
+/// Parses one output line of `o2work history`. A start line appends an operation to `ops`; an end line
+/// completes the thread's operation in `open`. Returns false for any other line.
 bool take_history_line(const std::string& text, int node, TimePoint at, std::vector<HistoryOp>& ops,
                        std::map<int, size_t>& open);
 

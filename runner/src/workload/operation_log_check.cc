@@ -23,38 +23,40 @@ bool is_race(const HistoryOp& op) {
   return op.kind.starts_with("race_");
 }
 
-/// What is known of an object that only one thread writes.
-struct Written {
-  int64_t acked = 0;  ///< must be there from now on, whatever happens to the writer
-  int64_t begun = 0;
-  const HistoryOp* last_acked = nullptr;  ///< who knows that: the writer, or another node that saw it
-  bool open = false;                      ///< its last write never ended
-  int64_t unheard = 0;                    ///< writes after that which may have gone unreported
+/// The known state of an object that only one thread writes.
+struct ObjectState {
+  int64_t acked = 0;  ///< highest version that must survive, even if the writer dies
+  int64_t begun = 0;  ///< highest version whose write has started
+  /// the operation that proves `acked`: a write, or another node's read
+  const HistoryOp* last_acked = nullptr;
+  bool open = false;       ///< the last write never completed
+  int64_t unreported = 0;  ///< number of later writes that may have gone unreported
 };
 
-/// "mode-3-1" is of node 3; 0 for a name of another form.
+/// Returns the node number in an object name, such as 3 for "mode-3-1". Returns 0 for a name of another form.
 int writer_of(const std::string& object) {
   int node = 0;
   const size_t dash = object.find('-');
   return dash != std::string::npos && std::sscanf(object.c_str() + dash, "-%d-", &node) == 1 ? node : 0;
 }
 
-std::map<std::string, Written> written_by_one(const std::vector<HistoryOp>& ops,
-                                              const std::set<int>& broken_off) {
-  std::map<std::string, Written> out;
+std::map<std::string, ObjectState> single_writer_objects(const std::vector<HistoryOp>& ops,
+                                                         const std::set<int>& dead_nodes) {
+  std::map<std::string, ObjectState> out;
   for (const HistoryOp& op : ops) {
     if (op.version < 0 || op.kind == "count" || is_race(op)) continue;
-    Written& object = out[op.object];
+    ObjectState& object = out[op.object];
     object.begun = std::max(object.begun, op.version);
     if (!op.ended) object.open = true;
-    if (broken_off.count(op.node) > 0) object.unheard = kUnheard;
-    // What was not synced may be lost with its node.
-    const bool safe = op.kind != "set" || broken_off.count(op.node) == 0;
-    if (!op.ok() || !safe || op.version < object.acked) continue;
+    if (dead_nodes.count(op.node) > 0) object.unreported = kUnheard;
+    // An unsynced change may be lost when its node dies.
+    const bool durable = op.kind != "set" || dead_nodes.count(op.node) == 0;
+    if (!op.ok() || !durable || op.version < object.acked) continue;
     object.acked = op.version;
     object.last_acked = &op;
   }
-  // A node writes out what it has changed before another may see it.
+  // A version that another node has seen is durable, because a node writes its changes out before others may
+  // read them.
   for (const HistoryOp& op : ops) {
     const auto object = out.find(op.object);
     if (!is_look(op) || !op.ok() || object == out.end() || op.node == writer_of(op.object) ||
@@ -66,35 +68,35 @@ std::map<std::string, Written> written_by_one(const std::vector<HistoryOp>& ops,
   return out;
 }
 
-/// "node1 thread 2 operation 17 (set mode-1-2) had made version 5 safe"
-std::string proof(const Written& object) {
+/// Returns a text such as "node1 thread 2 operation 17 (set mode-1-2) had made version 5 safe".
+std::string durability_evidence(const ObjectState& object) {
   return fmt::format("{} had {} version {}{}", object.last_acked->text(),
                      is_look(*object.last_acked) ? "seen" : "made", object.acked,
                      is_look(*object.last_acked) ? "" : " safe");
 }
 
-void check_states_of_one(const std::map<std::string, Written>& objects, int reader, const HistoryState& state,
-                         Violations& out) {
+void check_single_writer_states(const std::map<std::string, ObjectState>& objects, int reader,
+                                const HistoryState& state, Violations& out) {
   for (const auto& [name, object] : objects) {
     if (object.last_acked == nullptr) continue;
     const auto found = state.find(name);
     if (found == state.end())
       out.push_back({Kind::lost_write, fmt::format("{} is not there as node{} sees it, after {}", name,
                                                    reader, object.last_acked->text())});
-    else if (found->second < 0 && !object.open && object.unheard == 0)
+    else if (found->second < 0 && !object.open && object.unreported == 0)
       out.push_back({Kind::changed_data, fmt::format("{} is torn as node{} reads it, after {}", name, reader,
                                                      object.last_acked->text())});
     else if (found->second >= 0 && found->second < object.acked)
       out.push_back({Kind::lost_write, fmt::format("{} has version {} as node{} reads it, but {}", name,
-                                                   found->second, reader, proof(object))});
-    else if (found->second > object.begun + object.unheard)
+                                                   found->second, reader, durability_evidence(object))});
+    else if (found->second > object.begun + object.unreported)
       out.push_back(
           {Kind::changed_data, fmt::format("{} has version {} as node{} reads it, which nobody wrote", name,
                                            found->second, reader)});
   }
 }
 
-/// A thread must read what it wrote last, as nothing else writes there.
+/// Checks that a thread reads back its own last write. No other thread writes these objects.
 void check_own_reads(const std::vector<HistoryOp>& ops, Violations& out) {
   std::map<std::string, int64_t> last;
   for (const HistoryOp& op : ops) {
@@ -108,9 +110,10 @@ void check_own_reads(const std::vector<HistoryOp>& ops, Violations& out) {
   }
 }
 
-/// What a thread has seen, or was told by the writer, is there for all nodes.
-void check_looks(const std::vector<HistoryOp>& ops, const std::map<std::string, Written>& objects,
-                 const std::set<int>& broken_off, Violations& out) {
+/// Checks that a thread never reads an older version than one that it has already seen or that the writer has
+/// announced.
+void check_looks(const std::vector<HistoryOp>& ops, const std::map<std::string, ObjectState>& objects,
+                 const std::set<int>& dead_nodes, Violations& out) {
   std::map<std::pair<int, int>, HistoryState> seen;  // by node and thread
   for (const HistoryOp& op : ops) {
     if (!is_look(op) || !op.ok()) continue;
@@ -118,35 +121,36 @@ void check_looks(const std::vector<HistoryOp>& ops, const std::map<std::string, 
     const int64_t known = std::max(last, op.board);
     last = std::max(last, op.seen);
     const auto object = objects.find(op.object);
-    const bool broken = broken_off.count(writer_of(op.object)) > 0;
-    const int64_t safe = object == objects.end() ? 0 : object->second.acked;
-    const int64_t wanted = broken ? std::min(known, safe) : known;
-    if (op.seen < 0 && !broken)
+    const bool writer_died = dead_nodes.count(writer_of(op.object)) > 0;
+    const int64_t durable = object == objects.end() ? 0 : object->second.acked;
+    const int64_t wanted = writer_died ? std::min(known, durable) : known;
+    if (op.seen < 0 && !writer_died)
       out.push_back({Kind::changed_data, fmt::format("{} found half a version", op.text())});
     else if (op.seen < wanted)
       out.push_back({Kind::stale_read,
                      fmt::format("{} saw version {} when version {} was there", op.text(), op.seen, wanted)});
-    else if (object != objects.end() && op.seen > object->second.begun + object->second.unheard)
+    else if (object != objects.end() && op.seen > object->second.begun + object->second.unreported)
       out.push_back(
           {Kind::changed_data, fmt::format("{} saw version {}, which nobody wrote", op.text(), op.seen)});
   }
 }
 
-/// The counter must go up by one from holder to holder. A node that died may have counted without a report.
+/// Checks that each lock holder increments the counter by one. A node that died may have incremented it
+/// without reporting.
 void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, HistoryState>& states,
-                  const std::set<int>& broken_off, Violations& out) {
+                  const std::set<int>& dead_nodes, Violations& out) {
   std::map<int64_t, const HistoryOp*> by_value;
   std::map<std::pair<int, int>, const HistoryOp*> last;  // by node and thread
   // A count that failed may have taken effect. It is reported as a violation of its own.
-  int64_t unheard = std::count_if(ops.begin(), ops.end(),
-                                  [](const HistoryOp& op) { return op.kind == "count" && !op.ok(); });
-  std::set<std::pair<int, int>> broken_threads;
+  int64_t unreported = std::count_if(ops.begin(), ops.end(),
+                                     [](const HistoryOp& op) { return op.kind == "count" && !op.ok(); });
+  std::set<std::pair<int, int>> dead_threads;
   for (const HistoryOp& op : ops)
-    if (broken_off.count(op.node) > 0) broken_threads.emplace(op.node, op.thread);
-  unheard += kUnheard * static_cast<int64_t>(broken_threads.size());
+    if (dead_nodes.count(op.node) > 0) dead_threads.emplace(op.node, op.thread);
+  unreported += kUnheard * static_cast<int64_t>(dead_threads.size());
   const auto check_board = [&](const HistoryOp& op) {
     // A node that died may have written the board, completely or in part.
-    if (op.board != op.seen && (unheard == 0 || (op.board != op.seen + 1 && op.board != -1)))
+    if (op.board != op.seen && (unreported == 0 || (op.board != op.seen + 1 && op.board != -1)))
       out.push_back(
           {op.board < op.seen ? Kind::stale_read : Kind::changed_data,
            fmt::format("{} found the counter at {} and the board at {}", op.text(), op.seen, op.board)});
@@ -174,22 +178,22 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
     skipped += value - expected;
     expected = value + 1;
   }
-  if (skipped > unheard)
+  if (skipped > unreported)
     out.push_back(
         {Kind::changed_data,
          fmt::format(
              "the counter went up {} times without anybody counting, {} at most may have done so unheard",
-             skipped, unheard)});
+             skipped, unreported)});
   if (by_value.empty()) return;
   const HistoryOp& highest = *by_value.rbegin()->second;
   for (const auto& [reader, state] : states) {
     const auto found = state.find("counter");
     const int64_t value = found == state.end() ? -1 : found->second;
-    if (value < highest.version && (value >= 0 || unheard == 0))
+    if (value < highest.version && (value >= 0 || unreported == 0))
       out.push_back(
           {Kind::lost_write, fmt::format("the counter is at {} as node{} reads it, but {} had counted to {}",
                                          value, reader, highest.text(), highest.version)});
-    if (value > highest.version + unheard)
+    if (value > highest.version + unreported)
       out.push_back(
           {Kind::changed_data,
            fmt::format("the counter is at {} as node{} reads it, which nobody counted to", value, reader)});
@@ -220,17 +224,17 @@ const char* name_of(Kind kind) {
 
 std::vector<HistoryViolation> check_history(const std::vector<HistoryOp>& ops,
                                             const std::map<int, HistoryState>& states,
-                                            const std::set<int>& broken_off) {
+                                            const std::set<int>& dead_nodes) {
   Violations out;
   for (const HistoryOp& op : ops)
     if (op.ended && op.result != "ok")
       out.push_back({Kind::failed, fmt::format("{} ended with {}", op.text(), op.result)});
-  const std::map<std::string, Written> objects = written_by_one(ops, broken_off);
-  for (const auto& [reader, state] : states) check_states_of_one(objects, reader, state, out);
+  const std::map<std::string, ObjectState> objects = single_writer_objects(ops, dead_nodes);
+  for (const auto& [reader, state] : states) check_single_writer_states(objects, reader, state, out);
   check_own_reads(ops, out);
-  check_looks(ops, objects, broken_off, out);
-  check_races(ops, states, broken_off, out);
-  check_counts(ops, states, broken_off, out);
+  check_looks(ops, objects, dead_nodes, out);
+  check_races(ops, states, dead_nodes, out);
+  check_counts(ops, states, dead_nodes, out);
   for (auto state = states.begin(); state != states.end(); ++state)
     for (const auto& [object, version] : states.begin()->second) {
       const auto other = state->second.find(object);

@@ -11,7 +11,8 @@ namespace {
 
 using Kind = HistoryViolation::Kind;
 
-/// A version of such a block: the how-manieth write of which thread (history_raced_version() of o2work).
+/// A version of a contended block. It encodes the writing thread and that thread's write count
+/// (history_raced_version() in o2work).
 struct Write {
   int64_t version = 0;
   int64_t count() const { return version >> 12; }
@@ -23,14 +24,15 @@ struct Write {
   }
 };
 
-/// What one thread knows of one block.
-class Knowledge {
+/// The writes to one block that one thread has observed.
+class ObservedWrites {
  public:
-  /// Another write is there now. False if this thread knew that it had been replaced.
-  bool take(Write now) {
+  /// Records that the block now holds `now`. Returns false if this thread has already seen that write
+  /// replaced.
+  bool observe(Write now) {
     if (now.version == last_.version) return true;
-    int64_t& gone = replaced_[last_.writer()];
-    gone = std::max(gone, last_.count());
+    int64_t& last_replaced = replaced_[last_.writer()];
+    last_replaced = std::max(last_replaced, last_.count());
     last_ = now;
     const auto known = replaced_.find(now.writer());
     return known == replaced_.end() || now.count() > known->second;
@@ -44,9 +46,10 @@ class Knowledge {
 }  // namespace
 
 void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryState>& states,
-                 const std::set<int>& broken_off, std::vector<HistoryViolation>& out) {
-  std::map<std::string, std::map<std::pair<int, int>, Knowledge>> blocks;  // by object, then node and thread
-  std::map<int64_t, int64_t> begun;                                        // by writer
+                 const std::set<int>& dead_nodes, std::vector<HistoryViolation>& out) {
+  std::map<std::string, std::map<std::pair<int, int>, ObservedWrites>>
+      blocks;                        // by object, then node and thread
+  std::map<int64_t, int64_t> begun;  // by writer
   for (const HistoryOp& op : ops)
     if (op.kind.starts_with("race_") && op.version >= 0) {
       int64_t& last = begun[Write{op.version}.writer()];
@@ -54,8 +57,8 @@ void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryS
     }
   const auto was_written = [&](Write write) {
     const auto known = begun.find(write.writer());
-    const int64_t heard = known == begun.end() ? 0 : known->second;
-    return write.count() <= heard + (broken_off.count(write.node()) > 0 ? kUnheard : 0);
+    const int64_t reported = known == begun.end() ? 0 : known->second;
+    return write.count() <= reported + (dead_nodes.count(write.node()) > 0 ? kUnheard : 0);
   };
   for (const HistoryOp& op : ops) {
     if (!op.kind.starts_with("race_") || !op.ok()) continue;
@@ -63,13 +66,13 @@ void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryS
     const Write write{reads ? op.seen : op.version};
     if (write.version < 0) {
       // A power cut may tear the write that it interrupts.
-      if (broken_off.empty()) out.push_back({Kind::changed_data, op.text() + " read half a write"});
+      if (dead_nodes.empty()) out.push_back({Kind::changed_data, op.text() + " read half a write"});
       continue;
     }
     if (!was_written(write))
       out.push_back(
           {Kind::changed_data, fmt::format("{} read {}, which nobody made", op.text(), write.text())});
-    if (!blocks[op.object][{op.node, op.thread}].take(write))
+    if (!blocks[op.object][{op.node, op.thread}].observe(write))
       out.push_back(
           {Kind::stale_read, fmt::format("{} read {}, which it had seen replaced", op.text(), write.text())});
   }
@@ -78,16 +81,16 @@ void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryS
       const auto found = state.find(object);
       const Write write{found == state.end() ? -1 : found->second};
       if (write.version < 0) {
-        if (broken_off.empty())
+        if (dead_nodes.empty())
           out.push_back({Kind::changed_data, fmt::format("{} is torn as node{} reads it", object, reader)});
         continue;
       }
       if (!was_written(write))
         out.push_back({Kind::changed_data, fmt::format("{} has {} as node{} reads it, which nobody made",
                                                        object, write.text(), reader)});
-      for (const auto& [thread, knowledge] : threads)
-        // What a dead node had seen may have been in its memory only.
-        if (broken_off.count(thread.first) == 0 && !Knowledge(knowledge).take(write))
+      for (const auto& [thread, observed] : threads)
+        // A dead node may have seen a write that existed only in its own page cache.
+        if (dead_nodes.count(thread.first) == 0 && !ObservedWrites(observed).observe(write))
           out.push_back({Kind::lost_write,
                          fmt::format("{} has {} as node{} reads it, which node{} thread {} had seen replaced",
                                      object, write.text(), reader, thread.first, thread.second)});

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checks the blocks that all threads of the recorded workload write without a lock.
 #pragma once
 
 #include <map>
@@ -9,13 +10,13 @@
 
 namespace o2lab {
 
-/// Operations per thread whose reports a power cut may swallow: a thread pauses 20 ms between two, and its
-/// output takes some 100 ms over SSH on a busy host.
+/// The number of operations per thread whose reports a power cut may lose. A thread pauses 20 ms between
+/// operations, and its output takes about 100 ms over SSH on a busy host.
 constexpr int64_t kUnheard = 8;
 
-/// The part of check_history() about blocks that all threads write without a lock: who has seen a write
-/// replaced must never see it again, and only whole blocks.
+/// Implements this part of check_history(). A thread that has seen a write replaced must never read that
+/// write again, and must never read a torn block.
 void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryState>& states,
-                 const std::set<int>& broken_off, std::vector<HistoryViolation>& out);
+                 const std::set<int>& dead_nodes, std::vector<HistoryViolation>& out);
 
 }  // namespace o2lab

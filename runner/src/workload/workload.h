@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Simple workloads for cases: a writer of acknowledged records, and a file lock held by a node.
 #pragma once
 
 #include <atomic>
@@ -13,15 +14,16 @@
 
 namespace o2lab {
 
-/// What was acknowledged to a writer. Outlives the Appender.
+/// The records that were acknowledged to a writer. This outlives the Appender, so that the final audit can
+/// check them.
 struct AckedFile {
   int node = 0;      ///< node that wrote it
   std::string file;  ///< path on every node that has the volume mounted
   std::atomic<int64_t> acknowledged = 0;
 };
 
-/// A writer on a node (o2work append): numbered, checksummed records, each synced before the guest
-/// acknowledges it. The host records an acknowledgement as soon as the line arrives.
+/// A writer on a node (o2work append). It appends numbered, checksummed records, and acknowledges each one
+/// after syncing it. The host records an acknowledgement as soon as its output line arrives.
 class Appender {
  public:
   Appender(Node& node, WaitHub& hub, const std::string& file, Duration pause);
@@ -63,7 +65,7 @@ class Appender {
 
 enum class LockKind {
   flock,
-  fcntl,  ///< holds between nodes on the stack dlm, not with o2cb
+  fcntl,  ///< cluster-wide on the dlm stack, node-local with o2cb
 };
 
 /// An exclusive lock on a file of the volume, requested and held by a node until the object is destroyed.
@@ -94,8 +96,8 @@ struct RecordCheck {
   int64_t last = 0;    ///< number of the last record, 0 when there is none
   std::string text;    ///< output of the check
 };
-/// Reads the file on `reader`; `writer` is the number of the node that wrote it. Throws timeout
-/// after `limit`.
+/// Verifies the records of the file on `reader`. `writer` is the number of the node that wrote them. Throws a
+/// timeout error after `limit`.
 RecordCheck check_records(Node& reader, const std::string& file, int writer, Duration limit = 60s);
 
 }  // namespace o2lab
