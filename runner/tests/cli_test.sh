@@ -459,6 +459,16 @@ sed -i 's/^kernels = .*/kernels = "lab"/' "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a key of the wrong type' 2 'bug\.toml:[0-9]+: kernels: is a string; write a list' repro
 rm -r "$tree/cases"
 
+# The lab's own case files are in subdirectories of cases/, and a new case must not reuse one of their names.
+mkdir -p "$tree/cases/o2cb"
+touch "$tree/cases/o2cb/fencing.cc"
+refused "new-case: the name of one of the lab's case files" 2 'cases/o2cb/fencing\.cc: already exists' new-case fencing
+check 'new-case: writes nothing for a rejected name' test ! -e "$tree/cases/fencing.cc"
+lab new-case fencing-twice >"$tmp/out"
+check 'new-case: accepts an unused name' test -s "$tree/cases/fencing-twice.cc"
+refused 'new-case: does not overwrite a file' 2 'cases/fencing-twice\.cc: already exists' new-case fencing-twice
+rm -r "$tree/cases"
+
 # Cases whose kernel is not built are skipped, so a whole run can be split without a VM.
 grep -B9 '^    "kernel": ' "$tmp/json" | sed -nE 's/^    "name": "(.*)",/\1/p' | sort -u >"$tmp/all"
 if (($(wc -l <"$tmp/all") < 2)); then

@@ -45,7 +45,7 @@ says 'new-case writes C++' 0 'o2lab run Case\.DiskFull'
 in_dir "$tmp/own" new-case by-hand --script
 says 'new-case writes a script' 0 'o2lab run Script\.ByHand'
 in_dir "$tmp/own" new-case by-hand --script
-says 'new-case overwrites nothing' 2 'is there already'
+says 'new-case overwrites nothing' 2 'already exists'
 in_dir "$tmp/own" list 'Case.*' 'Script.*'
 says 'list compiles a C++ case' 0 '^Case\.DiskFull .* 2 nodes'
 says 'list has the script' 0 '^Script\.ByHand .* 2 nodes'

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab new-case: writes a case that runs as it is.
+// `o2lab new-case` writes a new case from a template that already runs and passes.
 #include <fmt/format.h>
 
 #include "base/error.h"
@@ -12,7 +12,7 @@ namespace o2lab {
 namespace {
 
 struct NewCaseOptions {
-  std::vector<std::string> names;  ///< one
+  std::vector<std::string> names;  ///< has exactly one element
   bool as_script = false;
 };
 
@@ -24,8 +24,8 @@ constexpr const char* kNewCase = R"(// SPDX-License-Identifier: GPL-2.0-or-later
 namespace o2lab {{
 namespace {{
 
-// Two nodes with one volume on /mnt. What `lab` offers: caseapi/lab.h
-LAB_CASE(Case, {0}, Nodes(2), Guards("what one node has written, the other reads")) {{
+// Two nodes share one volume on /mnt. See caseapi/lab.h for the methods of `lab`.
+LAB_CASE(Case, {0}, Nodes(2), Guards("data written on one node can be read on the other")) {{
   lab.node(1).sh("echo hello >/mnt/file");
   EXPECT_EQ(lab.node(2).sh("cat /mnt/file"), "hello\n");
 }}
@@ -36,11 +36,23 @@ LAB_CASE(Case, {0}, Nodes(2), Guards("what one node has written, the other reads
 
 constexpr const char* kNewScript = R"(#!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Guards: what one node has written, the other reads
+# Guards: data written on one node can be read on the other
 # Nodes: 2
 node1 'echo hello >/mnt/file'
 expect hello node2 cat /mnt/file
 )";
+
+// Returns an existing case file with the same name as `file`, or an empty path. In a checkout, the lab's own
+// C++ case files are in the subdirectories of cases/, so these are searched too.
+fs::path find_conflicting_case_file(const fs::path& file) {
+  std::error_code ignored;
+  const auto is_present = [&](const fs::path& path) { return fs::exists(fs::symlink_status(path, ignored)); };
+  if (is_present(file)) return file;
+  if (is_installed() || file.extension() != ".cc") return {};
+  for (const fs::directory_entry& entry : fs::directory_iterator(file.parent_path(), ignored))
+    if (is_present(entry.path() / file.filename())) return entry.path() / file.filename();
+  return {};
+}
 
 }  // namespace
 
@@ -49,9 +61,9 @@ static int run_new_case(const NewCaseOptions& options) {
   require_new_name("new-case", name);
   const fs::path dir = folder_for_new_cases(repository_root());
   const fs::path file = dir / (name + (options.as_script ? ".sh" : ".cc"));
+  if (const fs::path existing = find_conflicting_case_file(file); !existing.empty())
+    fail(ErrorKind::input, "{}: already exists: choose another name", existing.native());
   std::error_code error;
-  if (fs::exists(fs::symlink_status(file, error)))
-    fail(ErrorKind::input, "{}: is there already", file.native());
   fs::create_directories(dir, error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
   write_file(file, fmt::format(fmt::runtime(options.as_script ? kNewScript : kNewCase), camel_case(name)),
@@ -65,8 +77,10 @@ static int run_new_case(const NewCaseOptions& options) {
 
 int new_case_command(Args& args) {
   NewCaseOptions options;
-  args.add("NAME", options.names, "Small letters, digits and dashes").required().takes(1, 1);
-  args.flag("--script", options.as_script, "Write cases/NAME.sh instead, a bash script");
+  args.add("NAME", options.names, "Name of the case file: lower-case letters, digits and dashes")
+      .required()
+      .takes(1, 1);
+  args.flag("--script", options.as_script, "Write the bash script cases/NAME.sh instead of a C++ file");
   if (!args.parse()) return 0;
   return run_new_case(options);
 }
