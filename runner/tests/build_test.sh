@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The precompiled headers of the build (pch.cmake), and the totals that CI prints. No VM; a few seconds.
+# Tests the precompiled headers (pch.cmake) and the test totals that CI prints. Needs no VM and takes a few seconds.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -19,11 +19,11 @@ add_executable(small main.cc)
 checked_precompile_headers(small <package.h>)
 CMAKE
 printf '#include <stdio.h>\nint main() { printf("%%d", VALUE); }\n' >"$project/main.cc"
-# ccache as the Makefile sets it up.
+# These are the ccache settings of the Makefile.
 export CPLUS_INCLUDE_PATH=$tmp/system CCACHE_DIR=$tmp/ccache CCACHE_BASEDIR=$project CCACHE_PCH_EXTSUM=true \
   CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
 
-install_header() { # NAME TEXT: with an old modification time, as dpkg does
+install_header() { # NAME TEXT: gives the file an old modification time, as dpkg does
   printf '%s\n' "$2" >"$tmp/system/$1"
   touch -d 2020-01-01 "$tmp/system/$1"
 }
@@ -50,7 +50,7 @@ for compiler in clang++ g++; do
   check "$compiler: an unchanged precompiled header is not rebuilt" compiles_nothing
 done
 
-# A checkout whose make prints the given logs.
+# In this fake checkout, make only prints the prepared logs.
 mkdir -p "$tmp/tree/"{.ci,runner/tests}
 cp "$repository/.ci/run" "$tmp/tree/.ci/"
 cp "$repository/runner/tests/totals.awk" "$tmp/tree/runner/tests/"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Bad input and bad surroundings: one clear line on stderr and the exit code of DESIGN each. No VM; a few seconds.
+# Checks that invalid input and a broken environment give one clear line on stderr and the documented exit code. Needs no VM and
+# takes a few seconds.
 # Usage: O2LAB=build/o2lab runner/tests/cli_test.sh
 set -euo pipefail
 
@@ -14,7 +15,7 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# A repository of our own with builds that hold nothing, so that no kernel is needed here and none is harmed.
+# The tests use a private repository with empty builds, so they need no real kernel and cannot damage one.
 tree=$tmp/tree
 make_tree() {
   mkdir -p "$1/build/kernel/lab" "$1/build/image/default"
@@ -27,7 +28,7 @@ make_tree "$tree"
 export O2LAB_ROOT=$tree
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 
-# refused NAME CODE REGEX ARGUMENT…: the program ends with CODE and says one line on stderr that matches REGEX.
+# refused NAME CODE REGEX ARGUMENT…: checks that o2lab exits with CODE and prints exactly one line on stderr, which matches REGEX.
 refused() {
   local name=$1 code=$2 regex=$3 got=0 lines
   shift 3
@@ -39,13 +40,13 @@ refused() {
     not_ok "$name" "o2lab $*: exit $got ($code wanted), $lines lines (1 wanted), /$regex/ wanted:" "$(head -3 "$tmp/err")"
   fi
 }
-# topology NAME REGEX SED: a copy of two-node.toml changed by SED is refused.
+# topology NAME REGEX SED: checks that o2lab rejects a copy of two-node.toml that was edited by the sed script SED.
 topology() {
   sed "$3" "$repository/lab/two-node.toml" >"$tmp/bad.toml"
   refused "topology: $1" 2 "bad\\.toml:[0-9]+: $2" run --topology "$tmp/bad.toml"
 }
 
-any=Storage.AdjacentSectorsOfAllNodesAreAllKept # on the run's own kernel
+any=Storage.AdjacentSectorsOfAllNodesAreAllKept # this case needs no special kernel
 
 refused 'no command' 2 "A subcommand is required: see .*o2lab --help"
 refused 'unknown command' 2 'frobnicate: no such command' frobnicate
@@ -89,7 +90,7 @@ check 'new-bug: copies the files beside the script' cmp "$tmp/steps.txt" "$tree/
 check 'new-bug: names those that it lacks' grep -q 'absent: not copied' "$tmp/err"
 rm -r "$tree/cases"
 refused 'status --lab: no such lab' 2 'no lab' status --lab none
-# Its kernel is not there, so no node boots.
+# The kernel that this case needs is not built, so the case is skipped and no node boots.
 got=0
 lab run Connections.LinksComeAndGoWhileConnectionsDo --kernel lab --results "$tmp/results" --no-skips >"$tmp/out" 2>"$tmp/err" </dev/null || got=$?
 if ((got == 1)) && grep -q -- '--no-skips: 1 of the cases did not run' "$tmp/err"; then
@@ -102,8 +103,8 @@ refused 'run: a suite that is not there' 2 '--suite .*none: No such file' run --
 refused 'run: a suite that is a file' 2 '--suite .*: not a directory' run --suite "$tmp/dos.sh" -- true
 refused 'run: a suite that is empty' 2 '--suite .*: the directory is empty' run --suite "$tmp/suite" -- true
 touch "$tmp/suite/run"
-refused 'run: a suite without a command' 2 'which command\?' run --suite "$tmp/suite"
-refused 'run: a suite and cases' 2 'no case runs beside a suite' run "$any" --suite "$tmp/suite" -- true
+refused 'run: a suite without a command' 2 'the command is missing' run --suite "$tmp/suite"
+refused 'run: a suite and cases' 2 'cases cannot be combined with a suite' run "$any" --suite "$tmp/suite" -- true
 refused 'run: a suite that is the whole host' 2 'a directory that contains only the suite' run --suite / -- true
 refused 'run: a suite without an image for its nodes' 3 'make image IMAGE=suite' run --suite "$tmp/suite" -- true
 refused 'run: a time limit without a suite' 2 '--timeout requires --suite' run --timeout 5 "$any"
@@ -118,13 +119,13 @@ refused 'run: a confidence that is none' 2 '--until-confident' run --until-confi
 refused 'run: a part that the series has not' 2 'no such part; there are: none (fixes )?00' run --kernel lab@99 "$any"
 refused 'run: GoogleTest chooses no case of --against' 2 '--gtest_filter has no effect' run --against lab --gtest_filter='A.*'
 refused 'series: nor of a series' 2 '--gtest_list_tests has no effect' series --gtest_list_tests
-refused 'run: another host by anything but ssh' 2 'another host is reached by ssh' run --connect qemu+tcp://kvm1/system "$any"
+refused 'run: another host by anything but ssh' 2 'a remote host needs an SSH URI' run --connect qemu+tcp://kvm1/system "$any"
 refused 'run: a report of GoogleTest on another host' 2 'junit\.xml' run --connect qemu+ssh://kvm1 --gtest_output=xml:a.xml "$any"
-refused 'up: another host' 2 'only .o2lab run. goes to another host' up --connect qemu+ssh://kvm1
+refused 'up: another host' 2 'only .o2lab run. supports a remote host' up --connect qemu+ssh://kvm1
 refused 'run: an unknown second kernel' 2 '--kernel nope: no such flavour' run --against nope "$any"
-# expected NAME REGEX ENTRY: a file of expected failures that is refused.
+# expected NAME REGEX ENTRY: checks that o2lab rejects an expected.toml with this entry.
 expected() {
-  # shellcheck disable=SC2059 # the entry has its line ends as \n
+  # shellcheck disable=SC2059 # printf must expand \n in the entry
   printf "[[expected]]\\n$3" >"$tmp/expected.toml"
   refused "expected failures: $1" 2 "expected\\.toml:1: $2" run --expected "$tmp/expected.toml" "$any"
 }
@@ -132,7 +133,7 @@ expected 'no day' 'expires = YYYY-MM-DD is missing' 'case = "Storage.*"\nreason 
 expected 'a case that is not there' 'no case is named Nope: remove the entry' \
   'case = "Nope"\nreason = "r"\nlink = "l"\nexpires = 2099-01-01\n'
 refused 'run: nothing to go on with' 2 'progress\.jsonl: not found' run --resume "$tmp"
-refused 'run: --resume and more' 2 'nothing beside it' run --resume "$tmp" --jobs 2
+refused 'run: --resume and more' 2 'no other arguments' run --resume "$tmp" --jobs 2
 refused 'run: no such run to go on with' 2 '--resume .*/none: No such file' run --resume "$tmp/none"
 refused 'run: a leg without a plan' 2 '--leg requires --plan' run --leg lab-all "$any"
 echo '{' >"$tmp/bad-plan.json"
@@ -140,8 +141,8 @@ refused 'run: a plan that is none' 2 'bad-plan\.json: not a plan' run --plan "$t
 refused 'plan: a selection that is none' 2 'no such selection' plan --leg lab:some "$any"
 lab plan --shards 2 --out "$tmp/plan.json" "$any" Membership.MountJoinsAndUmountLeavesOnAllViews 2>"$tmp/err"
 check 'plan: every case has a shard' test "$(grep -c '"shard": [01],' "$tmp/plan.json")" = 2
-refused 'run: a plan with other shards' 2 'has 2 shards, GTEST_TOTAL_SHARDS says 1' run --plan "$tmp/plan.json" --leg lab-all
-refused 'run: a leg that the plan has not' 2 'not of that plan: lab-all' run --plan "$tmp/plan.json" --leg debug-all
+refused 'run: a plan with other shards' 2 'has 2 shards, but GTEST_TOTAL_SHARDS is 1' run --plan "$tmp/plan.json" --leg lab-all
+refused 'run: a leg that the plan has not' 2 'no such leg: use one of lab-all' run --plan "$tmp/plan.json" --leg debug-all
 refused 'run: a plan and a kernel' 2 'excludes' run --plan "$tmp/plan.json" --leg lab-all --kernel lab
 sed 's/"schema": 1/"schema": 2/' "$tmp/plan.json" >"$tmp/later-plan.json"
 refused 'plan: an unknown schema' 2 'later-plan\.json: schema 2, this program reads 1' plan --check "$tmp/later-plan.json"
@@ -198,7 +199,7 @@ for jobs in 0 -1 17 two 1.5 ''; do
 done
 refused 'unknown selection' 2 '--selection' run --selection daily
 refused 'no such selection of a series' 2 '--selection' series --selection nightly
-refused 'unknown gtest flag' 2 '--gtest_frobnicate: not a flag that GoogleTest knows' run --gtest_frobnicate
+refused 'unknown gtest flag' 2 '--gtest_frobnicate: unknown GoogleTest flag' run --gtest_frobnicate
 refused 'gtest flag with a bad value' 2 '--gtest_repeat: "often" is not a whole number' run --gtest_repeat=often
 refused 'gtest flag without its value' 2 '--gtest_filter: needs a value' run --gtest_filter
 
@@ -211,7 +212,7 @@ mkdir "$tmp/linked" && ln -s /etc/passwd "$tmp/linked/link"
 tar -cf "$tmp/link.tar.zst" -C "$tmp" linked
 refused 'repro: an archive with a link' 2 'linked/link: neither a file nor a folder' repro "$tmp/link.tar.zst"
 refused 'repro: a folder that is no bundle' 2 'MANIFEST\.json' repro "$tmp/linked"
-# bundle NAME PIECE: a folder whose manifest names this piece.
+# bundle NAME PIECE: creates a bundle directory whose manifest lists this file entry.
 bundle() {
   mkdir "$tmp/$1"
   printf '{"schema":1,"pieces":[%s],"repro":{"case":"Nope.Nope","kernel":"lab","topology":"two-node.toml","seed":1,"schedule":"",
@@ -225,7 +226,7 @@ refused 'repro: without a kernel' 2 'lacks build/kernel/lab/vmlinux, without whi
 bundle stranger ''
 refused 'repro: a case that this program has not' 2 'this program has no case Nope\.Nope, and the bundle not its own program: it names none' \
   repro "$tmp/stranger"
-# Whatever this program is, the one in the bundle runs its case.
+# If a bundle contains a program, that program runs the case.
 printf program >"$tmp/program"
 bundle own "{\"name\":\"bin/o2lab\",\"size\":7,\"sha256\":\"$(sha256sum <"$tmp/program" | cut -d' ' -f1)\"}"
 mkdir "$tmp/own/bin" && mv "$tmp/program" "$tmp/own/bin/o2lab"
@@ -256,7 +257,7 @@ for command in 'shell node1' 'exec node1 -- true' 'down'; do
   # shellcheck disable=SC2086
   refused "no lab runs: $command" 2 'no lab runs: start one by .*o2lab up' $command
 done
-# A lab that runs, as far as its record goes: this shell.
+# These records describe fake labs. They use the pid of this shell, so that the labs appear to be running.
 mkdir -p "$tmp/state/o2lab/labs"
 start_time=$(sed 's/.*) //' /proc/$$/stat | cut -d' ' -f20)
 # record ID BY_HAND CHECKOUT
@@ -296,7 +297,7 @@ env_of_lab+=(PATH="$tmp/bin")
 refused 'missing tool' 3 'nbdkit: not found in PATH: run .make deps.' run --accel tcg
 unset "env_of_lab[-1]"
 
-# A filter that says it was compiled for another nbdkit.
+# This copy of the nbdkit filter claims to be compiled for another version of nbdkit.
 mkdir "$tmp/older"
 cp "$O2LAB" "$tmp/older/o2lab"
 version=$(pkg-config --modversion nbdkit)
@@ -356,7 +357,7 @@ code=0
 GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=1 lab run --accel tcg --gtest_filter='Nope.*' >"$tmp/out" 2>"$tmp/err" || code=$?
 check 'an empty shard: exit 0, as GoogleTest documents' test "$code" = 0
 
-# list --json: an array with the keys of DESIGN in every entry.
+# list --json prints an array in which every entry has the documented keys.
 lab list >"$tmp/list"
 lab list --json >"$tmp/json"
 cases=$(wc -l <"$tmp/list")
@@ -377,7 +378,7 @@ done
 lab run --gtest_list_tests --gtest_filter="$any" >"$tmp/tests"
 check '--gtest_list_tests heeds --gtest_filter' test "$(grep -c '^  ' "$tmp/tests")" = 1
 
-# Of two at one shard of a night the second would take the next leg while the first is at this one.
+# A shard must be locked: a second process would start the next leg while the first is still running the current one.
 mkdir -p "$tmp/night/shard-0"
 echo '{"shards": 1, "legs": []}' >"$tmp/night/plan.json"
 code=0
@@ -387,7 +388,7 @@ code=0
 "$repository/lab/nightly/night.sh" shard "$tmp/night" 0 || code=$?
 check 'night.sh: a shard of no leg runs nothing' test "$code" = 4
 
-# A night that is told to end waits for the reports of the run under way, however it is told.
+# A nightly run that receives a signal must wait until the current run has written its reports.
 cat >"$tmp/slow" <<'PROGRAM'
 #!/bin/bash
 trap 'kill "$!"; sleep 0.3; echo written >"$REPORTS"; exit 143' TERM
@@ -397,10 +398,10 @@ wait
 PROGRAM
 chmod +x "$tmp/slow"
 mkdir "$tmp/slurm"
-# shellcheck disable=SC2016 # its own
+# shellcheck disable=SC2016 # the generated script expands these
 printf '#!/bin/sh\necho "$*" >"$REPORTS.requeued"\n' >"$tmp/slurm/scontrol"
 chmod +x "$tmp/slurm/scontrol"
-# told_to_end SIGNAL COMMAND…: sets $code; the reports are in $tmp/reports.
+# told_to_end SIGNAL COMMAND…: starts the command, sends it the signal, and sets $code. The reports are in $tmp/reports.
 told_to_end() {
   local signal=$1 pid
   shift
@@ -421,7 +422,7 @@ told_to_end USR1 env NIGHT="$tmp/slow-night" O2LAB_TREE="$repository" O2LAB_STAT
 check 'nightly.sbatch: near its time limit: the reports are written' test -s "$tmp/reports"
 check 'nightly.sbatch: and the shard goes on later' test "$code" = 0 -a "$(cat "$tmp/reports.requeued")" = 'requeue 7_0'
 check 'nightly.sbatch: Slurm tells the shell, not job steps' grep -q '^#SBATCH --signal=B:USR1@' "$repository/lab/nightly/nightly.sbatch"
-# A unit that a boot target wants holds up the boot for as long as it is starting.
+# A oneshot unit that a boot target wants would delay the boot until the unit has finished.
 boot_waits_for_none() {
   local unit
   for unit in "$repository"/lab/nightly/*.service; do
@@ -430,7 +431,7 @@ boot_waits_for_none() {
 }
 check 'nightly units: no boot waits for a night' boot_waits_for_none
 
-# A bug is a folder of data and a case.
+# A bug is a directory with a bug.toml and a case.
 lab new-bug try-one >"$tmp/out"
 check 'new-bug makes a folder' test -s "$tree/cases/bugs/try-one/bug.toml" -a -s "$tree/cases/bugs/try-one/case.cc"
 refused 'new-bug: there already' 2 'try-one: is there already' new-bug try-one
@@ -492,7 +493,7 @@ check "--help names the commands" test "${#commands[@]}" -ge 9
 help_of() { lab "$1" --help >"$tmp/out" && grep -q "^Usage: o2lab $1" "$tmp/out"; }
 for command in "${commands[@]}"; do check "$command --help" help_of "$command"; done
 
-# The container for other distributions, by an engine that writes down what it is asked and has no container yet.
+# Tests the container wrapper with a fake container engine, which logs its arguments and reports that no container exists.
 cat >"$tmp/engine" <<'SCRIPT'
 #!/bin/sh
 printf '%s\n' "$*" >>"${0%/*}/asked"

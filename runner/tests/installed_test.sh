@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# An installed program, in a staged tree: what it finds, where it writes, and cases of one's own. No VM; one small compilation.
+# Tests o2lab as installed into a staging directory: which files it finds, where it writes, and how it loads the user's own cases.
+# Needs no VM, and compiles one small file.
 # Usage: runner/tests/installed_test.sh        after `make runner`
 set -euo pipefail
 
@@ -16,14 +17,14 @@ files=$tmp/stage/usr/share/o2lab
 env_of_lab+=(XDG_CACHE_HOME="$tmp/cache")
 mkdir "$tmp/empty" "$tmp/own"
 
-# in_dir DIRECTORY ARGUMENT…: the program there; sets $code, its output is in $tmp/out.
+# in_dir DIRECTORY ARGUMENT…: runs o2lab in the directory, sets $code, and writes the output to $tmp/out.
 in_dir() {
   local dir=$1
   shift
   code=0
   (cd "$dir" && limit=300 lab "$@") >"$tmp/out" 2>&1 </dev/null || code=$?
 }
-# says NAME CODE REGEX
+# says NAME CODE REGEX: checks the exit code and output of the last in_dir.
 says() {
   if ((code == $2)) && grep -qE "$3" "$tmp/out"; then ok "$1"; else not_ok "$1" "exit $code ($2 wanted), /$3/ wanted:" "$(head -5 "$tmp/out")"; fi
 }

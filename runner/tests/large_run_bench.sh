@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prints CPU time and peak memory of report, merge, history --import and morning for a large run. No VM; needs GNU time and sqlite3.
-# Usage: [O2LAB=PROGRAM] [KEEP=DIR] large_run_bench.sh RUN_DIR CASES…      KEEP: a folder to move the generated runs to
-# The large run is made of copies of the cases of RUN_DIR, a finished run with one lab and one round, with their events and files:
-# 8 labs, 4 rounds, every 50th result a failure. The history has 20 such nights before it, each a fifth faster.
+# Usage: [O2LAB=PROGRAM] [KEEP=DIR] large_run_bench.sh RUN_DIR CASES…      (KEEP: move the generated runs to DIR)
+# RUN_DIR is a finished run with one lab and one round. The large run consists of copies of its cases, with their events and
+# files: 8 labs, 4 rounds, and a failure in every 50th result. The history has 20 earlier nightly runs, which are 20 % faster.
 set -euo pipefail
 
 (($# >= 2)) || { echo 'usage: large_run_bench.sh RUN_DIR CASES…' >&2; exit 2; }
@@ -16,7 +16,8 @@ real=$tmp/real
 per_copy=$(jq '.cases | length' "$real/results.json")
 period=$(jq '(.cases | map(.ended_ns) | max) - .started_ns + 1e10' "$real/results.json")
 
-# make_run DIR FIRST COPIES: copies FIRST and on of the real run. Copy N is in lab N % 8 + 1, and is round N % 4 of its cases.
+# make_run DIR FIRST COPIES: creates a run from COPIES copies of the real run, numbered from FIRST. Copy N is in lab N % 8 + 1 and
+# is round N % 4 of its cases.
 make_run() {
   local dir=$1 from to
   mkdir -p "$dir/cases"
@@ -38,7 +39,7 @@ make_run() {
       for (start = 0; start < copies; start += 8)
         for (i = 1; i <= NR; i++) {
           by = start / 8 * period; text = line[i]; shifted = ""
-          # The second number of each point of a guest clock is a time of the host.
+          # In each sample of a guest clock, the second number is a host time.
           while (index(line[i], "\"guest_clock\"") && match(text, /\[-?[0-9]+,-?[0-9]+,/)) {
             split(substr(text, RSTART + 1, RLENGTH - 2), point, ",")
             shifted = shifted substr(text, 1, RSTART) point[1] sprintf(",%.0f,", point[2] + by); text = substr(text, RSTART + RLENGTH)
@@ -54,7 +55,7 @@ make_run() {
   done
 }
 
-# earlier_nights DATABASE: repeats its only run on each of the 20 days before.
+# earlier_nights DATABASE: copies the only run in the database to each of the 20 preceding days.
 earlier_nights() {
   sqlite3 "$1" "
     CREATE TEMP TABLE days AS SELECT value AS day, value * (SELECT max(id) FROM cases) AS step FROM generate_series(1, 20);
@@ -68,7 +69,8 @@ earlier_nights() {
     INSERT INTO times SELECT case_id + step, what, seconds FROM times, days"
 }
 
-# measure NAME ARGUMENT…: of the program. Exit code 1 is right, as cases have failed.
+# measure NAME ARGUMENT…: prints the CPU time and peak memory of one o2lab command. Exit code 1 is expected, because the run has
+# failures.
 measure() {
   local code=0
   env "${env_of_lab[@]}" /usr/bin/time -q -f '%U %S %M' -o "$tmp/time" "$O2LAB" "${@:2}" >"$tmp/out" 2>&1 || code=$?
@@ -78,7 +80,7 @@ measure() {
 
 for cases in "$@"; do
   work=$tmp/$cases
-  # Whole rounds in each of the two shards.
+  # Each of the two shards gets complete rounds.
   half=$((4 * ((cases / per_copy + 7) / 8)))
   make_run "$work/whole/20260101T000000Z-0000" 0 $((2 * half))
   make_run "$work/shards/20260101T000000Z-0001" 0 "$half"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What the shell tests of the program share: checks, a private place for its state, what it must not leave behind.
-# Sourced; $O2LAB is the program, build/o2lab unless given.
+# Helpers for the shell tests of o2lab: checks, private state directories, and detection of leftover processes and files. Source
+# this file. $O2LAB is the program under test; the default is build/o2lab.
 
 unset CDPATH
 repository=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -9,8 +9,8 @@ O2LAB=$(realpath "${O2LAB:-$repository/build/o2lab}")
 timeout_program=$(command -v timeout)
 passed=0 failed=0 skipped=0
 tmp=$(mktemp -d /tmp/o2lab-test-XXXXXX)
-# Sockets go into RAM where there is some (paths are short enough for unix(7) in both), and into a place of our own, so that
-# labs of others on this host do not disturb the search for leftovers.
+# The runtime directory is private, so that other labs on this host are not reported as leftovers. It is in RAM if possible. Both
+# locations keep socket paths within the limit of unix(7).
 rt=$(mktemp -d "$([[ -w /dev/shm ]] && echo /dev/shm || echo /tmp)/rt-XXXXXX")
 mkdir "$tmp/state"
 env_of_lab=(XDG_STATE_HOME="$tmp/state" XDG_RUNTIME_DIR="$rt")
@@ -29,7 +29,7 @@ skip() {
   skipped=$((skipped + 1))
   printf 'ok %s # SKIP %s\n' "$1" "$2"
 }
-# check NAME COMMAND…: ok when the command succeeds.
+# check NAME COMMAND…: passes if the command succeeds.
 check() {
   local name=$1
   shift
@@ -40,29 +40,29 @@ summary() {
   ((failed == 0))
 }
 
-# The program with its state and sockets in places of our own; nothing else of this test has $rt in its environment.
+# Runs o2lab with the private state and runtime directories. Only these processes have $rt in their environment.
 lab() {
   env "${env_of_lab[@]}" "$timeout_program" -k 5 "${limit:-20}" "$O2LAB" "$@"
 }
 
-# pids of all processes that `lab` started, however far they have detached.
+# Prints the pids of all processes that `lab` started, including detached ones.
 ours() {
   printf '%s\n' "$rt" >"$tmp/pattern"
   grep -laFs -f "$tmp/pattern" /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -oE '[0-9]+' | sort -un
 }
 
-# What is left on the host by the labs of this test, one a line; nothing when all is clean.
+# Prints what the labs of this test have left on the host, one item per line.
 leftovers() {
   local pid
   for pid in $(ours); do printf 'process %s: %s\n' "$pid" "$({ tr "\0" " " <"/proc/$pid/cmdline"; } 2>/dev/null | cut -c1-120)"; done
-  # libvirt keeps a token there for an ordinary user, and ccache a folder, whoever uses them: not of the lab.
+  # libvirt (for an unprivileged user) and ccache create these directories for any caller, so they are not leftovers.
   find "$rt" -mindepth 1 -maxdepth 1 ! -name libvirt ! -name ccache-tmp -printf 'runtime %p\n'
   find "$tmp/state" -type f ! -name "history.db*" -printf 'record %p\n'
   grep -oF -e "$rt/" -f "$tmp/pattern" /proc/self/mounts | sed 's/^/mount below /' || true
   if command -v losetup >/dev/null; then losetup -a | grep -F "$tmp" | sed 's/^/loop device /' || true; fi
 }
 
-# clean NAME: nothing is left. A process that has just been killed may take a moment to go.
+# Checks that nothing is left on the host; $1 names the check. A process that was just killed gets a few seconds to exit.
 clean() {
   local left
   until_true 3 no_leftovers || true
@@ -71,7 +71,7 @@ clean() {
 }
 no_leftovers() { [[ -z $(leftovers) ]]; }
 
-# until_true SECONDS COMMAND…: asks again until the command succeeds; fails when the time is over.
+# until_true SECONDS COMMAND…: repeats the command until it succeeds, and fails after the timeout.
 until_true() {
   local end=$((SECONDS + $1))
   shift

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `o2lab morning` after three usual nights and one on a kernel in which a regression and a slowdown are planted, beside a
-# flake that is there every night (kernel-config/planted/morning-*.patch): each must be named for what it is, and nothing
-# else. Some ten minutes without KVM. KEEP=1 leaves runs, history and pages.
+# Tests the nightly report (`o2lab morning`). Three normal nightly runs are followed by one on a kernel with an injected
+# regression and slowdown. All four kernels have an injected flaky failure (kernel-config/planted/morning-*.patch). The report
+# must classify each of these correctly and list nothing else. Takes about ten minutes without KVM. KEEP=1 keeps the runs, history
+# and HTML reports.
 # Usage: O2LAB=build/o2lab runner/tests/morning_test.sh
 set -euo pipefail
 
@@ -16,14 +17,14 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# A repository of our own, in which the kernel is another one from night to night.
+# In this private repository, the kernel can be replaced between nightly runs.
 tree=$tmp/tree
 mkdir -p "$tree/build/kernel"
 ln -s "$repository"/{lab,kernel-config,cases,images,runner} "$tree/"
 ln -s "$repository/build/image" "$tree/build/"
 export O2LAB_ROOT=$tree
 
-kernel() { # NAME DEFECT…: the series with these defects on top, as morning-NAME
+kernel() { # NAME DEFECT…: builds morning-NAME, the membership patch series plus these defects
   local name=$1 patches
   shift
   patches=$(printf "$repository/kernel-config/planted/morning-%s.patch " "$@")
@@ -41,7 +42,7 @@ night() { # KERNEL REPEAT
   env "${env_of_lab[@]}" "$O2LAB" run "$slow" "$flake" "${failing[@]}" "$control" --repeat "$2" --jobs 2 --bundles 1 \
     --results "$tmp/results" >"$tmp/out" 2>&1 </dev/null || (($? == 1)) || { tail -n 5 "$tmp/out" >&2; exit 3; }
 }
-# morning ARGUMENT…: of the last night; its exit code in $code.
+# morning ARGUMENT…: reports on the last nightly run, and sets $code.
 morning() {
   code=0
   env "${env_of_lab[@]}" "$O2LAB" morning --night "$(readlink -f "$tmp/results/latest")" --out "$tmp/page/morning.html" "$@" || code=$?

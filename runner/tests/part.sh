@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# One part of `make test` or `make lab-test`: says how long it took, and ends it by SIGNAL when it still runs after LIMIT seconds,
-# so that a hang is a failure that names its place, long before CI gives up on everything.
+# Runs one step of `make test` or `make lab-test` and prints its duration. Sends SIGNAL if the step still runs after LIMIT
+# seconds, so that a hang becomes a failure with the step's name long before the CI job times out.
 # Usage: part.sh NAME LIMIT SIGNAL COMMAND [ARGUMENT…]
 set -euo pipefail
 
-# make signals only the shell of a recipe, which passes nothing on.
+# make signals only the shell of a recipe, which forwards nothing. The parent-death signal ends this script with that shell.
 [[ $1 == --bound ]] || exec setpriv --pdeathsig TERM "$BASH" "$0" --bound "$@"
 shift
 name=$1 limit=$2 signal=$3
 shift 3
 options=(--signal="$signal" --kill-after=60)
-# On a terminal Ctrl-C must reach the command; elsewhere the signal must reach all that the command has started.
+# On a terminal, Ctrl-C must reach the command. Otherwise, the signal must reach every process that the command has started.
 if [[ -t 0 ]]; then options+=(--foreground); fi
 
 # shellcheck disable=SC2317 # called by traps
@@ -24,12 +24,12 @@ descendants() {
 }
 
 # shellcheck disable=SC2317 # called by traps
-pass_on() { # SIGNAL
+forward_signal() { # SIGNAL
   local others=()
   signalled=1
   if [[ -t 0 ]]; then
     [[ $1 != INT ]] || return 0
-    # There is no process group to signal. What ends by SIGINT stops its own children, in order.
+    # With --foreground there is no process group to signal. A command whose SIGNAL is INT shuts down its own children.
     [[ $signal == INT ]] || mapfile -t others < <(descendants "$child")
   fi
   kill -s "$1" "$child" "${others[@]}" 2>/dev/null || true
@@ -38,9 +38,9 @@ pass_on() { # SIGNAL
 start=$SECONDS
 env --default-signal=INT,QUIT timeout "${options[@]}" "$limit" "$@" <&0 &
 child=$!
-trap 'pass_on INT' INT
-trap 'pass_on TERM' TERM
-trap 'pass_on HUP' HUP
+trap 'forward_signal INT' INT
+trap 'forward_signal TERM' TERM
+trap 'forward_signal HUP' HUP
 signalled=1
 while ((signalled)); do
   signalled=0 code=0

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The judge against kernels with a defect planted in them (kernel-config/planted/): each must turn its case red, and the
-# verdict and the page must name what was planted. About a minute each. KEEP=1 leaves the run directories.
+# Runs cases on kernels with an injected defect (kernel-config/planted/). Each defect must make its case fail, and both the
+# verdict and the HTML report must describe the defect. Takes about a minute per defect. KEEP=1 keeps the run directories.
 # Usage: O2LAB=build/o2lab runner/tests/planted_test.sh [DEFECT…]
 set -euo pipefail
 
@@ -16,7 +16,7 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# DEFECT CASE: what its verdict must say
+# Each line is "DEFECT CASE: REGEX". The verdict of the case must match the regular expression.
 wanted='
 fence-late Fencing.OneOfThreeCutOffTheNetworkFences: node 3 died by quorum after .*, later than its bound
 down-late Failover.DirtyJournalIsReplayedAndLocksAreGranted: node[12] declared node3 down in region .*, too late
@@ -55,7 +55,8 @@ gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots
 gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
-# RUN TEXT: in headless Chromium the page's script has run without a complaint, and the page has the text and what is wrong first.
+# page_says RUN TEXT: loads the HTML report in headless Chromium. Checks that its script runs without errors, and that the report
+# has the text and a "First problem" section.
 page_says() {
   timeout 120 chromium --headless --no-sandbox --disable-gpu --user-data-dir="$tmp/browser" --virtual-time-budget=3000 \
     --enable-logging=stderr --dump-dom "file://$1/index.html" >"$tmp/dom" 2>"$tmp/browser.log" || return
@@ -63,7 +64,7 @@ page_says() {
   grep -q 'class="cursor"' "$tmp/dom" && grep -q '>First problem<' "$tmp/dom" && grep -qE "$2" "$tmp/dom"
 }
 
-# A node cut off at work, whose own file needs nobody's leave to be written on.
+# This schedule isolates a node during the workload. The node can keep writing to its own file without requesting a lock.
 isolation=$tmp/isolation.json
 printf '{"seed":1,"nodes":3,"rounds":[{"lead_ms":1000,"blow":"isolation","victim":3}]}\n' >"$isolation"
 

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What worked with the releases of runner/testdata/releases still does: their cases, stored files, commands and variables.
-# Usage: promises_test.sh              no VM; after `ninja -C build/runner releases`
-#        promises_test.sh ARGUMENT…    on nodes: `o2lab run ARGUMENT…` with the cases of each release. A release with recorded runs also
-#                                      resumes one, and runs the cases KNOWN (Bug.AppendLost) on stock@none with its own known failures
+# Checks that the cases, stored files, commands and variables of the releases in runner/testdata/releases still work.
+# Usage: promises_test.sh              needs no VM; run `ninja -C build/runner releases` first
+#        promises_test.sh ARGUMENT…    boots nodes: runs `o2lab run ARGUMENT…` with the cases of each release. For a release with recorded
+#                                      runs, also resumes one, and runs the cases $KNOWN (default: Bug.AppendLost) on stock@none with that
+#                                      release's known failures.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -15,14 +16,14 @@ unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX MAKEFLAGS KERNEL KERNEL_SRC SERIES ST
 
 values() { jq -c 'tostream | select(length == 2 and .[1] != {} and .[1] != [])' "$1" | sort; }
 keys() { jq -c 'paths | map(if type == "number" then 0 else . end)' "$@" | sort -u; }
-# keeps values|keys WHAT OLD NEW: the JSON file NEW has all that OLD has.
+# keeps values|keys WHAT OLD NEW: checks that the JSON file NEW has all values or all keys of OLD.
 keeps() {
   local old missing
   old=$("$1" "$3")
   missing=$(comm -23 - <("$1" "$4") <<<"$old")
   if [[ -n $old && -z $missing ]]; then ok "$release: $2 keeps its $1"; else not_ok "$release: $2 keeps its $1" "$(head -n 5 <<<"$missing")"; fi
 }
-# answers_alike NAME ARGUMENT…: the exit code and the JSON keys are those recorded in printed/NAME.
+# answers_alike NAME ARGUMENT…: runs o2lab, and checks its exit code and JSON keys against those recorded in printed/NAME.
 answers_alike() {
   local code=0
   lab "${@:2}" >"$tmp/json" 2>"$tmp/err" </dev/null || code=$?
@@ -46,7 +47,7 @@ stored_files() {
   answers 0 '--repeat 3' repro "$old/bundle.tar.zst" --repeat 3
 }
 
-# Its scripts, bug.toml files and C++ cases, and the names of its cases in today's tree.
+# Checks that the release's scripts, bug.toml files and C++ cases load, and that its case names still exist in the current tree.
 recorded_cases() {
   answers_alike list.json list --json
   check "$release: no script is left out" test ! -s "$tmp/err"
@@ -70,7 +71,7 @@ recorded_history() {
   keeps keys 'o2lab doctor --json' printed/doctor.json "$tmp/json"
 }
 
-# Each command gives a finished run the exit code that it had. --resume also reads its expected.toml.
+# Checks that each command gives a finished run its original exit code. --resume also reads the release's expected.toml.
 recorded_runs() {
   local run code file
   cp -a runs before
@@ -84,7 +85,8 @@ recorded_runs() {
     keeps keys "$run: verdict.json, timing.json" <(cat "before/$run"/cases/*/{verdict,timing}.json) <(cat merged/latest/cases/*/{verdict,timing}.json)
   done
   for run in interrupted killed; do answers 1 '^1 passed, ' merge "runs/$run" --results merged; done
-  # The key covers the patches of the series, which change. It is compared after all of the file has been read.
+  # The key is a hash over the patches of the series, which change. o2lab compares the key only after it has parsed the whole
+  # file.
   jq '.asked.key = "other" | .asked.series = ""' before/bisect/bisect.json >runs/bisect/bisect.json
   answers 2 'has other patches now' bisect --resume runs/bisect --results merged
 }
@@ -106,7 +108,7 @@ recorded_on_nodes() {
     return
   fi
   ln -s "$repository/build" build
-  # A run goes on only with the builds that it began with.
+  # A run can be resumed only with its original builds, so the journal gets the hashes of the current ones.
   sed -i -e "1s/$(jq -r .kernel.hash runs/interrupted/run.json)/$(jq -r .hash build/kernel/stock/build.json)/g" \
     -e "1s/$(jq -r .image_hash runs/interrupted/run.json)/$(jq -r .hash build/image/default/image.json)/g" "$journal"
   answers 0 '^3 passed, 0 failed, 0 skipped' run --resume runs/interrupted
@@ -116,7 +118,8 @@ recorded_on_nodes() {
   keeps keys progress.jsonl runs/passed/progress.jsonl <(cat "$journal" runs/latest/progress.jsonl)
 }
 
-# in_its_checkout COMMAND…: with the scripts, bugs and topologies of the release, and the program that has its C++ cases.
+# in_its_checkout COMMAND…: runs the command with the release's scripts, bugs and topologies, and with an o2lab that contains the
+# release's C++ cases.
 in_its_checkout() {
   local today=$O2LAB
   local -x O2LAB_ROOT=$tmp/$release
@@ -127,7 +130,7 @@ in_its_checkout() {
 }
 
 if (($# == 0)); then
-  # Nothing is built here: a command that is understood ends where it wants a kernel.
+  # This tree has no builds, so a valid command fails only when it needs a kernel.
   export O2LAB_ROOT=$tmp/tree
   mkdir "$O2LAB_ROOT"
   ln -s "$repository"/{lab,kernel-config} "$O2LAB_ROOT"
@@ -181,7 +184,7 @@ for target in deps kernel image runner test lab-test night-builds lab-nightly ju
   servers bench bench-peers format lint clean distclean; do
   check "make $target" grep -q "^$target:" "$tmp/targets"
 done
-# makes REGEX ARGUMENT…: make starts a part that matches, shown instead of run.
+# makes REGEX ARGUMENT…: checks that make would run a command that matches. The command is printed instead of run.
 makes() {
   # shellcheck disable=SC2016 # for the shell of make
   make -C "$repository" -o deps -o runner PART='echo $$KERNEL_SRC $$SERIES $$RELEASE' "${@:2}" >"$tmp/out"

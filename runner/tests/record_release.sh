@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Makes runner/testdata/releases/COMMIT.tar.xz from real runs of a release. Boots nodes and builds modules.
 # Usage: record_release.sh CHECKOUT WORK_DIR
-# CHECKOUT has the release with its program, the kernels stock and stock@none and the default image, but no debug kernel. It is not
-# modified. Steps that WORK_DIR records as done are not repeated.
+# CHECKOUT contains the release with its program, the kernels stock and stock@none, and the default image, but no debug kernel.
+# CHECKOUT is not modified. Steps that WORK_DIR records as done are not repeated.
 set -euo pipefail
 
 (($# == 2)) || { echo 'usage: record_release.sh CHECKOUT WORK_DIR' >&2; exit 2; }
@@ -24,7 +24,7 @@ fi
 one=Backends.SecondOneRegisters
 two=HeartbeatMode.RefusesEveryOtherWord
 
-# record NAME COMMAND…: keeps the output and the exit code.
+# record NAME COMMAND…: saves the output and the exit code of the command.
 record() {
   local code=0
   [[ ! -e printed/$1.exit ]] || return 0
@@ -32,18 +32,18 @@ record() {
   echo "$code" >"printed/$1.exit"
   echo "$1: exit $code"
 }
-# run NAME ARGUMENT…: a command of the program, with runs/NAME as a link to its run directory.
+# run NAME ARGUMENT…: runs o2lab, and links runs/NAME to the run directory.
 run() {
   local code=0
   build/o2lab "${@:2}" --results runs || code=$?
   ln -sfn "$(readlink runs/latest)" "runs/$1"
   return "$code"
 }
-# stop NAME SIGNAL: three rounds of a case, ended by the signal after the first.
+# stop NAME SIGNAL: starts three rounds of a case, and sends the signal after the first.
 stop() {
   local pid code=0
   rm -f runs/latest
-  set -m # or the program would ignore SIGINT
+  set -m # without job control, a background process ignores SIGINT
   build/o2lab run "$one" --repeat 3 --results runs &
   pid=$!
   set +m
@@ -59,7 +59,7 @@ night() {
   lab/nightly/night.sh shard night 1 --repeat 2
   lab/nightly/night.sh merge night night/merged
 }
-# A patch that keeps negative dentries, which the script notices.
+# Runs `o2lab try` on a patch that keeps stale negative dentries, with a script that detects them.
 try_patch() {
   SERIES_END=none KERNEL=stock kernel-config/build.sh --files source fs/ocfs2/dlmglue.c >&2
   mkdir -p try
@@ -94,7 +94,7 @@ mkdir archive
   find runs night \( -type l -o -name '*.json' -o -name '*.jsonl' -o -name history.db \) ! -name heartbeat.json
 } | tar -c -T - | tar -x -C archive
 cd archive
-# The events of these runs are most of the bytes, and other runs show their format.
+# The events of these runs would take most of the space, and the other runs already cover the format.
 rm -f runs/{known,failed,try,bisect}/events.jsonl
 host=$(jq -r .host.name runs/passed/run.json)
 grep -rlIF -e "$work" -e "$checkout" -e "$HOME" -e "$host" runs night printed |

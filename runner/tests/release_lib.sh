@@ -1,22 +1,22 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# For tests that use the recorded runs of a release (record_release.sh). Sourced, after lib.sh.
+# Helpers for tests that use the recorded runs of a release (see record_release.sh). Source this file after lib.sh.
 # shellcheck disable=SC2154 # repository, tmp and release are set by lib.sh and the test
 
 data=$repository/runner/testdata/releases
 
-# prints NAME CODE REGEX COMMAND…: the command ends with CODE and prints a line that matches; its output is in $tmp/out.
+# prints NAME CODE REGEX COMMAND…: checks that the command exits with CODE and prints a matching line. The output is in $tmp/out.
 prints() {
   local code=0 name="$release: ${1//$tmp\//}"
   "${@:4}" >"$tmp/out" 2>&1 </dev/null || code=$?
   if ((code == $2)) && grep -qE -- "$3" "$tmp/out"; then ok "$name"; else not_ok "$name" "exit $code ($2 wanted), /$3/ wanted:" "$(tail -n 8 "$tmp/out")"; fi
 }
-# answers CODE REGEX ARGUMENT…: of the program.
+# answers CODE REGEX ARGUMENT…: the same check for an o2lab command.
 answers() { limit=600 prints "o2lab ${*:3}" "$1" "$2" lab "${@:3}"; }
-# script_answers CODE REGEX SCRIPT ARGUMENT…: of a script that calls the program.
+# script_answers CODE REGEX SCRIPT ARGUMENT…: the same check for a script that calls o2lab.
 script_answers() { prints "${3##*/} ${*:4}" "$1" "$2" env "${env_of_lab[@]}" O2LAB="$O2LAB" "${@:3}"; }
 
-# unpack_checkout DIR: makes DIR a checkout with the cases, topologies and runs of $release, and today's build scripts.
+# unpack_checkout DIR: makes DIR a checkout with the cases, topologies and runs of $release, and the current build scripts.
 unpack_checkout() {
   mkdir "$1"
   tar -xf "$data/$release.tar.xz" -C "$1"
@@ -26,8 +26,8 @@ unpack_checkout() {
   find "$1/cases" -name expected.toml -exec sed -i 's/^expires = .*/expires = 2099-12-31/' {} +
 }
 
-# add_empty_builds DIR: kernels and an image that hold nothing, with the hashes of the recorded runs. They are enough to resume a run that
-# has nothing left to do.
+# add_empty_builds DIR: creates empty kernels and an empty image with the hashes of the recorded runs. These suffice to resume a
+# run that has no cases left.
 add_empty_builds() {
   local flavour hash
   while read -r flavour hash; do

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What the program leaves on the host, whatever ends it, with real nodes. A minute on two idle cores.
-# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success terminal one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
+# Runs o2lab with real nodes, and checks that it leaves nothing behind on the host however it ends. Takes a minute on two idle
+# cores.
+# Usage: O2LAB=build/o2lab runner/tests/robust_test.sh [PART…]   (parts: success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint remote_host)
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -19,13 +20,13 @@ clean_up() {
 trap clean_up EXIT
 
 short='Storage.AdjacentSectorsOfAllNodesAreAllKept'
-long='Heartbeat.EveryNodeSeesEveryOther' # its body waits for seconds
-red='Fencing.OneOfThreeCutOffTheNetworkFences' # with --no-faults
+long='Heartbeat.EveryNodeSeesEveryOther' # this case runs for several seconds
+red='Fencing.OneOfThreeCutOffTheNetworkFences' # this case fails with --no-faults
 limit=120
 results=$tmp/results
 run=()
 
-# start ARGUMENT…: the program in the background; $pid is its supervisor, $results its own folder.
+# start ARGUMENT…: starts o2lab in the background. Sets $pid to its supervisor and $results to a new results directory.
 start() {
   results=$tmp/results-$((${#run[@]} + 1))
   run+=("$results")
@@ -40,18 +41,18 @@ body_runs() {
   not_ok "$1: the case starts" "$(tail -n 3 "$results.out" "$results.err")"
   return 1
 }
-# wait_exit SECONDS: waits for $pid, at most so long; sets $code to its exit code, or to "none".
+# wait_exit SECONDS: waits for $pid to exit. Sets $code to its exit code, or to "none" after the timeout.
 wait_exit() {
   code=none
   until_true "$1" ended "$pid" || return 0
   code=0
   wait "$pid" || code=$?
 }
-# The runner below the supervisor $pid: its oldest child. QEMU and nbdkit come there once their parents are gone, and have the runner's
-# name until they are executed.
+# Prints the pid of the runner, which is the oldest child of the supervisor $pid. Orphaned QEMU and nbdkit processes also become
+# children of the supervisor, and have the runner's name until they call exec.
 runner_of() {
   local name=${O2LAB##*/}
-  pgrep -o -x "${name:0:15}" -P "$pid" # as the kernel cuts it
+  pgrep -o -x "${name:0:15}" -P "$pid" # the kernel truncates process names to 15 characters
 }
 # code_is NAME WANTED GOT…
 code_is() {
@@ -74,7 +75,7 @@ success() {
   clean success
 }
 
-# A terminal has the verdict without GoogleTest's lines, and no message of a lab inside the progress line.
+# On a terminal, the verdict appears without GoogleTest's lines, and no log message is printed into the progress line.
 terminal() {
   local code=0 command
   results=$tmp/results-terminal
@@ -88,7 +89,7 @@ terminal() {
   clean terminal
 }
 
-# `o2lab up … -- COMMAND`: its output, its exit code, and no lab.
+# `o2lab up … -- COMMAND` passes on the command's output and exit code, and leaves no lab running.
 one_command() {
   local code=0
   results=$tmp/results-once
@@ -102,8 +103,8 @@ one_command() {
   clean 'up with a command'
 }
 
-# Two cases beside each other: one report, blocks that stay together, and nothing left, however it ends.
-side_by_side() {
+# Two parallel cases give one report and do not interleave their output. Nothing is left behind, however the run ends.
+parallel_jobs() {
   local code=0 runner blocks
   results=$tmp/results-jobs
   limit=240 GTEST_BRIEF=0 lab run --jobs 2 "$short" Membership.MountJoinsAndUmountLeavesOnAllViews --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
@@ -132,7 +133,7 @@ side_by_side() {
   clean 'jobs: kill -9 of the runner'
 }
 
-# A run whose question is answered, and whose end is missing: each of its results is kept, and nothing runs.
+# Resumes an --until-confident run that has reached its result but has no end record. All results are kept and no case runs.
 resumed() {
   local code=0 dir before
   results=$tmp/results-resumed
@@ -180,14 +181,14 @@ qemu_runs() {
   done
   return 1
 }
-# Runner, labs and their supervisors.
+# Prints the pids of the runner, the workers and their supervisors.
 o2lab_processes() {
   local one
   for one in $(ours); do
     [[ $(readlink "/proc/$one/exe") != */o2lab ]] || printf '%s\n' "$one"
   done
 }
-# dead PID: ended, reaped or not (PID 1 takes seconds in some containers).
+# dead PID: succeeds if the process has exited, even if it is still a zombie. In some containers, PID 1 takes seconds to reap it.
 dead() { ! grep -qsE "^State:\s+[^ZX]" "/proc/$1/status"; }
 killed() {
   local runner line
@@ -201,7 +202,7 @@ killed() {
 
   start run "$long"
   body_runs 'kill -9 of all' || return 0
-  # Stopped first: none gets to clean up after the others.
+  # All processes are stopped first, so that none can clean up after the others.
   mapfile -t runner < <(o2lab_processes)
   kill -STOP "${runner[@]}"
   kill -9 "${runner[@]}"
@@ -217,7 +218,7 @@ killed() {
   clean 'kill -9 of all'
 }
 
-# Two labs by hand at the same time; what `up`, `status`, `exec`, `shell` and `down` do; what guests and others can reach.
+# Tests `up`, `status`, `exec`, `shell` and `down` with two interactive labs at once, and the network isolation of the guests.
 two_labs() {
   local which id host first second answer port code=0
   results=$tmp/results-up
@@ -239,7 +240,7 @@ two_labs() {
   port=$(lab status --json | sed -nE 's/.*"ssh_port": ([0-9]+).*/\1/p' | tail -1)
   check 'a forwarded port answers on the host' port_answers 127.0.0.1 "$port"
   check 'a guest reaches itself (the probe works)' test "$(guest_reaches "$first" 127.0.0.1 22)" = reached
-  # Same address and port as just shown to answer, as slirp would map it for a guest: 10.0.2.2 is the host's loopback.
+  # This port has just answered on the host. slirp maps the host's loopback address to 10.0.2.2 in a guest.
   for host in 10.0.2.2 "$(hostname -I | cut -d' ' -f1)"; do
     [[ -n $host ]] || continue
     answer=$(guest_reaches "$first" "$host" "$port")
@@ -256,8 +257,8 @@ two_labs() {
   check 'status: no lab' grep -qx 'no lab runs' <(lab status)
   clean 'up and down'
 }
-# What somebody does who works in a lab by hand, and what it tells them.
-by_hand() {
+# Tests the commands and messages of an interactive lab.
+interactive() {
   local code=0 line answer pid
   results=$tmp/results-by-hand
   lab up two-node --ready booted --results "$results" >"$tmp/out" 2>"$tmp/err" || { not_ok 'by hand: up' "$(cat "$tmp/err")"; return 0; }
@@ -270,9 +271,9 @@ by_hand() {
   check 'exec: stdin reaches the command' test "$(echo x | lab exec node1 -- cat)" = x
   check 'exec: all get it' test "$(echo x | lab exec all -- cat | sort | tr '\n' ' ')" = 'node1: x node2: x '
   check 'exec -n: a loop keeps its input' test "$(printf '%s\n' 1 2 | while read -r one; do lab exec -n "node$one" -- hostname; done | tr '\n' ' ')" = 'node1 node2 '
-  # Each waits until the other has begun.
+  # The command on each node waits until both nodes have printed a line.
   : >"$tmp/spoken"
-  # shellcheck disable=SC2094 # that is what is tried
+  # shellcheck disable=SC2094 # the test reads the output file while it is written
   lab exec all --timeout 30 -- "hostname; cat >/run/heard" >"$tmp/spoken" < <(until_true 20 both_speak && echo both) || code=$?
   check 'exec all: side by side, and what they print comes at once' test "$code" = 0 -a "$(lab exec node2 -- cat /run/heard)" = both
   code=0
@@ -302,8 +303,8 @@ by_hand() {
   clean 'by hand'
 }
 
-# A node that has died says how it comes back, by commands that can be pasted; a second lab names the first.
-way_back() {
+# Messages about a dead node include a restart command that can be pasted. Starting a second lab mentions the first.
+restart_hints() {
   local code=0 line first
   results=$tmp/results-way-back
   lab up two-node --results "$results" >"$tmp/out" 2>"$tmp/err" || { not_ok 'way back: up' "$(cat "$tmp/err")"; return 0; }
@@ -318,7 +319,7 @@ way_back() {
   check 'exec all: the others run it' test "$(lab exec all -- hostname 2>/dev/null)" = 'node1: node1'
   check 'cp: the way back' grep -qF "$line" <(lab cp node2:/etc/hostname "$tmp/" 2>&1)
   check 'heal: the way back' grep -qxF "$line" <(lab heal)
-  check 'status: the way back' grep -qF "back: $O2LAB fault power-on node2" <(lab status)
+  check 'status: the way back' grep -qF "to restart: $O2LAB fault power-on node2" <(lab status)
   check 'power-on: mounts again' grep -q 'node2 has mounted again' <(lab fault power-on node2)
   check 'power-on: the volume is there' test "$(lab exec node2 -- cat /mnt/file)" = kept
   lab fault cut node2 >"$tmp/out"
@@ -343,11 +344,12 @@ both_speak() { (($(wc -l <"$tmp/spoken") == 2)); }
 no_sleep_runs() { [[ -z $(lab exec node1 -- 'pidof sleep') ]]; }
 status_has() { lab status | grep -qE "$1"; }
 
-# libvirt's system daemon as Debian sets it up: its QEMUs would run as a user of their own, who cannot enter the lab's folders.
+# Uses libvirt's system daemon in Debian's default configuration. That runs QEMU as a separate user, who cannot access the lab's
+# directories.
 system_daemon() {
   local code=0 daemon
   mkdir -p "$tmp/daemon"
-  # In namespaces of its own: nothing of it touches this host's libvirt, network or folders.
+  # The daemon runs in its own namespaces, so that it cannot affect this host's libvirt, network or files.
   cat >"$tmp/daemon/start" <<'START'
 set -eu
 cp -a /etc "$1/etc"
@@ -389,7 +391,7 @@ only_loopback() {
 }
 port_answers() { timeout 5 bash -c "exec 3<>/dev/tcp/$1/$2" 2>/dev/null; }
 
-# The same case without root, on a copy of the builds, as the cache of root is closed to others.
+# Runs a case as an unprivileged user. The builds are copied, because other users cannot read root's cache.
 user() {
   local code=0 tree=$tmp/user kernel=stock build
   if ((EUID != 0)); then
@@ -415,7 +417,7 @@ user() {
     >"$tmp/user.out" 2>"$tmp/user.err" || code=$?
   cp "$tmp/user.err" "$results.err" 2>/dev/null || true
   code_is 'an ordinary user runs a case' 0 "$code"
-  # libvirt keeps a token for this user there, whoever uses it: not of the lab.
+  # libvirt creates a token there for any caller, so the directory is not a leftover of the lab.
   rm -rf "$rt/user/libvirt"
   rmdir "$rt/user" || true
   check 'ordinary user: no record is left' test -z "$(find "$tree/home/.local" -type f ! -name "history.db*")"
@@ -446,7 +448,8 @@ full_disk() {
   mounted=()
 }
 
-# The set-up that loses writes (FACTS, trap 1) turns the storage case red; --keep holds its nodes.
+# With --naive-disk each QEMU opens the shared image itself, which loses writes. The storage case then fails, and --keep keeps its
+# nodes running.
 keep() {
   local id
   start run --naive-disk --keep "$short"
@@ -464,13 +467,13 @@ keep() {
   clean keep
 }
 
-# A case that fails leaves what runs it again; the second failure is one too many.
+# A failing case writes a bundle that reproduces the failure. The second failure exceeds the limit of --bundles 1.
 bundle() {
   local code=0 first answer
   results=$tmp/results-bundle
   limit=600 lab run --no-faults --bundles 1 --repeat 2 "$red" --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
   code_is "bundle: the case fails" 1 "$code"
-  # On a busy host the case is tried again first, in another folder.
+  # On a busy host the case may first be retried, which changes its directory.
   first=$(find "$results/latest/cases" -name bundle.tar.zst -print -quit)
   check "bundle: the first failure leaves one" test -s "$first"
   check "bundle: no further one" test "$(find "$results/latest/" -name "bundle*" | wc -l)" = 1
@@ -490,13 +493,13 @@ bundle() {
 
 has_checkpoint() { compgen -G "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/*/checkpoint.json" >/dev/null; }
 is_made() { compgen -G "$XDG_CACHE_HOME/o2lab/checkpoints/$HOSTNAME/*.part" >/dev/null; }
-# from_checkpoint NAME yes|no: how the nodes of the last case came up.
+# from_checkpoint NAME yes|no: checks whether the nodes of the last case were restored from a checkpoint.
 from_checkpoint() {
   local is=no
   ! has_event restored || is=yes
   if [[ $is == "$2" ]]; then ok "$1"; else not_ok "$1" "from a checkpoint: $is, wanted: $2"; fi
 }
-# run_short NAME ARGUMENT…: must pass.
+# run_short NAME ARGUMENT…: runs the short case and checks that it passes.
 run_short() {
   local name=$1 code=0
   shift
@@ -505,7 +508,7 @@ run_short() {
   lab run "$short" "$@" --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
   code_is "$name: exit 0" 0 "$code"
 }
-# A checkpoint is made once, used from then on, and costs nobody a verdict: neither a damaged one nor the half of one.
+# A checkpoint is created once and then reused. A damaged or incomplete checkpoint does not make a case fail.
 checkpoint() {
   local devices known=${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/libvirt-cache
   local -x XDG_CACHE_HOME=$tmp/cache
@@ -534,7 +537,8 @@ checkpoint() {
   clean checkpoint
 }
 
-# far_host: another host, reached by ssh: this one with a home and processes of its own. Sets $far (its first process) and $uri.
+# far_host: simulates a remote host with an SSH server that has its own home directory and pid namespace. Sets $far (the pid of
+# the server) and $uri.
 far_host() {
   local dir=$tmp/far port
   mkdir -p "$dir/home/.ssh"
@@ -549,14 +553,14 @@ far_host() {
   until_true 10 port_answers 127.0.0.1 "$port" && far=$(pgrep -P $!)
 }
 idle_there() { [[ $(pgrep --ns "$far" --nslist pid -c .) == 1 ]]; }
-# A run on another host: its directory comes here, and no node stays there, however it ends.
-elsewhere() {
+# A remote run downloads its run directory and leaves no node running on the remote host, however it ends.
+remote_host() {
   local far uri code=0 runner
   if ((EUID != 0)) || ! unshare -m -p -f true 2>/dev/null || ! far_host; then
     skip 'a run on another host' 'no sshd in namespaces of its own here'
     return
   fi
-  results=$tmp/results-elsewhere
+  results=$tmp/results-remote_host
   lab run "$short" --connect "$uri" --accel tcg --results "$results" >"$results.out" 2>"$results.err" || code=$?
   code_is 'another host: exit 0' 0 "$code"
   reports_written 'another host'
@@ -564,10 +568,10 @@ elsewhere() {
   check 'another host: it runs nothing any more' until_true 5 idle_there
 
   start run --naive-disk --bundles 0 "$short" --connect "$uri"
-  wait_exit 180 # it is tried again where the host is too busy for its clock
+  wait_exit 180 # the case is retried if the host is too busy to keep lab time
   code_is 'another host: a case that fails there: 1' 1 "$code"
 
-  # More runs than could come to their end meanwhile.
+  # With 20 repetitions, the run cannot finish before it is interrupted.
   start run "$long" --repeat 20 --connect "$uri"
   until_true 60 nodes_there
   kill -INT "$pid"
@@ -578,7 +582,7 @@ elsewhere() {
 
   start run "$long" --repeat 3 --connect "$uri"
   until_true 60 nodes_there
-  pkill -P "$far" dropbear # what serves this connection
+  pkill -P "$far" dropbear # kills the process that serves this connection
   wait_exit 15
   code_is 'another host: a lost connection: 3' 3 "$code"
   check 'another host: a lost connection: nothing runs there' until_true 5 idle_there
@@ -596,7 +600,7 @@ elsewhere() {
   kill "$far"
   clean 'another host'
 }
-# A script as a case: what it may do, how it fails, and that it leaves nothing.
+# Tests script cases: their functions, their failure messages, and their cleanup.
 scripts() {
   local code=0
   results=$tmp/results-scripts
@@ -638,7 +642,7 @@ nodes_there() { pgrep --ns "$far" --nslist pid qemu-system >/dev/null; }
 
 parts=("$@")
 if ((${#parts[@]} == 0)); then
-  parts=(success terminal one_command side_by_side resumed signals killed two_labs by_hand way_back scripts system_daemon user full_disk keep bundle checkpoint elsewhere)
+  parts=(success terminal one_command parallel_jobs resumed signals killed two_labs interactive restart_hints scripts system_daemon user full_disk keep bundle checkpoint remote_host)
 fi
 for part in "${parts[@]}"; do
   before=$SECONDS

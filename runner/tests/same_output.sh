@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Compares what two builds of the program print and write: for a change that should alter neither. Exit 0: the same; 1: a diff follows.
-# Usage: same_output.sh OLD [NEW] [PART…]    NEW: build/o2lab. Both read this checkout, with its kernels and images.
-# Parts: usage stored (the default; no VM), run against series bisect (on nodes, a minute each).
+# Compares the output and files of two o2lab builds, to check a change that should alter neither. Exit: 0 if equal, 1 with a diff otherwise.
+# Usage: same_output.sh OLD [NEW] [PART…]    NEW defaults to build/o2lab. Both builds use this checkout with its kernels and images.
+# Parts: usage and stored (the default; no VM); run, against, series and bisect (these boot nodes and take a minute each).
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -22,7 +22,7 @@ other=Membership.MountJoinsAndUmountLeavesOnAllViews
 masked() {
   sed -E "s|$O2LAB|o2lab|g; s/[0-9]{8}T[0-9]{6}Z-[0-9a-f]{4}/RUN/g; s/[0-9]{4}-[0-9-]{5}T[0-9:.]+Z?/TIME/g"
 }
-# record ARGUMENT…: the exit code and all that the program prints.
+# record ARGUMENT…: runs o2lab, and prints its output and exit code.
 record() {
   local code=0
   printf '$ o2lab %s\n' "$*"
@@ -30,7 +30,7 @@ record() {
   cat "$tmp/out" <(sed 's/^/stderr: /' "$tmp/err") | masked
   printf 'exit %d\n\n' "$code"
 }
-# on_nodes ARGUMENT…: the same without durations, then the files of the run and its verdicts.
+# on_nodes ARGUMENT…: like record, but masks durations, and also prints the files and verdicts of the run.
 on_nodes() {
   record "$@" --seed 7 --results "$work/results" | grep -vE 'at work: |^(slowest|took| +[0-9.]+ m?s ) ' |
     sed -E 's/ *[0-9.]+ (m?s|min)\b/ TIME/g'

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The scripts around the program, with stand-ins for Slurm and for a build. No VM; a second.
+# Tests the helper scripts with a fake Slurm and a fake build. Needs no VM and takes a second.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -41,14 +41,14 @@ else
   skip "nightly.sbatch: refuses another user's state" 'needs root'
 fi
 
-# A build whose compiler, two processes further down, holds the lock.
+# In this fake build, a grandchild process holds a lock, so the lock shows whether the whole build has exited.
 cat >"$tmp/Makefile" <<MAKE
 all:
 	@echo \$\$PPID >$tmp/make.pid; $repository/runner/tests/part.sh build 100 TERM flock $tmp/lock sh -c 'touch $tmp/begun; sleep 100; :' && true
 MAKE
 for where in 'in a pipe' 'on a terminal'; do
   rm -f "$tmp/begun"
-  # The terminal stays open after make.
+  # The second command keeps the terminal open after make has exited.
   line="make -f $tmp/Makefile; flock $tmp/lock true"
   if [[ $where == *pipe ]]; then command=(sh -c "$line"); else command=(script -qc "$line" "$tmp/typescript"); fi
   env "${env_of_lab[@]}" "${command[@]}" </dev/null >"$tmp/out" 2>&1 &

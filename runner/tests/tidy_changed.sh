@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# clang-tidy for the C++ files that changed since BASE (an argument; default: where this branch left main, on main itself its last
-# commit), and for those that are not committed.
+# Runs clang-tidy on the C++ files that changed since BASE, including uncommitted ones. BASE is the first argument. The default is
+# the merge base with main, or the previous commit on main itself.
 set -euo pipefail
 unset CDPATH
 cd "$(dirname -- "$0")/../.."
@@ -14,5 +14,5 @@ mapfile -t files < <({ git diff --name-only --diff-filter=d "$base"; git ls-file
 ((${#files[@]} > 0)) || exit 0
 cmake -S runner -B build/lint -G Ninja -DO2LAB_PCH=OFF -DO2LAB_TOGETHER=OFF >/dev/null
 printf 'clang-tidy: %d files changed since %s\n' "${#files[@]}" "$(git describe --always "$base")"
-# It names the files that it has suppressed warnings of on stderr; findings go to stdout.
+# clang-tidy prints its findings on stdout. Stderr has only notes about suppressed warnings.
 printf '%s\n' "${files[@]}" | xargs -P "$(nproc)" -n 2 clang-tidy -p build/lint --quiet 2>/dev/null

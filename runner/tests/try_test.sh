@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `o2lab try` on nodes: a planted defect in a harmless series of five, and the answers that a watched folder gets. Some minutes.
+# Tests `o2lab try` on nodes: it must find the one defective patch in a series of five, and answer the mails in a watched
+# directory. Takes several minutes.
 # Usage: O2LAB=build/o2lab runner/tests/try_test.sh
 set -euo pipefail
 
@@ -24,7 +25,7 @@ change() { # FILE SED_SCRIPT TITLE
 }
 says() { [[ $(tr -s '\n ' ' ' <"$1") == *"$2"* ]]; } # FILE TEXT
 
-# The comment moves lines: modules that equal those of the base would not be run.
+# The added comment shifts line numbers, which changes the modules. Modules identical to those of the base would not be tested.
 change resize.c 's,if \(new_clusters == 0\),/* Nothing to add. */\n\tif (!new_clusters),' 'shorten a test in ocfs2_group_extend()'
 change namei.c 's/mode \| S_IFDIR/S_IFDIR | mode/' 'name the type of a new directory first'
 change dlmglue.c 's/^\t\toi->ip_dir_lock_gen\+\+;/\t\tif (lockres->l_level == DLM_LOCK_EX)\n\t&/' 'keep negative dentries where nothing has changed'
@@ -44,7 +45,7 @@ sed 's/^/# /' "$tmp/answer"
 check 'the series fails' test "$code" = 1
 check 'the case is named' says "$tmp/answer" 'It breaks Script.NewName:'
 check 'an empty cover letter gives no title' says "$tmp/answer" 'Series of 5: ocfs2: shorten a test'
-check 'the patch is named' says "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negative dentries where nothing has changed", brings it.'
+check 'the patch is named' says "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negative dentries where nothing has changed", causes the failure.'
 
 mails=$tmp/mails
 mkdir "$mails"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# No command reports success for a run that did not finish. Uses recorded runs that were interrupted or killed, and copies of finished ones
-# whose progress.jsonl is cut short. No VM; a few seconds.
+# Checks that no command reports success for a run that did not finish. Uses recorded runs that were interrupted or killed, and
+# copies of finished runs with a truncated progress.jsonl. Needs no VM and takes a few seconds.
 set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
@@ -17,13 +17,14 @@ add_empty_builds "$O2LAB_ROOT"
 cd "$O2LAB_ROOT"
 rm cases/expected.toml # it names cases of that release
 
-# edited RUN NAME JQ_FILTER: the run edited/NAME has only a progress.jsonl, whose lines went through the filter as one array.
+# edited RUN NAME JQ_FILTER: creates the run edited/NAME, which has only a progress.jsonl. The filter gets the lines of RUN's file
+# as one array.
 edited() {
   mkdir -p "edited/$2"
   jq -cs "$3 | .[]" "runs/$1/progress.jsonl" >"edited/$2/progress.jsonl"
 }
 
-# copy_as_of_today RUN FOLDER: the morning report looks at the last 24 hours.
+# copy_as_of_today RUN DIRECTORY: copies the run and dates it today, because the nightly report covers the last 24 hours.
 copy_as_of_today() {
   local id
   id=$(readlink "runs/$1")
@@ -64,12 +65,12 @@ for run in no-skips rate; do
   answers 1 "^problem .*--$run" report "runs/$run"
 done
 
-# A night whose second shard was killed after one of two rounds.
+# Simulates a nightly run whose second shard was killed after one of two rounds.
 sed -i '4,$d' night/shard-1/*/latest/progress.jsonl
 cp -r "$repository/lab/nightly" lab # the scripts merge into the results of their own tree
 script_answers 1 'lost: no result for 1 of its 2 rounds' lab/nightly/night.sh merge night merged
 answers 1 '1 run did not finish' morning --night merged/latest --out morning.html
-# It cannot go on with another image.
+# The nightly run cannot be resumed with a different image.
 echo '{"hash": "other"}' >build/image/default/image.json
 echo night >wanted
 NIGHTS=$PWD script_answers 1 'nightly run night cannot be resumed' lab/nightly/night-latest.sh continue

@@ -12,25 +12,26 @@ namespace o2lab {
 
 namespace {
 
-/// Ends a word that CLI11 would take for a list: it would drop the brackets of "[ -e file ]".
-constexpr std::string_view kNoList = "\x1f\x1f";
+/// CLI11 treats an argument in brackets as a list, and would drop the brackets of "[ -e file ]".
+/// Args::parse() prevents this by appending this marker to such arguments.
+constexpr std::string_view kNotAListMarker = "\x1f\x1f";
 
-std::string as_typed(std::string text) {
-  for (size_t at = text.find(kNoList); at != std::string::npos; at = text.find(kNoList))
-    text.erase(at, kNoList.size());
+std::string without_list_markers(std::string text) {
+  for (size_t at = text.find(kNotAListMarker); at != std::string::npos; at = text.find(kNotAListMarker))
+    text.erase(at, kNotAListMarker.size());
   return text;
 }
 
 }  // namespace
 
-Args::Option Args::Option::one_of(const std::vector<std::string>& words) const {
-  return Option(option_->check(CLI::IsMember(words)));
+Args::Option Args::Option::one_of(const std::vector<std::string>& values) const {
+  return Option(option_->check(CLI::IsMember(values)));
 }
-Args::Option Args::Option::from(int least, int most) const {
-  return Option(option_->check(CLI::Range(least, most)));
+Args::Option Args::Option::from(int min, int max) const {
+  return Option(option_->check(CLI::Range(min, max)));
 }
-Args::Option Args::Option::from(double least, double most) const {
-  return Option(option_->check(CLI::Range(least, most)));
+Args::Option Args::Option::from(double min, double max) const {
+  return Option(option_->check(CLI::Range(min, max)));
 }
 Args::Option Args::Option::existing_file() const {
   return Option(option_->check(CLI::ExistingFile));
@@ -38,10 +39,10 @@ Args::Option Args::Option::existing_file() const {
 Args::Option Args::Option::existing_folder() const {
   return Option(option_->check(CLI::ExistingDirectory));
 }
-Args::Option Args::Option::checked_by(std::function<std::string(std::string&)> wrong,
+Args::Option Args::Option::checked_by(std::function<std::string(std::string&)> validator,
                                       const char* type) const {
-  return Option(
-      option_->transform(CLI::Validator(std::move(wrong), type))->transform(as_typed));  // runs first
+  return Option(option_->transform(CLI::Validator(std::move(validator), type))
+                    ->transform(without_list_markers));  // runs first
 }
 Args::Option Args::Option::is_size() const {
   return Option(option_->transform(CLI::AsSizeValue(false)));
@@ -49,8 +50,8 @@ Args::Option Args::Option::is_size() const {
 Args::Option Args::Option::required() const {
   return Option(option_->required());
 }
-Args::Option Args::Option::takes(int least, int most) const {
-  return Option(least == most ? option_->expected(least) : option_->expected(least, most));
+Args::Option Args::Option::takes(int min, int max) const {
+  return Option(min == max ? option_->expected(min) : option_->expected(min, max));
 }
 Args::Option Args::Option::repeatable() const {
   return Option(option_->allow_extra_args(false));
@@ -86,10 +87,10 @@ Args::Args(const char* help, const std::vector<std::pair<const char*, const char
   program_->require_subcommand(1);
   const std::string typed = words_.empty() ? "" : words_.front();
   std::vector<std::string> names;
-  for (const auto& [name, does] : commands) {
+  for (const auto& [name, description] : commands) {
     names.emplace_back(name);
-    CLI::App* one = program_->add_subcommand(name, does);
-    if (name == typed) command_ = one;
+    CLI::App* subcommand = program_->add_subcommand(name, description);
+    if (name == typed) command_ = subcommand;
   }
   if (command_ != nullptr || typed.empty() || typed[0] == '-') return;
   const std::string nearest = nearest_name(typed, names);
@@ -101,8 +102,8 @@ Args::Args(const char* help, const std::vector<std::pair<const char*, const char
 Args::~Args() = default;
 
 template <class T>
-Args::Option Args::add(const char* name, T& to, const std::string& help) {
-  return Option(command_->add_option(name, to, help)->transform(as_typed));
+Args::Option Args::add(const char* name, T& target, const std::string& help) {
+  return Option(command_->add_option(name, target, help)->transform(without_list_markers));
 }
 template Args::Option Args::add(const char*, std::string&, const std::string&);
 template Args::Option Args::add(const char*, fs::path&, const std::string&);
@@ -116,16 +117,17 @@ template Args::Option Args::add(const char*, std::optional<double>&, const std::
 template Args::Option Args::add(const char*, std::vector<std::string>&, const std::string&);
 
 template <class T>
-Args::Option Args::add_with(const char* name, std::function<void(const T&)> use, const std::string& help) {
-  return Option(command_->add_option_function<T>(name, use, help)->transform(as_typed));
+Args::Option Args::add_with(const char* name, std::function<void(const T&)> callback,
+                            const std::string& help) {
+  return Option(command_->add_option_function<T>(name, callback, help)->transform(without_list_markers));
 }
 template Args::Option Args::add_with(const char*, std::function<void(const std::string&)>,
                                      const std::string&);
 template Args::Option Args::add_with(const char*, std::function<void(const int&)>, const std::string&);
 template Args::Option Args::add_with(const char*, std::function<void(const double&)>, const std::string&);
 
-Args::Option Args::flag(const char* name, bool& to, const std::string& help) {
-  return Option(command_->add_flag(name, to, help));
+Args::Option Args::flag(const char* name, bool& target, const std::string& help) {
+  return Option(command_->add_flag(name, target, help));
 }
 
 void Args::footer(const std::string& text) {
@@ -139,15 +141,15 @@ Args::Option Args::option(const char* name) const {
 bool Args::parse() {
   std::vector<std::string> words(words_.rbegin(), words_.rend());  // CLI11 takes them from the back
   for (std::string& word : words)
-    if (word.ends_with(']')) word += kNoList;
+    if (word.ends_with(']')) word += kNotAListMarker;
   try {
     program_->parse(words);
     return true;
-  } catch (const CLI::Success& asked) {
-    program_->exit(asked);
+  } catch (const CLI::Success& help_request) {
+    program_->exit(help_request);
     return false;
   } catch (const CLI::ParseError& error) {
-    fail(ErrorKind::input, "{}: see {} {}--help", as_typed(error.what()), typed_program(),
+    fail(ErrorKind::input, "{}: see {} {}--help", without_list_markers(error.what()), typed_program(),
          command_ == nullptr ? "" : command_->get_name() + " ");
   }
 }

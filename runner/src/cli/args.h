@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Declares and parses the options of a subcommand. This is a thin wrapper around CLI11.
 #pragma once
 
 #include <functional>
@@ -16,36 +17,38 @@ namespace o2lab {
 
 struct CommandLine;
 
-/// The options of the command that was typed. CLI11 parses them, in args.cc alone: its templates take seconds
-/// to compile.
+/// The options of the subcommand on the command line. Only args.cc includes CLI11, because its templates take
+/// seconds to compile.
 class Args {
  public:
+  /// A handle to a declared option. The methods add constraints and can be chained.
   class Option {
    public:
     explicit Option(CLI::Option* option) : option_(option) {}
-    Option one_of(const std::vector<std::string>& words) const;
-    Option from(int least, int most) const;
-    Option from(double least, double most) const;
+    Option one_of(const std::vector<std::string>& values) const;
+    Option from(int min, int max) const;
+    Option from(double min, double max) const;
     Option existing_file() const;
     Option existing_folder() const;
-    /// `wrong` returns what is wrong with a value, or nothing; it may change the value.
-    Option checked_by(std::function<std::string(std::string&)> wrong, const char* type = "") const;
-    /// Takes "64K" for 65536.
+    /// `validator` returns an error message for an invalid value, and an empty string for a valid one. It may
+    /// modify the value.
+    Option checked_by(std::function<std::string(std::string&)> validator, const char* type = "") const;
+    /// Accepts size suffixes: "64K" is 65536.
     Option is_size() const;
     Option required() const;
-    /// So many values each time it is given; -1: any number.
-    Option takes(int least, int most) const;
-    /// A list that takes one value each time it is given.
+    /// Sets the number of values for each occurrence of the option. A maximum of -1 means unlimited.
+    Option takes(int min, int max) const;
+    /// Makes a list option take one value for each occurrence.
     Option repeatable() const;
-    /// A list whose values may also stand in one word, with commas.
+    /// Makes a list option also accept several comma-separated values in one argument.
     Option with_commas() const;
     Option needs(Option other) const;
     Option excludes(Option other) const;
-    /// In the help: the value that it has now, or this text.
+    /// Shows a default in the help: the current value of the variable, or `text`.
     Option shows_default() const;
     Option shows_default(const std::string& text) const;
     Option shows_type(const char* type) const;
-    /// Its heading in the help; "": it is not shown.
+    /// Sets the heading under which the help lists the option. An empty heading hides the option.
     Option group(const char* heading) const;
     bool given() const;
 
@@ -53,28 +56,30 @@ class Args {
     CLI::Option* option_;
   };
 
-  /// `commands`: name and help of each. `words`: the command line without the program and GoogleTest's flags.
-  /// Throws an input error if it begins with an unknown command.
+  /// `commands` has the name and description of each subcommand. `words` is the command line without the
+  /// program name and without GoogleTest's flags. Throws an input error if the subcommand is unknown.
   Args(const char* help, const std::vector<std::pair<const char*, const char*>>& commands,
        std::vector<std::string> words, CommandLine& line);
   ~Args();
   Args(const Args&) = delete;
   Args& operator=(const Args&) = delete;
 
-  /// T: text, path, number, an optional number, or a list of texts. A name without dashes is positional.
+  /// Declares an option that is stored in `target`. T is a string, a path, a number, an optional number or a
+  /// vector of strings. A name without dashes declares a positional argument.
   template <class T>
-  Option add(const char* name, T& to, const std::string& help);
-  /// T: text, int or double.
+  Option add(const char* name, T& target, const std::string& help);
+  /// Declares an option whose value is passed to `callback`. T is std::string, int or double.
   template <class T>
-  Option add_with(const char* name, std::function<void(const T&)> use, const std::string& help);
-  Option flag(const char* name, bool& to, const std::string& help);
+  Option add_with(const char* name, std::function<void(const T&)> callback, const std::string& help);
+  Option flag(const char* name, bool& target, const std::string& help);
   void footer(const std::string& text);
   Option option(const char* name) const;
   CommandLine& line() { return line_; }
-  /// What parse() will read.
+  /// Returns the arguments that parse() will read. The caller may modify them.
   std::vector<std::string>& words() { return words_; }
 
-  /// Returns false if it has printed help instead. Throws an input error.
+  /// Returns false if the user asked for help, which has then been printed. Throws an input error for invalid
+  /// arguments.
   bool parse();
 
  private:

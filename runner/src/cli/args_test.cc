@@ -11,7 +11,7 @@ namespace args_test {
 
 using testing::ElementsAre;
 
-TEST(Args, WordsInBracketsStayAsTheyAreTyped) {
+TEST(Args, KeepsBracketsInArguments) {
   CommandLine line;
   Args args("", {{"exec", ""}}, {"exec", "--at=[a,b]", "--regex", "[0-9]", "--", "[ 1 -ge 0 ]", "[]", "a,b"},
             line);

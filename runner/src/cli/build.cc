@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab build: what `make kernel` and `make image` are in a checkout.
+// `o2lab build` builds kernels and images. It is the equivalent of `make kernel` and `make image` in a
+// checkout.
 #include <fmt/format.h>
 
 #include "cli/command.h"
@@ -32,7 +33,7 @@ int build_command(Args& args) {
   BuildOptions options;
   args.add(
       "NAME", options.names,
-      "Kernel (stock, lab, debug, kasan, gcov, FLAVOUR@PART, debian or debian-VERSION) or image (default, stack); default: what `o2lab run` needs. KERNEL_SRC, SERIES and RELEASE are as for make");
+      "Kernel (stock, lab, debug, kasan, gcov, FLAVOUR@PART, debian or debian-VERSION) or image (default, stack). Default: the kernel and image that `o2lab run` needs. The variables KERNEL_SRC, SERIES and RELEASE work as with make");
   if (!args.parse()) return 0;
   return supervised([&](const StopFd& stop) { return run_build(options, stop); });
 }

@@ -18,7 +18,7 @@ namespace o2lab {
 
 namespace {
 
-std::vector<std::string> cases_like(const std::string& pattern) {
+std::vector<std::string> cases_matching(const std::string& pattern) {
   std::vector<std::string> out;
   for (const RegisteredCase& one : all_cases())
     if (::fnmatch(pattern.c_str(), one.full_name().c_str(), FNM_NOESCAPE | FNM_CASEFOLD) == 0)
@@ -26,23 +26,24 @@ std::vector<std::string> cases_like(const std::string& pattern) {
   return out;
 }
 
-/// A case or a suite that `typed` is a slip or a part of; empty if there is none.
-std::string meant_by(const std::string& typed) {
-  std::map<std::string, std::string> meanings;  // by what one may type
+/// Returns the case or suite of which `typed` is a misspelling or a substring; empty if there is none.
+std::string suggest_name(const std::string& typed) {
+  std::map<std::string, std::string> names_by_spelling;  // maps each accepted spelling to its case or suite
   for (const RegisteredCase& one : all_cases()) {
-    meanings[one.spec.suite] = meanings[one.spec.suite + ".*"] = one.spec.suite;
-    meanings[one.full_name()] = one.full_name();
-    meanings.try_emplace(one.spec.name, one.full_name());
+    names_by_spelling[one.spec.suite] = names_by_spelling[one.spec.suite + ".*"] = one.spec.suite;
+    names_by_spelling[one.full_name()] = one.full_name();
+    names_by_spelling.try_emplace(one.spec.name, one.full_name());
   }
-  // A name that was cut short is nearer to a shorter case than to the one that is meant.
-  if (const auto like = cases_like("*" + typed + "*"); like.size() == 1) return like.front();
-  std::vector<std::string> words;
-  for (const auto& [word, meaning] : meanings) words.push_back(word);
-  const std::string nearest = nearest_name(typed, words);
-  return nearest.empty() ? "" : meanings.at(nearest);
+  // Substrings are tried first, because edit distance would match a truncated name to a shorter case instead
+  // of the intended one.
+  if (const auto matches = cases_matching("*" + typed + "*"); matches.size() == 1) return matches.front();
+  std::vector<std::string> spellings;
+  for (const auto& [spelling, name] : names_by_spelling) spellings.push_back(spelling);
+  const std::string nearest = nearest_name(typed, spellings);
+  return nearest.empty() ? "" : names_by_spelling.at(nearest);
 }
 
-[[noreturn]] void refuse_file(const std::string& file) {
+[[noreturn]] void reject_file_as_case_name(const std::string& file) {
   std::set<std::string> suites;
   const std::string name = fs::path(file).filename();
   for (const RegisteredCase& one : all_cases())
@@ -51,9 +52,10 @@ std::string meant_by(const std::string& typed) {
     fail(ErrorKind::input, "no case matches {}: that is a file; its cases are in {}", file,
          fmt::join(suites, ", "));
   if (name.ends_with(".cc"))
-    fail(ErrorKind::input, "no case matches {}: that is a file; put it into cases/ and name its case", file);
+    fail(ErrorKind::input,
+         "no case matches {}: that is a file; put it into cases/ and pass the name of a case in it", file);
   if (name.ends_with(".sh"))
-    fail(ErrorKind::input, "no case matches {}: only run, series and bisect take a script", file);
+    fail(ErrorKind::input, "no case matches {}: only run, series and bisect accept a script", file);
   fail(ErrorKind::input,
        "no case matches {}: that is a file, and a script is a case only if its name ends in .sh", file);
 }
@@ -69,14 +71,14 @@ void expand_suites(std::vector<std::string>& patterns) {
 }
 
 void refuse_case_name(const std::string& pattern) {
-  std::error_code none;
-  if (fs::is_regular_file(pattern, none)) refuse_file(pattern);
-  if (const std::string meant = meant_by(pattern); !meant.empty())
-    fail(ErrorKind::input, "no case matches {}: did you mean {}?", pattern, meant);
-  if (const auto like = cases_like("*" + pattern + "*"); !like.empty() && !pattern.empty())
+  std::error_code ignored;
+  if (fs::is_regular_file(pattern, ignored)) reject_file_as_case_name(pattern);
+  if (const std::string suggestion = suggest_name(pattern); !suggestion.empty())
+    fail(ErrorKind::input, "no case matches {}: did you mean {}?", pattern, suggestion);
+  if (const auto matches = cases_matching("*" + pattern + "*"); !matches.empty() && !pattern.empty())
     fail(ErrorKind::input,
          "no case matches {}: did you mean {} or one of {} others? `{} list` shows them all", pattern,
-         like.front(), like.size() - 1, typed_program());
+         matches.front(), matches.size() - 1, typed_program());
   fail(ErrorKind::input, "no case matches {}: `{} list` shows them all", pattern, typed_program());
 }
 

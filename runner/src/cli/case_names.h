@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// From what a user types to names of cases.
+// Resolves the case names and patterns that the user types, and suggests corrections.
 #pragma once
 
 #include <string>
@@ -7,9 +7,11 @@
 
 namespace o2lab {
 
-/// Replaces the name of a suite by the pattern for its cases. Call it when all cases are registered.
+/// Replaces each suite name by a pattern that matches the suite's cases. All cases must already be
+/// registered.
 void expand_suites(std::vector<std::string>& patterns);
-/// Throws the input error for a pattern that matches no case, with what the user may have meant.
+/// Throws the input error for a pattern that matches no case. The message suggests a similar name if there is
+/// one.
 [[noreturn]] void refuse_case_name(const std::string& pattern);
 
 }  // namespace o2lab

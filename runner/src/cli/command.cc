@@ -17,16 +17,18 @@
 namespace o2lab {
 
 int supervised(const std::function<int(const StopFd&)>& command) {
-  for (const std::string& ended : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", ended);
+  for (const std::string& leftover : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", leftover);
   return run_under_supervisor([&] {
     const SignalStop signals;
-    const auto ended = [&](int code) { return signals.received() != 0 ? 128 + signals.received() : code; };
+    const auto with_signal_code = [&](int code) {
+      return signals.received() != 0 ? 128 + signals.received() : code;
+    };
     try {
       const int code = command(signals.stop());
-      return code == kInterrupted ? ended(code) : code;
+      return code == kInterrupted ? with_signal_code(code) : code;
     } catch (const Error& error) {
       fmt::print(stderr, "o2lab: {}\n", error.what());
-      return ended(exit_code(error.kind()));
+      return with_signal_code(exit_code(error.kind()));
     }
   });
 }
@@ -39,19 +41,21 @@ RunOptions default_run_options() {
   return out;
 }
 
-void settle(RunOptions& run, CommandLine& line, bool goes_there) {
-  if (!goes_there && other_host(run.connect))
-    fail(ErrorKind::input,
-         "--connect {}: only `o2lab run` goes to another host: run this on that one, by ssh", run.connect);
+void settle(RunOptions& run, CommandLine& line, bool supports_remote) {
+  if (!supports_remote && other_host(run.connect))
+    fail(
+        ErrorKind::input,
+        "--connect {}: only `o2lab run` supports a remote host: log in to that host and run the command there",
+        run.connect);
   if (run.topology == kShortTimeouts) run.topology.clear();
   if (run.seed == 0) {
     run.seed = 1 + static_cast<uint64_t>(to_ns(Clock::now()) + wall_offset_ns()) % 999999;
     line.args.insert(std::find(line.args.begin(), line.args.end(), "--"),
                      {"--seed", std::to_string(run.seed)});
   }
-  std::vector<std::string> words = line.args;
-  words.insert(words.begin(), line.program);
-  run.command = shell_line(words);
+  std::vector<std::string> argv = line.args;
+  argv.insert(argv.begin(), line.program);
+  run.command = shell_line(argv);
   if (line.shard.total > 1)
     run.command.insert(
         0, fmt::format("GTEST_TOTAL_SHARDS={} GTEST_SHARD_INDEX={} ", line.shard.total, line.shard.index));
@@ -94,26 +98,26 @@ void add_host_options(Args& args, RunOptions& run) {
 void add_run_options(Args& args, RunOptions& run) {
   args.add(
       "--topology", run.topology,
-      "Topology file of lab/ (three-node, …) or a path. kernel-defaults: the kernel's own timeouts; short: timeouts of some seconds. Default: kernel-defaults for `run` and `bisect` where idle time is skipped, else short");
+      "Name of a topology in lab/ (three-node, …), or a path. kernel-defaults uses the kernel's default timeouts; short uses timeouts of a few seconds. Default: kernel-defaults for `run` and `bisect` if idle time is skipped, otherwise short");
   args.add("--kernel", run.flavour, kKernelHelp).shows_default();
-  add_accel_option(args, run, "auto (KVM where it works, found out by a probe), kvm or tcg");
+  add_accel_option(args, run, "QEMU accelerator: auto (KVM if a probe shows that it works), kvm or tcg");
   add_clock_option(args, run);
   args.add(
       "--connect", run.connect,
-      "libvirt URI: qemu:///session, qemu:///system; default: embedded driver. `o2lab run` also goes to another host: qemu+ssh://[USER@]HOST[:PORT], keys by ssh-agent or ?keyfile=FILE");
+      "libvirt URI: qemu:///session, qemu:///system; default: embedded driver. `o2lab run` also accepts a remote host: qemu+ssh://[USER@]HOST[:PORT], with a key from ssh-agent or ?keyfile=FILE");
   add_results_option(args, run.results);
 }
 
 void add_clock_option(Args& args, RunOptions& run) {
   args.add_with<std::string>(
       "--clock", [&run](const std::string& text) { run.clock = pace_from(text); },
-      "The time that nodes, disks, network and judge go by: auto: idle time is skipped, busy time passes as on the host; N: N times as fast as the host's; real. Default: auto where nodes run without KVM; `o2lab up` has real");
+      "Speed of lab time, which nodes, disks, network and checks use. auto: skip idle time, and run at the host's speed otherwise; N: run N times as fast as the host's clock; real: use the host's clock. Default: auto without KVM, but always real for `o2lab up`");
 }
 
 void add_history_option(Args& args, fs::path& results) {
   add_results_option(
       args, results,
-      "Folder of the runs meant: what `o2lab run --results` put elsewhere has a history there");
+      "Results directory whose history is read. Each directory given to `o2lab run --results` has its own history");
 }
 
 void add_exec_options(Args& args, ExecOptions& options) {
@@ -122,15 +126,16 @@ void add_exec_options(Args& args, ExecOptions& options) {
           [&options](double seconds) {
             options.limit = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
           },
-          "Seconds that CMD may take; it is ended then, and the exit status is 124")
+          "Timeout for CMD in seconds. When it expires, CMD is terminated and the exit status is 124")
       .from(0.001, 1e8);
-  args.flag("-n,--no-input", options.no_input, "Leave stdin alone, as in a loop that reads it; CMD has none");
+  args.flag("-n,--no-input", options.no_input,
+            "Do not forward stdin to CMD, for example inside a loop that reads stdin");
 }
 
 void add_lab_option(Args& args, std::string& lab) {
   args.add(
       "--lab", lab,
-      "Which lab, as `o2lab status` names it; default: the only one of this checkout that `o2lab up` or --keep has left running");
+      "ID of the lab, as shown by `o2lab status`. Default: the only lab of this checkout that `o2lab up` or --keep left running");
 }
 
 }  // namespace o2lab

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What commands share. A command is a function `int NAME_command(Args&)` with a row in main.cc: it declares
-// its options, has them parsed, and returns the exit code.
+// Options and helpers that the subcommands share. A subcommand is a function `int NAME_command(Args&)` that
+// is listed in main.cc. The function declares its options, parses them, and returns the exit code.
 #pragma once
 
 #include <functional>
@@ -15,12 +15,13 @@
 
 namespace o2lab {
 
-/// How the program was called; for `o2lab run --resume`, how the run was begun.
+/// The command line of the program. For `o2lab run --resume`, this is the command line that started the
+/// original run.
 struct CommandLine {
   std::string program;
-  std::vector<std::string> args;  ///< after settle() with the seed
+  std::vector<std::string> args;  ///< normalize_run_options() adds --seed to these
   Shard shard;                    ///< from GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS
-  /// What `o2lab run --resume` continues.
+  /// The interrupted run that `o2lab run --resume` continues.
   struct Resumed {
     fs::path run_dir;
     std::string command;   ///< command line that repeats the run
@@ -29,40 +30,42 @@ struct CommandLine {
   std::optional<Resumed> resumed;
 };
 
-/// Runs a command that starts processes under the supervisor, and returns its exit code. Ctrl-C and similar
-/// signals raise the stop.
+/// Runs `command` under the supervisor, which cleans up its child processes, and returns the exit code.
+/// SIGINT and similar signals raise the StopFd.
 int supervised(const std::function<int(const StopFd&)>& command);
 
-/// The repository, its default kernel, and the usual folder for results.
+/// Returns options with the repository, its default kernel and the default results directory.
 RunOptions default_run_options();
-/// Completes the options of a run after parsing: seed, and the command that repeats it. Throws an input error
-/// for --connect to another host, unless the command `goes_there`.
-void settle(RunOptions& run, CommandLine& line, bool goes_there = false);
-/// Registers the cases that are not part of the program: scripts of cases/, and those of the working
-/// directory.
+/// Completes the run options after parsing: chooses a seed and records the command that repeats the run.
+/// Throws an input error if --connect names a remote host, unless `supports_remote` is set.
+void settle(RunOptions& run, CommandLine& line, bool supports_remote = false);
+/// Registers the cases that are not compiled into the program: the scripts in cases/, and the user's cases in
+/// the working directory.
 void load_cases();
 
 inline constexpr const char* kKernelHelp =
-    "stock (Debian's kernel with the lab's fixes and membership patches), lab, debug, kasan or gcov; debian or debian-7.3 for Debian's unpatched kernel; FLAVOUR@PART has the series up to that part, FLAVOUR@none no patch";
-/// --topology, --kernel, --accel, --clock, --connect and --results.
+    "stock (Debian's kernel with the lab's fixes and membership patches), lab, debug, kasan or gcov; debian or debian-7.3 for Debian's unpatched kernel; FLAVOUR@PART applies the membership patch series up to that part, and FLAVOUR@none applies no patch";
+/// Declares --topology, --kernel, --accel, --clock, --connect and --results.
 void add_run_options(Args& args, RunOptions& run);
-void add_accel_option(Args& args, RunOptions& run, const char* help = "auto, kvm or tcg");
+void add_accel_option(Args& args, RunOptions& run, const char* help = "QEMU accelerator: auto, kvm or tcg");
 void add_clock_option(Args& args, RunOptions& run);
-/// --accel, --clock, --connect and --results, for commands that choose topology and kernel in their own way.
+/// Declares --accel, --clock, --connect and --results, for commands that select the topology and kernel
+/// themselves.
 void add_host_options(Args& args, RunOptions& run);
-void add_results_option(Args& args, fs::path& results, const char* help = "Folder for run directories");
-/// --results, for commands that read the history of runs.
+void add_results_option(Args& args, fs::path& results,
+                        const char* help = "Directory in which run directories are created");
+/// Declares --results for commands that read the history of runs.
 void add_history_option(Args& args, fs::path& results);
-/// --lab.
+/// Declares --lab.
 void add_lab_option(Args& args, std::string& lab);
 
-/// A command for nodes.
+/// A shell command to run on nodes, for `o2lab exec` and similar commands.
 struct ExecOptions {
   std::vector<std::string> command;
   std::optional<Duration> limit;
-  bool no_input = false;  ///< do not read stdin for it
+  bool no_input = false;  ///< stdin is not forwarded to the command
 };
-/// --timeout and --no-input.
+/// Declares --timeout and --no-input.
 void add_exec_options(Args& args, ExecOptions& options);
 
 }  // namespace o2lab

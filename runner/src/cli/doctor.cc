@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab doctor` checks that this host has the programs, disk space, kernels and image that a lab needs.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -23,93 +24,95 @@ struct DoctorOptions {
   bool json = false;
 };
 
-enum class Level { good, slower, bad };
+enum class CheckLevel { good, note, bad };
 
 struct Check {
-  Level level;
+  CheckLevel level;
   std::string what;
-  std::string text;  ///< finding, with the remedy if there is a problem
+  std::string text;  ///< the result, with a remedy if the check failed
 };
 
-Check program(const std::string& name, const std::string& package) {
+Check check_program(const std::string& name, const std::string& package) {
   const fs::path found = find_program(name);
   if (found.empty())
-    return {Level::bad, name, fmt::format("not found: apt-get install {} (or `make deps`)", package)};
-  return {Level::good, name, found.native()};
+    return {CheckLevel::bad, name, fmt::format("not found: apt-get install {} (or `make deps`)", package)};
+  return {CheckLevel::good, name, found.native()};
 }
 
-Check nbdkit() try {
-  const Check found = program("nbdkit", "nbdkit");
-  const std::string why = found.level == Level::good ? filter_problem() : "";
-  return why.empty() ? found : Check{Level::bad, "nbdkit", why};
+Check check_nbdkit() try {
+  const Check found = check_program("nbdkit", "nbdkit");
+  const std::string problem = found.level == CheckLevel::good ? filter_problem() : "";
+  return problem.empty() ? found : Check{CheckLevel::bad, "nbdkit", problem};
 } catch (const Error& error) {
-  return {Level::bad, "nbdkit", error.what()};
+  return {CheckLevel::bad, "nbdkit", error.what()};
 }
 
-Check space(const char* what, const fs::path& dir, uint64_t need) {
+Check check_free_space(const char* what, const fs::path& dir, uint64_t needed_bytes) {
   const uint64_t free = free_bytes(dir);
   const std::string text = fmt::format("{}: {} MiB free", dir.native(), free >> 20);
-  if (free < need)
-    return {Level::bad, what,
-            fmt::format("{}, {} MiB are needed: free some, or choose another folder", text, need >> 20)};
-  return {Level::good, what, text};
+  if (free < needed_bytes)
+    return {CheckLevel::bad, what,
+            fmt::format("{}, {} MiB are needed: free up space, or choose another directory", text,
+                        needed_bytes >> 20)};
+  return {CheckLevel::good, what, text};
 }
 
-Check kernel(const fs::path& root, const char* flavour, Level missing) {
+Check check_kernel_build(const fs::path& root, const char* flavour, CheckLevel level_if_missing) {
   const std::string what = fmt::format("kernel {}", flavour);
-  if (!kernel_is_built(root, flavour)) return {missing, what, "not built: " + command_for_kernel(flavour)};
+  if (!kernel_is_built(root, flavour))
+    return {level_if_missing, what, "not built: " + command_for_kernel(flavour)};
   try {
-    return {Level::good, what, load_kernel(root, flavour).release};
+    return {CheckLevel::good, what, load_kernel(root, flavour).release};
   } catch (const Error& error) {
-    return {missing, what, error.what()};
+    return {level_if_missing, what, error.what()};
   }
 }
 
-std::vector<Check> examine(const fs::path& root, const fs::path& results) {
+std::vector<Check> check_host(const fs::path& root, const fs::path& results) {
   std::vector<Check> out;
   const KvmProbe kvm = probe_kvm();
-  out.push_back({kvm.usable ? Level::good : Level::slower, "KVM",
+  out.push_back({kvm.usable ? CheckLevel::good : CheckLevel::note, "KVM",
                  kvm.usable ? kvm.reason : kvm.reason + "; TCG is used instead"});
-  out.push_back(program("qemu-system-x86_64", "qemu-system-x86"));
-  out.push_back(nbdkit());
-  out.push_back(program("fsck.ocfs2", "ocfs2-tools"));
-  out.push_back(program("ssh", "openssh-client"));
+  out.push_back(check_program("qemu-system-x86_64", "qemu-system-x86"));
+  out.push_back(check_nbdkit());
+  out.push_back(check_program("fsck.ocfs2", "ocfs2-tools"));
+  out.push_back(check_program("ssh", "openssh-client"));
   const fs::path driver = "/usr/lib/x86_64-linux-gnu/libvirt/connection-driver/libvirt_driver_qemu.so";
-  out.push_back(fs::exists(driver) ? Check{Level::good, "libvirt", "embedded QEMU driver"}
-                                   : Check{Level::bad, "libvirt",
+  out.push_back(fs::exists(driver) ? Check{CheckLevel::good, "libvirt", "embedded QEMU driver"}
+                                   : Check{CheckLevel::bad, "libvirt",
                                            "no QEMU driver: apt-get install libvirt-daemon-driver-qemu"});
   const bool firmware = fs::exists("/usr/share/qemu/qboot.rom");
   out.push_back(
-      {firmware ? Level::good : Level::bad, "firmware",
+      {firmware ? CheckLevel::good : CheckLevel::bad, "firmware",
        firmware ? "/usr/share/qemu/qboot.rom" : "qboot.rom missing: apt-get install qemu-system-data"});
-  out.push_back(space("cache", cache_dir(), 2ULL << 30));
+  out.push_back(check_free_space("cache", cache_dir(), 2ULL << 30));
   std::error_code ignored;
   fs::create_directories(results, ignored);
-  out.push_back(space("results", results, 1ULL << 30));
-  out.push_back(kernel(root, default_kernel(root).c_str(), Level::bad));
-  out.push_back(kernel(root, "debug", Level::slower));
+  out.push_back(check_free_space("results", results, 1ULL << 30));
+  out.push_back(check_kernel_build(root, default_kernel(root).c_str(), CheckLevel::bad));
+  out.push_back(check_kernel_build(root, "debug", CheckLevel::note));
   try {
-    out.push_back({Level::good, "image", load_image(root, "default").dir.native()});
+    out.push_back({CheckLevel::good, "image", load_image(root, "default").dir.native()});
   } catch (const Error& error) {
-    out.push_back({Level::bad, "image", error.what()});
+    out.push_back({CheckLevel::bad, "image", error.what()});
   }
   return out;
 }
 
-const char* word(Level level) {
-  return level == Level::good ? "ok" : level == Level::slower ? "note" : "MISSING";
+const char* level_label(CheckLevel level) {
+  return level == CheckLevel::good ? "ok" : level == CheckLevel::note ? "note" : "MISSING";
 }
 
 }  // namespace
 
 static int run_doctor(const DoctorOptions& options) {
-  const std::vector<Check> findings = examine(repository_root(), options.results);
+  const std::vector<Check> checks = check_host(repository_root(), options.results);
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   bool bad = false;
-  for (const Check& finding : findings) {
-    bad = bad || finding.level == Level::bad;
-    out.push_back({{"what", finding.what}, {"state", word(finding.level)}, {"text", finding.text}});
-    if (!options.json) fmt::print("{:<8} {:<18} {}\n", word(finding.level), finding.what, finding.text);
+  for (const Check& result : checks) {
+    bad = bad || result.level == CheckLevel::bad;
+    out.push_back({{"what", result.what}, {"state", level_label(result.level)}, {"text", result.text}});
+    if (!options.json) fmt::print("{:<8} {:<18} {}\n", level_label(result.level), result.what, result.text);
   }
   if (options.json) fmt::print("{}\n", json_text(out, 2));
   return bad ? 3 : 0;
@@ -117,7 +120,7 @@ static int run_doctor(const DoctorOptions& options) {
 
 int doctor_command(Args& args) {
   DoctorOptions options;
-  args.flag("--json", options.json, "Machine-readable");
+  args.flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;
   return run_doctor(options);
 }

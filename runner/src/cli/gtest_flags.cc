@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <optional>
@@ -14,6 +13,7 @@
 
 #include "base/error.h"
 #include "base/installed.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -49,13 +49,6 @@ constexpr std::array kFlags{
     Flag{"throw_on_failure", Value::optional},
 };
 
-std::optional<int32_t> number_in(std::string_view text) {
-  int32_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return {};
-  return value;
-}
-
 }  // namespace
 
 void check_gtest_flag(std::string_view flag) {
@@ -65,12 +58,11 @@ void check_gtest_flag(std::string_view flag) {
   const auto known =
       std::find_if(kFlags.begin(), kFlags.end(), [&](const Flag& one) { return one.name == name; });
   if (known == kFlags.end())
-    fail(ErrorKind::input, "{}: not a flag that GoogleTest knows: see {} run --gtest_help", flag,
-         typed_program());
+    fail(ErrorKind::input, "{}: unknown GoogleTest flag: see {} run --gtest_help", flag, typed_program());
   if (known->value == Value::optional) return;
   if (equals == std::string_view::npos) fail(ErrorKind::input, "{}: needs a value: {}=VALUE", flag, flag);
   const std::string_view value = flag.substr(equals + 1);
-  if (known->value == Value::number && !number_in(value))
+  if (known->value == Value::number && !parse_number<int32_t>(value))
     fail(ErrorKind::input, "{}: \"{}\" is not a whole number", flag.substr(0, equals), value);
   if (name == "output" && value.substr(0, 3) != "xml" && value.substr(0, 4) != "json")
     fail(ErrorKind::input, "{}: \"{}\" is neither xml nor json: write xml:FILE or json:FILE",
@@ -78,24 +70,24 @@ void check_gtest_flag(std::string_view flag) {
 }
 
 std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args) {
-  std::vector<std::string> ours;
-  std::vector<char*> theirs{program.data()};
-  bool behind_dashes = false, help = false;
+  std::vector<std::string> remaining;
+  std::vector<char*> gtest_argv{program.data()};
+  bool after_dashes = false, help = false;
   for (std::string& arg : args) {
-    behind_dashes = behind_dashes || arg == "--";
-    if (behind_dashes || !arg.starts_with("--gtest_")) {
-      ours.push_back(arg);
+    after_dashes = after_dashes || arg == "--";
+    if (after_dashes || !arg.starts_with("--gtest_")) {
+      remaining.push_back(arg);
       continue;
     }
     check_gtest_flag(arg);
     help = help || arg == "--gtest_help";
-    theirs.push_back(arg.data());
+    gtest_argv.push_back(arg.data());
   }
-  int count = static_cast<int>(theirs.size());
-  theirs.push_back(nullptr);
-  testing::InitGoogleTest(&count, theirs.data());
+  int count = static_cast<int>(gtest_argv.size());
+  gtest_argv.push_back(nullptr);
+  testing::InitGoogleTest(&count, gtest_argv.data());
   if (help) return std::nullopt;
-  return ours;
+  return remaining;
 }
 
 Shard gtest_shard() {
@@ -103,13 +95,13 @@ Shard gtest_shard() {
   const char* index = std::getenv("GTEST_SHARD_INDEX");
   if (total == nullptr && index == nullptr) return {};
   if (total == nullptr || index == nullptr)
-    fail(ErrorKind::input, "{} is set and {} is not: set both or none",
+    fail(ErrorKind::input, "{} is set and {} is not: set both or neither",
          total != nullptr ? "GTEST_TOTAL_SHARDS" : "GTEST_SHARD_INDEX",
          total != nullptr ? "GTEST_SHARD_INDEX" : "GTEST_TOTAL_SHARDS");
-  const auto shards = number_in(total);
-  const auto shard = number_in(index);
+  const auto shards = parse_number<int32_t>(total);
+  const auto shard = parse_number<int32_t>(index);
   if (!shards || *shards < 1)
-    fail(ErrorKind::input, "GTEST_TOTAL_SHARDS=\"{}\": not a whole number from 1 on", total);
+    fail(ErrorKind::input, "GTEST_TOTAL_SHARDS=\"{}\": not a positive whole number", total);
   if (!shard || *shard < 0 || *shard >= *shards)
     fail(ErrorKind::input, "GTEST_SHARD_INDEX=\"{}\": not a whole number from 0 to {}", index, *shards - 1);
   return {*shard, *shards};
@@ -121,7 +113,8 @@ void refuse_gtest_choice(const char* command) {
                       : testing::GTEST_FLAG(repeat) != 1 ? "--gtest_repeat"
                       : gtest_shard().total > 1          ? "GTEST_TOTAL_SHARDS"
                                                          : nullptr;
-  if (given != nullptr) fail(ErrorKind::input, "{}: {} has no effect: name the cases", command, given);
+  if (given != nullptr)
+    fail(ErrorKind::input, "{}: {} has no effect: pass the case names as arguments", command, given);
 }
 
 bool wants_gtest_lines(const std::vector<std::string>& args) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Validates GoogleTest's flags and sharding variables, and separates the flags from o2lab's own arguments.
 #pragma once
 
 #include <optional>
@@ -14,8 +15,9 @@ namespace o2lab {
 /// itself would print two screens of help, or a warning and then use another value.
 void check_gtest_flag(std::string_view flag);
 
-/// Passes GoogleTest's own flags to it and returns the other words; nothing if it has printed its help. It
-/// must not see those, as it would answer --help itself. Words behind "--" are a command for the nodes.
+/// Passes the --gtest_ flags to GoogleTest and returns the other arguments. Returns nothing if GoogleTest
+/// printed its help. GoogleTest must not see the other arguments, because it would handle --help itself.
+/// Arguments after "--" are a command for the nodes and are never passed to GoogleTest.
 std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args);
 
 /// Returns the shard set by GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX, or the only shard if they are not set.
@@ -27,8 +29,8 @@ Shard gtest_shard();
 /// them and would run other cases than intended.
 void refuse_gtest_choice(const char* command);
 
-/// False on a terminal, where GoogleTest's lines would hide the verdicts, unless `args` or the environment
-/// have one of its flags.
+/// Returns true if GoogleTest's progress lines should be printed. On a terminal they would bury the verdicts,
+/// so there they are printed only if `args` or the environment contain a GoogleTest flag.
 bool wants_gtest_lines(const std::vector<std::string>& args);
 
 }  // namespace o2lab

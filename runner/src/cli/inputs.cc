@@ -17,7 +17,8 @@ std::set<std::string> flavours_of(const RunOptions& run_options, const CaseSpec&
 RunInputs run_inputs(const RunOptions& run_options, const std::vector<const RegisteredCase*>& cases) {
   RunInputs out;
   out.image = load_image(run_options.repository, "default").info.value("hash", "");
-  // The run's own kernel first: load_kernel() throws if it is missing, as there can be no run without it.
+  // The run's own kernel is mandatory, so it is loaded unconditionally: load_kernel() throws if it is
+  // missing.
   out.kernels[run_options.flavour] =
       load_kernel(run_options.repository, run_options.flavour).info.value("hash", "");
   for (const RegisteredCase* one : cases)
@@ -27,16 +28,18 @@ RunInputs run_inputs(const RunOptions& run_options, const std::vector<const Regi
   return out;
 }
 
-std::string differs(const RunInputs& was, const RunInputs& is) {
-  for (const auto& [flavour, hash] : was.kernels) {
-    const auto now = is.kernels.find(flavour);
-    if (now == is.kernels.end()) return fmt::format("the {} kernel {} is not built here", flavour, hash);
+std::string differs(const RunInputs& before, const RunInputs& current) {
+  for (const auto& [flavour, hash] : before.kernels) {
+    const auto now = current.kernels.find(flavour);
+    if (now == current.kernels.end()) return fmt::format("the {} kernel {} is not built here", flavour, hash);
     if (now->second != hash)
-      return fmt::format("the {} kernel is another one: {}, was {}", flavour, now->second, hash);
+      return fmt::format("the {} kernel has changed: its hash is {}, was {}", flavour, now->second, hash);
   }
-  for (const auto& [flavour, hash] : is.kernels)
-    if (was.kernels.count(flavour) == 0) return fmt::format("the {} kernel was not built then", flavour);
-  if (was.image != is.image) return fmt::format("the image is another one: {}, was {}", is.image, was.image);
+  for (const auto& [flavour, hash] : current.kernels)
+    if (before.kernels.count(flavour) == 0)
+      return fmt::format("the {} kernel had not been built originally", flavour);
+  if (before.image != current.image)
+    return fmt::format("the image has changed: its hash is {}, was {}", current.image, before.image);
   return {};
 }
 

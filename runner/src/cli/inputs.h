@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Identifies the kernels and the image that a run uses, to detect that they have changed.
 #pragma once
 
 #include <map>
@@ -14,8 +15,8 @@ namespace o2lab {
 /// Hashes of the kernels and the image that cases run on. They must not change when a run is resumed, and
 /// must be the same for all shards of a run.
 struct RunInputs {
-  std::map<std::string, std::string> kernels;  ///< by flavour; only those that are built
-  std::string image;                           ///< the default image
+  std::map<std::string, std::string> kernels;  ///< hash by flavour, for the kernels that are built
+  std::string image;                           ///< hash of the default image
   bool operator==(const RunInputs&) const = default;
 };
 
@@ -25,7 +26,8 @@ std::set<std::string> flavours_of(const RunOptions& run_options, const CaseSpec&
 /// Returns the hashes on this host for these cases in a run on `run_options.flavour`.
 RunInputs run_inputs(const RunOptions& run_options, const std::vector<const RegisteredCase*>& cases);
 
-/// Describes a difference in one line without a full stop; empty if there is none.
-std::string differs(const RunInputs& was, const RunInputs& is);
+/// Describes the first difference between the inputs in one line without a full stop. Returns an empty string
+/// if they are equal.
+std::string differs(const RunInputs& before, const RunInputs& current);
 
 }  // namespace o2lab

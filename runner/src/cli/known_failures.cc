@@ -50,11 +50,12 @@ nlohmann::json source_info(const KernelBuild& kernel) {
 bool has_bug(const KernelBuild& kernel, const Bug& bug) {
   const nlohmann::json source = source_info(kernel);
   const bool is_debian = source.value("kind", "") == "debian";
-  // `linux` names the newest of Debian's kernels that has the bug.
+  // `linux_version` is the newest Debian kernel version that has the bug.
   if (is_debian && !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
       source.value("base", "") != bug.linux_version)
     return false;
-  // Builds of earlier releases lack the list. All fixes were written for the recorded version.
+  // Kernels built by earlier o2lab releases have no "missing_fixes" list. All fixes were written for the
+  // Debian version in "recorded", so an unpatched kernel of that version has all the bugs.
   if (!kernel.info.contains("missing_fixes"))
     return is_debian && source.value("version", "") == source.value("recorded", "");
   const auto missing = kernel.info.at("missing_fixes").get<std::vector<std::string>>();
@@ -80,10 +81,10 @@ bool is_own_kernel(const KernelBuild& kernel) {
 ExpectedFailures known_failures_of(const RunArguments& options) {
   ExpectedFailures expected = listed_failures(options);
   const fs::path& repository = options.run.repository;
-  // Only a warning, because the name can be that of a build which this host does not have.
+  // This is only a warning, because the name may refer to a kernel build that exists only on another host.
   for (const auto& [place, name] : expected.kernel_names())
-    if (const std::string wrong = kernel_name_error(repository, name); !wrong.empty())
-      fmt::print(stderr, "o2lab: warning: {}: the entry never applies: kernel {}: {}\n", place, name, wrong);
+    if (const std::string error = kernel_name_error(repository, name); !error.empty())
+      fmt::print(stderr, "o2lab: warning: {}: the entry never applies: kernel {}: {}\n", place, name, error);
   expected.match_kernels_by([repository](const std::string& name, const std::string& flavour) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
     return kernel ? names_kernel(name, *kernel) : name == flavour;

@@ -8,12 +8,13 @@
 
 namespace o2lab {
 
-/// The entries of the file that --expected names. Without that option, those of cases/expected.toml and the
-/// bugs of cases/bugs; these do not apply to a case that the user named in full on their own kernel.
+/// Returns the entries of the file given by --expected. Without that option, returns the entries of
+/// cases/expected.toml and the bugs in cases/bugs. These defaults do not apply to a case that the user named
+/// in full and runs on their own kernel.
 ExpectedFailures known_failures_of(const RunArguments& options);
 
-/// Sorts `bugs`, each of which has a fix in kernel-config/fixes, by whether this kernel is known to have
-/// them. A kernel with any patch has none.
+/// Splits `bugs` by whether this kernel is known to have them. Each bug must have a fix in
+/// kernel-config/fixes. The result is empty for a kernel with any patch.
 ExpectedFailures::UnfixedBugs unfixed_bugs_of(const KernelBuild& kernel, const std::vector<Bug>& bugs);
 
 /// True if the kernel was built from the user's tree or tarball, or with patches of the user.

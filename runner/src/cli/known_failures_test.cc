@@ -7,7 +7,7 @@
 
 namespace o2lab::known_failures_test {
 
-KernelBuild built(const char* build_json) {
+KernelBuild kernel_from_json(const char* build_json) {
   KernelBuild out;
   out.info = nlohmann::json::parse(build_json);
   return out;
@@ -17,7 +17,7 @@ bool has_bug_0001(const char* build_json, const std::string& newest_linux = "") 
   Bug bug;
   bug.bad.without = {"0001"};
   bug.linux_version = newest_linux;
-  return !unfixed_bugs_of(built(build_json), {bug}).present.empty();
+  return !unfixed_bugs_of(kernel_from_json(build_json), {bug}).present.empty();
 }
 
 TEST(KnownFailures, ATreeHasABugOnlyWhileItsFixApplies) {
@@ -56,10 +56,12 @@ TEST(KnownFailures, AnEntryForAnUnknownKernelGetsAWarning) {
       std::string::npos);
 }
 
-TEST(KnownFailures, ATreeOrAPatchOfTheUserMakesAKernelTheirOwn) {
-  EXPECT_TRUE(is_own_kernel(built(R"({"source": {"kind": "tarball"}, "patches": []})")));
-  EXPECT_TRUE(is_own_kernel(built(R"({"source": {"kind": "debian"}, "patches": [{"origin": "other"}]})")));
-  EXPECT_FALSE(is_own_kernel(built(R"({"source": {"kind": "debian"}, "patches": [{"origin": "fixes"}]})")));
+TEST(KnownFailures, UserTreeOrPatchCountsAsOwnKernel) {
+  EXPECT_TRUE(is_own_kernel(kernel_from_json(R"({"source": {"kind": "tarball"}, "patches": []})")));
+  EXPECT_TRUE(
+      is_own_kernel(kernel_from_json(R"({"source": {"kind": "debian"}, "patches": [{"origin": "other"}]})")));
+  EXPECT_FALSE(
+      is_own_kernel(kernel_from_json(R"({"source": {"kind": "debian"}, "patches": [{"origin": "fixes"}]})")));
 }
 
 }  // namespace o2lab::known_failures_test

@@ -15,10 +15,11 @@ std::map<std::string, Duration> last_durations(const fs::path& results) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(results, error))
     if (entry.is_directory() && !entry.is_symlink()) runs.push_back(entry.path());
-  // Run directories are named by their UTC start, so the names sort by age.
+  // Run directories are named after their start time in UTC, so the names sort by age.
   std::sort(runs.rbegin(), runs.rend());
-  constexpr size_t most = 40;  // a limit, as a case that never ran makes every start read them all
-  if (runs.size() > most) runs.resize(most);
+  // Without a limit, a case that has never run would make every start read all runs.
+  constexpr size_t kMaxRuns = 40;
+  if (runs.size() > kMaxRuns) runs.resize(kMaxRuns);
   std::map<std::string, Duration> out;
   for (const fs::path& run : runs) {
     if (std::ranges::all_of(all_cases(),

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads case durations from earlier runs, to schedule long cases first and to estimate the remaining time.
 #pragma once
 
 #include <functional>
@@ -11,11 +12,11 @@
 
 namespace o2lab {
 
-/// Returns how long each case took on the host's clock, from the newest run below `results` that has it.
+/// Returns the wall-clock duration of each case in the newest run below `results` that contains the case.
 /// Reads only the last 40 runs and skips unreadable ones.
 std::map<std::string, Duration> last_durations(const fs::path& results);
 
-/// Such durations as a function for Rounds. It returns zero for a case that is not among them.
+/// Wraps `durations` in the lookup function that Rounds needs. The function returns zero for an unknown case.
 std::function<Duration(const RegisteredCase&)> durations_by_name(std::map<std::string, Duration> durations);
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab list` prints the cases with their node count, selection, last duration and description.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -57,9 +58,9 @@ static int run_list(const ListOptions& options) {
 
 int list_command(Args& args) {
   ListOptions options;
-  args.add("PATTERN", options.patterns, "Names, * and ? allowed; default: all");
+  args.add("PATTERN", options.patterns, "Case names, with the wildcards * and ?. Default: all cases");
   add_stack_options(args, options.stacks, options.file_systems);
-  args.flag("--json", options.json, "Machine-readable");
+  args.flag("--json", options.json, "Print JSON");
   if (!args.parse()) return 0;
   load_cases();
   expand_suites(options.patterns);

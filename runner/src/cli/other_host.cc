@@ -1,35 +1,34 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/other_host.h"
 
-#include <sstream>
-
 #include "base/error.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
 namespace {
 
-/// No questions, as nobody is there to answer them, and keepalives to notice a dead host.
-const std::vector<std::string> kSsh{"ssh", "-T",
-                                    "-o",  "BatchMode=yes",
-                                    "-o",  "ServerAliveInterval=15",
-                                    "-o",  "ServerAliveCountMax=4",
-                                    "-o",  "ConnectTimeout=20"};
+/// Batch mode prevents prompts, which nobody could answer. Keepalives detect a dead host.
+const std::vector<std::string> kSshCommand{"ssh", "-T",
+                                           "-o",  "BatchMode=yes",
+                                           "-o",  "ServerAliveInterval=15",
+                                           "-o",  "ServerAliveCountMax=4",
+                                           "-o",  "ConnectTimeout=20"};
 
-void add_parameters(std::vector<std::string>& ssh, const std::string& query, const std::string& uri) {
-  std::istringstream in(query);
-  for (std::string one; std::getline(in, one, '&');) {
-    const size_t equals = one.find('=');
-    const std::string name = one.substr(0, equals);
-    const std::string value = equals == std::string::npos ? "" : one.substr(equals + 1);
+void add_uri_parameters(std::vector<std::string>& ssh, const std::string& query, const std::string& uri) {
+  for (const std::string& parameter : split_at(query, '&')) {
+    const size_t equals = parameter.find('=');
+    const std::string name = parameter.substr(0, equals);
+    const std::string value = equals == std::string::npos ? "" : parameter.substr(equals + 1);
     if (name == "keyfile" && !value.empty())
       ssh.insert(ssh.end(), {"-i", value});
     else if (name == "no_verify")
       ssh.insert(ssh.end(), {"-o", "StrictHostKeyChecking=no", "-o", "UserKnownHostsFile=/dev/null", "-o",
                              "LogLevel=ERROR"});
     else
-      fail(ErrorKind::input, "--connect {}: \"{}\": keyfile=FILE and no_verify=1 are known here", uri, one);
+      fail(ErrorKind::input, "--connect {}: \"{}\": unsupported parameter: use keyfile=FILE or no_verify=1",
+           uri, parameter);
   }
 }
 
@@ -38,21 +37,21 @@ void add_parameters(std::vector<std::string>& ssh, const std::string& query, con
 std::optional<OtherHost> other_host(const std::string& uri) {
   static const Pattern any_host("[^:]*://[^/?].*");
   if (!any_host.whole(uri)) return std::nullopt;
-  static const Pattern by_ssh(
+  static const Pattern ssh_uri(
       R"(qemu\+ssh://(?:([^@/?]+)@)?(?:\[([^\]]+)\]|([^-:/?][^:/?]*))(?::(\d+))?(/|/system|/session)?(?:\?(.*))?)");
-  const auto found = by_ssh.whole(uri);
+  const auto found = ssh_uri.whole(uri);
   if (!found)
     fail(ErrorKind::input,
-         "--connect {}: another host is reached by ssh: qemu+ssh://[USER@]HOST[:PORT][/system|/session]",
+         "--connect {}: a remote host needs an SSH URI: qemu+ssh://[USER@]HOST[:PORT][/system|/session]",
          uri);
-  const std::vector<std::string>& part = found->groups;
+  const std::vector<std::string>& groups = found->groups;
   OtherHost out;
-  out.name = part[2] + part[3];
-  out.ssh = kSsh;
-  if (!part[1].empty()) out.ssh.insert(out.ssh.end(), {"-l", part[1]});
-  if (!part[4].empty()) out.ssh.insert(out.ssh.end(), {"-p", part[4]});
-  add_parameters(out.ssh, part[6], uri);
-  if (part[5].length() > 1) out.connect = "qemu://" + part[5];
+  out.name = groups[2] + groups[3];
+  out.ssh = kSshCommand;
+  if (!groups[1].empty()) out.ssh.insert(out.ssh.end(), {"-l", groups[1]});
+  if (!groups[4].empty()) out.ssh.insert(out.ssh.end(), {"-p", groups[4]});
+  add_uri_parameters(out.ssh, groups[6], uri);
+  if (groups[5].length() > 1) out.connect = "qemu://" + groups[5];
   return out;
 }
 

@@ -16,12 +16,12 @@ namespace other_host_test {
 using testing::ElementsAre;
 using testing::IsSupersetOf;
 
-TEST(Connect, ToThisHostIsToNoOther) {
+TEST(Connect, LocalUriHasNoRemoteHost) {
   for (const char* here : {"", "qemu:///session", "qemu:///system", "qemu+unix:///system?socket=/run/a"})
     EXPECT_FALSE(other_host(here)) << here;
 }
 
-TEST(Connect, ToAnotherHostIsBySsh) {
+TEST(Connect, ParsesSshUri) {
   const auto plain = other_host("qemu+ssh://kvm1/system");
   ASSERT_TRUE(plain);
   EXPECT_EQ(plain->name, "kvm1");
@@ -34,19 +34,19 @@ TEST(Connect, ToAnotherHostIsBySsh) {
   EXPECT_THAT(all->ssh, IsSupersetOf({"-l", "me", "-p", "2222", "-i", "/k", "StrictHostKeyChecking=no"}));
 }
 
-TEST(Connect, RefusesWhatItCannotFollow) {
+TEST(Connect, RejectsUnsupportedUris) {
   for (const char* uri :
        {"qemu://host/system", "qemu+tcp://host/system", "qemu+ssh://host:x/system", "qemu+ssh://host/other",
         "qemu+ssh://-oProxyCommand=x/system", "qemu+ssh://host/system?command=x", "test+ssh://host/default"})
     try {
       other_host(uri);
-      ADD_FAILURE() << uri << " was taken";
+      ADD_FAILURE() << uri << " was accepted";
     } catch (const Error& error) {
       EXPECT_EQ(error.kind(), ErrorKind::input) << uri;
     }
 }
 
-TEST(RunElsewhere, LeavesOutWhatIsOfThisHostAndSendsFiles) {
+TEST(RemoteRunArguments, OmitLocalOptionsAndListFilesToSend) {
   const TemporaryDir dir(fs::temp_directory_path());
   const std::string plan = dir.path() / "plan.json";
   write_file(plan, "{}");

@@ -39,16 +39,17 @@ nlohmann::ordered_json plan_json(const NightPlan& plan) {
   return out;
 }
 
-std::string outdated_leg_error(const PlannedLeg& leg, RunOptions session) {
-  session.flavour = leg.kernel;
-  session.topology = leg.topology;
+std::string outdated_leg_error(const PlannedLeg& leg, RunOptions run_options) {
+  run_options.flavour = leg.kernel;
+  run_options.topology = leg.topology;
   std::vector<const RegisteredCase*> all;
   for (const PlannedCase& one : leg.cases) {
     all.push_back(find_case(one.name));
     if (all.back() == nullptr)
-      return fmt::format("this program has no case {}: build the tree that made the plan", one.name);
+      return fmt::format(
+          "this program has no case {}: build o2lab from the source tree that created the plan", one.name);
   }
-  return differs(leg.inputs, run_inputs(session, all));
+  return differs(leg.inputs, run_inputs(run_options, all));
 }
 
 NightPlan read_plan(const fs::path& file) {
@@ -71,19 +72,20 @@ NightPlan read_plan(const fs::path& file) {
     }
     return out;
   } catch (const nlohmann::json::exception& bad) {
-    fail(ErrorKind::input, "{}: not a plan of this program: {}", file.native(), bad.what());
+    fail(ErrorKind::input, "{}: not a plan file written by `o2lab plan`: {}", file.native(), bad.what());
   } catch (const Error& error) {
     throw Error(ErrorKind::input, error.what());
   }
 }
 
 const PlannedLeg& planned_leg(const NightPlan& plan, const std::string& name) {
-  std::vector<std::string> there;
+  std::vector<std::string> leg_names;
   for (const PlannedLeg& leg : plan.legs) {
     if (leg.name == name) return leg;
-    there.push_back(leg.name);
+    leg_names.push_back(leg.name);
   }
-  fail(ErrorKind::input, "--leg \"{}\": not of that plan: {}", name, fmt::join(there, ", "));
+  fail(ErrorKind::input, "--leg \"{}\": the plan has no such leg: use one of {}", name,
+       fmt::join(leg_names, ", "));
 }
 
 std::vector<ExpectedCase> expected_of(const NightPlan& plan) {
@@ -104,15 +106,16 @@ void apply_plan(RunArguments& options) {
   const PlannedLeg& leg = planned_leg(plan, options.leg);
   const Shard& shard = options.line.shard;
   if (shard.total != plan.shards)
-    fail(ErrorKind::input, "--plan: has {} shards, GTEST_TOTAL_SHARDS says {}", plan.shards, shard.total);
+    fail(ErrorKind::input, "--plan: the plan has {} shards, but GTEST_TOTAL_SHARDS is {}", plan.shards,
+         shard.total);
   ::unsetenv("GTEST_TOTAL_SHARDS");
   ::unsetenv("GTEST_SHARD_INDEX");
   options.run.flavour = leg.kernel;
   options.run.topology = leg.topology;
   options.run.seed = plan.seed;
   options.selection = leg.selection;
-  if (const std::string what = outdated_leg_error(leg, options.run); !what.empty())
-    fail(ErrorKind::environment, "--plan: {}", what);
+  if (const std::string error = outdated_leg_error(leg, options.run); !error.empty())
+    fail(ErrorKind::environment, "--plan: {}", error);
   for (const PlannedCase& one : leg.cases)
     if (one.shard == shard.index) options.patterns.push_back(one.name);
   options.plan_id = plan.id;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads and writes plan.json, which divides the cases of a nightly run among hosts (shards).
 #pragma once
 
 #include <map>
@@ -20,19 +21,19 @@ struct PlannedCase {
   Duration length() const { return std::chrono::milliseconds(static_cast<int64_t>(seconds * 1000)); }
 };
 
-/// One run of the night, with its kernel, selection and topology.
+/// A leg is one configuration within a nightly run: a kernel, a selection and a topology.
 struct PlannedLeg {
-  std::string name;    ///< "lab-all"
+  std::string name;    ///< for example "lab-all"
   std::string kernel;  ///< flavour
   std::string selection;
-  std::string topology;  ///< empty: what each case asks for
+  std::string topology;  ///< empty if each case uses its own topology
   RunInputs inputs;
   std::vector<PlannedCase> cases;
 };
 
-/// What a night runs. The plan is made once, before the night starts, and assigns each case to a shard. So
-/// all hosts agree on who runs what, a restarted shard gets the same cases again, and a merge can tell which
-/// results are missing.
+/// The contents of a nightly run. The plan is made once, before the run starts, and assigns each case to a
+/// shard. Therefore all hosts agree on the assignment, a restarted shard gets the same cases again, and a
+/// merge can detect missing results.
 struct NightPlan {
   std::string id;
   uint64_t seed = 0;
@@ -43,11 +44,11 @@ struct NightPlan {
 /// Returns the contents of plan.json.
 nlohmann::ordered_json plan_json(const NightPlan& plan);
 /// Describes what has changed for this leg since the plan was made; empty if nothing has.
-std::string outdated_leg_error(const PlannedLeg& leg, RunOptions session);
-/// Throws an input error that names the file.
+std::string outdated_leg_error(const PlannedLeg& leg, RunOptions run_options);
+/// Reads plan.json. Throws an input error that names the file if it is invalid.
 NightPlan read_plan(const fs::path& file);
 const PlannedLeg& planned_leg(const NightPlan& plan, const std::string& name);
-/// Returns every case of the night, for merge_runs().
+/// Returns every case of the nightly run, for merge_runs().
 std::vector<ExpectedCase> expected_of(const NightPlan& plan);
 /// Returns the expected duration of each case of the leg.
 std::map<std::string, Duration> durations_of(const PlannedLeg& leg);

@@ -12,7 +12,7 @@ namespace plan_test {
 using testing::ElementsAre;
 using testing::Pair;
 
-TEST(NightPlan, TellsHowLongTheCasesOfALegTake) {
+TEST(NightPlan, ReturnsTheCaseDurationsOfEachLeg) {
   const TemporaryDir dir(testing::TempDir());
   const fs::path file = dir.path() / "plan.json";
   write_file(file, R"({"id": "a", "seed": 1, "shards": 2, "legs": [

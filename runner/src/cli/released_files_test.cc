@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The promises of recorded releases that no command can show without nodes; tests/promises_test.sh has the
-// others.
+// Checks compatibility with the files recorded from earlier releases. These checks would need running nodes
+// if done through the command line. tests/promises_test.sh has the other compatibility checks.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -66,7 +66,7 @@ TEST_P(ReleasedFiles, PatternsStillMatchTheRecordedFailures) {
   EXPECT_GT(by_bug, 0);
 }
 
-/// Adds the path of each key, such as "/lines/0/file". All elements of an array count as its first.
+/// Adds the path of each key, such as "/lines/0/file", to `out`. Every array element is given the index 0.
 void add_keys(const nlohmann::json& value, const std::string& path, std::set<std::string>& out) {
   if (value.is_array())
     for (const nlohmann::json& one : value) add_keys(one, path + "/0", out);
@@ -78,17 +78,17 @@ void add_keys(const nlohmann::json& value, const std::string& path, std::set<std
   }
 }
 
-TEST_P(ReleasedFiles, AnswerOfTryKeepsItsKeys) {
+TEST_P(ReleasedFiles, TryJsonKeepsItsKeys) {
   PatchAnswer answer;
   answer.findings.differences.emplace_back().failure.messages.push_back({"failed"});
   answer.lines.emplace_back();
   const nlohmann::json recorded = json_in("runs/try/try.json");
-  std::set<std::string> was, is;
-  add_keys(recorded, "", was);
-  add_keys(json_in("printed/try.json"), "", was);
-  add_keys(answer_json(answer), "", is);
-  ASSERT_TRUE(was.contains("/differences/0/with/failed"));
-  for (const std::string& key : was) EXPECT_TRUE(is.contains(key)) << key;
+  std::set<std::string> old_keys, new_keys;
+  add_keys(recorded, "", old_keys);
+  add_keys(json_in("printed/try.json"), "", old_keys);
+  add_keys(answer_json(answer), "", new_keys);
+  ASSERT_TRUE(old_keys.contains("/differences/0/with/failed"));
+  for (const std::string& key : old_keys) EXPECT_TRUE(new_keys.contains(key)) << key;
 }
 
 }  // namespace released_files_test

@@ -18,17 +18,18 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the section that `o2lab series` put into the page: the matrix cannot be rebuilt from the cases.
-std::string section_of(const std::string& page) {
-  const size_t begin = page.find(section_begin);
-  const size_t end = page.find(section_end);
+/// Returns the section that `o2lab series` added to the HTML report. Its matrix cannot be rebuilt from the
+/// case results.
+std::string extract_series_section(const std::string& html) {
+  const size_t begin = html.find(section_begin);
+  const size_t end = html.find(section_end);
   if (begin == std::string::npos || end == std::string::npos || end < begin) return "";
   const size_t from = begin + std::string_view(section_begin).size();
-  return page.substr(from, end - from);
+  return html.substr(from, end - from);
 }
 
 /// Compares the stored times with their stored bounds again.
-void judge_again(CaseResult& c) {
+void recheck_intervals(CaseResult& c) {
   for (Interval& i : c.intervals) {
     i = make_interval(i.name, i.measured, i.lower, i.upper);
     if (i.ok || c.verdict != Verdict::pass) continue;
@@ -42,16 +43,18 @@ void judge_again(CaseResult& c) {
 
 RunResult report_anew(const fs::path& dir) {
   RunResult run = read_run(dir);
-  // If cases were meant to fail, times out of their bounds may be correct.
+  // In a run whose cases were meant to fail, times outside their bounds may be correct.
   if (no_ordinary_run(dir).empty())
-    for (CaseResult& c : run.cases) judge_again(c);
+    for (CaseResult& c : run.cases) recheck_intervals(c);
   const std::vector<CaseEvents> parts = split_events(run, read_events(dir));
   ReportExtras extras;
-  extras.section = section_of(read_file_or_empty(dir / "index.html"));
+  extras.section = extract_series_section(read_file_or_empty(dir / "index.html"));
   std::error_code error;
   if (extras.section.empty() && fs::exists(dir / "matrix.json", error))
-    fail(ErrorKind::input, "{}: a series run whose page an older o2lab wrote: its matrix would be lost",
-         dir.native());
+    fail(
+        ErrorKind::input,
+        "{}: an older o2lab wrote the HTML report of this series run: rewriting it would lose the series matrix",
+        dir.native());
   extras.past = remember(run, dir, parts);
   write_run_reports(run, parts, dir, extras);
   return run;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab report` regenerates the reports of a stored run.
 #pragma once
 
 #include "base/fd.h"
@@ -6,8 +7,9 @@
 
 namespace o2lab {
 
-/// Writes the reports of a stored run again: checks its measured times against their bounds, compares it with
-/// this host's history, and stores it there. Throws an input error if this is no run directory.
+/// Regenerates the reports of a stored run. Also rechecks the measured times against their bounds, compares
+/// the run with this host's history, and adds it to the history. Throws an input error if `run_dir` is not a
+/// run directory.
 RunResult report_anew(const fs::path& run_dir);
 
 }  // namespace o2lab

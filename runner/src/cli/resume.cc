@@ -18,26 +18,27 @@ namespace o2lab {
 
 namespace {
 
-/// Number of starts after which a case that never ends is given up, as it may crash the host each time.
-constexpr int kMostBeginnings = 3;
+/// A case that was running during this many interruptions is not started again, because it may be crashing
+/// the host.
+constexpr int kMaxAbortedAttempts = 3;
 
-std::vector<std::string> names_of(const std::vector<const RegisteredCase*>& cases) {
+std::vector<std::string> full_case_names(const std::vector<const RegisteredCase*>& cases) {
   std::vector<std::string> out;
   for (const RegisteredCase* one : cases) out.push_back(one->full_name());
   return out;
 }
 
-void set_shard(const Shard& shard) {
+void restore_shard(const Shard& shard) {
   if (std::getenv("GTEST_TOTAL_SHARDS") != nullptr && gtest_shard() != shard)
     fail(ErrorKind::input,
-         "--resume: the run is shard {} of {}, GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS say {} of {}",
+         "--resume: the run is shard {} of {}, but GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS select {} of {}",
          shard.index, shard.total, gtest_shard().index, gtest_shard().total);
   if (shard.total == 1) return;
   ::setenv("GTEST_TOTAL_SHARDS", std::to_string(shard.total).c_str(), 1);
   ::setenv("GTEST_SHARD_INDEX", std::to_string(shard.index).c_str(), 1);
 }
 
-CaseResult given_up(const RegisteredCase& one, int times, uint64_t seed) {
+CaseResult abandoned_case_result(const RegisteredCase& one, int times, uint64_t seed) {
   CaseResult out = result_without_run(one.spec);
   out.seed = seed;
   out.verdict = Verdict::error;
@@ -62,7 +63,7 @@ void recall_resumed_run(CommandLine& line) {
     if (std::any_of(args.begin(), args.end(),
                     [&](const std::string& arg) { return arg.rfind(flag, 0) == 0; }))
       fail(ErrorKind::input,
-           "--resume wants the run directory and nothing beside it: all else is as the run was begun");
+           "--resume takes the run directory and no other arguments: the original arguments are reused");
     return;
   }
   std::error_code error;
@@ -70,26 +71,28 @@ void recall_resumed_run(CommandLine& line) {
   if (error) fail(ErrorKind::input, "--resume {}: {}", dir, error.message());
   const Journal progress = Journal::read(run_dir);
   const RunRequest& asked = progress.asked();
-  set_shard(asked.shard);
+  restore_shard(asked.shard);
   if (asked.gtest) {
     testing::GTEST_FLAG(filter) = asked.gtest->filter;
     testing::GTEST_FLAG(repeat) = asked.gtest->repeat;
   }
-  // A run on another host is resumed there, through this host.
-  const bool sent = asked.typed && !typed_on_other_host();
-  const std::string& where = sent ? asked.typed->dir : asked.dir;
-  fs::current_path(where, error);
-  if (error) fail(ErrorKind::input, "--resume: {}, where the run was begun: {}", where, error.message());
+  // A remote run is resumed by repeating the original --connect command on this host.
+  const bool is_remote = asked.typed && !typed_on_other_host();
+  const std::string& working_dir = is_remote ? asked.typed->dir : asked.dir;
+  fs::current_path(working_dir, error);
+  if (error)
+    fail(ErrorKind::input, "--resume: cannot enter {}, where the run was started: {}", working_dir,
+         error.message());
   const std::string& topology = progress.run().topology;
-  args = sent ? asked.typed->args : asked.args;
+  args = is_remote ? asked.typed->args : asked.args;
   line.resumed = {run_dir, progress.run().command, topology == kTopologyPerCase ? "" : topology};
 }
 
 std::optional<TypedCommand> typed_on_other_host() {
-  const char* told = std::getenv(kTypedVariable);
-  if (told == nullptr) return std::nullopt;
+  const char* value = std::getenv(kTypedVariable);
+  if (value == nullptr) return std::nullopt;
   try {
-    return nlohmann::json::parse(told).get<TypedCommand>();
+    return nlohmann::json::parse(value).get<TypedCommand>();
   } catch (const nlohmann::json::exception& error) {
     fail(ErrorKind::input, "{}: {}", kTypedVariable, error.what());
   }
@@ -102,7 +105,7 @@ RunRequest asked_of(const RunArguments& options) {
   out.args = options.line.args;
   out.dir = fs::current_path().native();
   out.shard = options.line.shard;
-  out.cases = names_of(cases);
+  out.cases = full_case_names(cases);
   out.kernels = inputs.kernels;
   out.image = inputs.image;
   out.plan = options.plan_id;
@@ -114,21 +117,24 @@ RunRequest asked_of(const RunArguments& options) {
 
 ResumeState load_resume_state(const RunArguments& options) {
   ResumeState out{Journal::read(options.resume), {}};
-  const RunRequest& was = out.progress.asked();
-  const RunRequest is = asked_of(options);
-  for (const auto& [here, there, what] : {std::tuple(&was.cases, &is.cases, "is no longer there"),
-                                          std::tuple(&is.cases, &was.cases, "was not there then")})
-    for (const std::string& name : *here)
-      if (std::find(there->begin(), there->end(), name) == there->end())
-        fail(ErrorKind::input, "--resume: the selection is another one: {} {}: run it anew", name, what);
-  if (const std::string what = differs({was.kernels, was.image}, {is.kernels, is.image}); !what.empty())
-    fail(ErrorKind::input, "--resume: {}: run it anew", what);
+  const RunRequest& original = out.progress.asked();
+  const RunRequest current = asked_of(options);
+  for (const auto& [names, other_names, change] : {std::tuple(&original.cases, &current.cases, "was removed"),
+                                                   std::tuple(&current.cases, &original.cases, "was added")})
+    for (const std::string& name : *names)
+      if (std::find(other_names->begin(), other_names->end(), name) == other_names->end())
+        fail(ErrorKind::input, "--resume: the set of cases has changed: {} {}: start a new run", name,
+             change);
+  if (const std::string change =
+          differs({original.kernels, original.image}, {current.kernels, current.image});
+      !change.empty())
+    fail(ErrorKind::input, "--resume: {}: start a new run", change);
 
   const RunResult& run = out.progress.run();
-  const Duration to_now = clock_difference(run.wall_offset, wall_offset_ns());
+  const Duration to_current_clock = clock_difference(run.wall_offset, wall_offset_ns());
   for (CaseResult one : run.cases) {
     if (!one.has_verdict()) continue;
-    shift(one, to_now);
+    shift(one, to_current_clock);
     out.kept.push_back(std::move(one));
   }
   for (const RegisteredCase* one : wanted_cases(options)) {
@@ -138,24 +144,24 @@ ResumeState load_resume_state(const RunArguments& options) {
       return kept.seed == run.seed + next && kept.full_name() == one->full_name();
     };
     while (std::ranges::any_of(out.kept, is_next)) ++next;
-    if (times >= kMostBeginnings && next < static_cast<unsigned>(options.repeat))
-      out.kept.push_back(given_up(*one, times, run.seed + next));
+    if (times >= kMaxAbortedAttempts && next < static_cast<unsigned>(options.repeat))
+      out.kept.push_back(abandoned_case_result(*one, times, run.seed + next));
   }
   return out;
 }
 
 void merge_into_resumed(const Journal& progress, RunResult& result) {
   const RunResult& before = progress.run();
-  const Duration to_then = clock_difference(result.wall_offset, before.wall_offset);
+  const Duration to_original_clock = clock_difference(result.wall_offset, before.wall_offset);
   result.statistics = before.statistics;
   for (CaseResult& one : result.cases) {
-    shift(one, to_then);
+    shift(one, to_original_clock);
     if (std::none_of(before.cases.begin(), before.cases.end(),
                      [&](const CaseResult& kept) { return kept.folder() == one.folder(); }))
-      set_file_clock(result, one.folder(), to_then);
+      set_file_clock(result, one.folder(), to_original_clock);
   }
   result.id = before.id;
-  result.duration = result.started + result.duration + to_then - before.started;
+  result.duration = result.started + result.duration + to_original_clock - before.started;
   result.started = before.started;
   result.wall_offset = before.wall_offset;
   result.host["sittings"] = std::to_string(progress.starts());

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Implements `o2lab run --resume`, which continues an interrupted run from its journal.
 #pragma once
 
 #include <optional>
@@ -11,22 +12,23 @@
 
 namespace o2lab {
 
-/// Replaces `o2lab run --resume DIR` by the command line that began that run; leaves any other. Changes the
-/// working directory and the variables GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX of this process to those of
-/// the original start, and restores its GoogleTest filter and repeat count. Throws an input error if there
-/// are other arguments than DIR, or nothing to resume.
+/// If `line` is `o2lab run --resume DIR`, replaces it by the command line that started that run. Also
+/// restores the original working directory, GTEST_TOTAL_SHARDS, GTEST_SHARD_INDEX, and the GoogleTest filter
+/// and repeat count. Throws an input error if there are arguments other than DIR, or if there is nothing to
+/// resume.
 void recall_resumed_run(CommandLine& line);
 
-/// Environment variable in which `o2lab run --connect` passes the command as typed to o2lab on the other
-/// host, as JSON.
+/// `o2lab run --connect` passes the user's original command to the remote o2lab in this environment variable,
+/// as JSON.
 inline constexpr const char* kTypedVariable = "O2LAB_TYPED";
-/// Returns the command from that variable; empty if it is not set.
+/// Returns the command from kOriginalCommandVariable, or nothing if the variable is not set.
 std::optional<TypedCommand> typed_on_other_host();
 
 /// Returns the request for a run, which --resume needs later. Throws as load_kernel() does.
 RunRequest asked_of(const RunArguments& options);
 
-/// Progress of an interrupted run, and its results that still count: their cases do not run again.
+/// The journal of an interrupted run, and the results that are kept. Cases with a kept result do not run
+/// again.
 struct ResumeState {
   Journal progress;
   std::vector<CaseResult> kept;

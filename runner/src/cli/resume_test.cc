@@ -9,7 +9,7 @@
 namespace o2lab {
 namespace resume_test {
 
-TEST(Resume, RestoresTheGoogleTestChoiceOfTheFirstStart) {
+TEST(Resume, RestoresTheOriginalGoogleTestFilterAndRepeatCount) {
   const TemporaryDir dir(testing::TempDir());
   RunRequest request;
   request.args = {"run"};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The options of `o2lab run`.
+// Declares and validates the options of `o2lab run`.
 #include <charconv>
 
 #include "base/installed.h"
@@ -13,38 +13,40 @@ namespace o2lab {
 
 namespace {
 
-/// Replaces "auto" by 0 and refuses other numbers than 1 to 16.
-std::string number_or_auto(std::string& text) {
+/// Validates --jobs, which must be "auto" or 1 to 16, and replaces "auto" by 0. Returns an error message, or
+/// an empty string.
+std::string jobs_option_error(std::string& text) {
   if (text == "auto") {
     text = "0";
     return {};
   }
   int number = 0;
   const char* end = std::from_chars(text.data(), text.data() + text.size(), number).ptr;
-  return *end == '\0' && number >= 1 && number <= 16 ? "" : text + ": neither 1 to 16 nor auto";
+  return *end == '\0' && number >= 1 && number <= 16 ? "" : text + ": must be 1 to 16, or auto";
 }
 
 void add_repeat_options(Args& args, RunArguments& options) {
   constexpr const char* group = "Repetitions";
-  args.add("--repeat", options.repeat, "Run the selection N times; with --against each kernel N times")
+  args.add("--repeat", options.repeat,
+           "Run the selected cases N times; with --against, N times on each kernel")
       .from(1, 1000000)
       .shows_default()
       .group(group);
   const Args::Option until_fail =
       args.flag("--until-fail", options.until_fail,
-                "Repeat until a case fails (at most --repeat times, default for ever)")
+                "Repeat until a case fails (at most --repeat times; default: no limit)")
           .group(group);
   const Args::Option confident =
       args.add(
               "--until-confident", options.until_confident,
-              "Repeat until the failure rate of every case is known with this probability (0.95, say): within --within, or on which side of --rate; with --against, whether the two rates differ (at most --repeat times, default for ever)")
+              "Repeat until the failure rate of every case is known with this confidence (for example 0.95): to the precision of --within, or as above or below --rate. With --against, repeat until it is known whether the two rates differ. Runs at most --repeat times; default: no limit")
           .from(0.5, 0.999999)
           .excludes(until_fail)
           .group(group);
   const Args::Option within =
       args.add(
               "--within", options.within,
-              "Half the width of the interval that is narrow enough, or by how much two rates may differ and still count as the same; a share: 0.1 is ten points")
+              "Required half-width of the confidence interval; with --against, the largest difference at which two rates count as equal. A fraction: 0.1 is ten percentage points")
           .needs(confident)
           .from(0.001, 0.5)
           .shows_default()
@@ -52,52 +54,45 @@ void add_repeat_options(Args& args, RunArguments& options) {
   const Args::Option rate =
       args.add(
               "--rate", options.rate,
-              "Ask whether the failure rate is below this share (0.05, say) or above. The exit code is the answer: 0 below, 1 above or not known")
+              "Test whether the failure rate is below this fraction (for example 0.05). Exit code: 0 if it is below, 1 if it is above or the result is inconclusive")
           .needs(confident)
           .excludes(within)
           .from(0.0, 1.0)
           .group(group);
   args.add(
           "--against", options.against,
-          "Run each case on the --kernel and on this one in turn, in pairs whose order the seed draws, nodes "
-          "booted for each trial (a checkpoint would be another one for each kernel). A kernel is a FLAVOUR, "
-          "or "
-          "FLAVOUR@NAME as `make kernel` has it: its modules with the series up to part NAME, none for the "
-          "source "
-          "as it is. Exit: 1 when the rates differ, with 95 % confidence or "
-          "that "
-          "of --until-confident; 0 when that is not shown")
+          "Compare the failure rates on --kernel and on this kernel. Trials run in pairs, in an order chosen by the seed. Nodes boot for each trial, because the two kernels would have different checkpoints. A kernel is FLAVOUR or FLAVOUR@NAME, as for `make kernel`: NAME is the last part of the membership patch series to apply, or none for the unpatched source. Exit code: 1 if the rates differ with 95 % confidence (or that of --until-confident), otherwise 0")
       .excludes(until_fail)
       .excludes(rate)
       .group(group);
   args.add("--expected", options.expected,
-           "File of the failures that are expected; default: cases/expected.toml, which tells how")
+           "File that lists the expected failures. Default: cases/expected.toml, which documents the format")
       .existing_file()
       .group(group);
   args.footer(
-      "Failure rates are of trials with a verdict: a skip, or a failure of the lab itself (INFRA), is none. Shown\n"
-      "beside them in brackets is Wilson's interval at 95 %; where the outcome ends the run (--until-fail,\n"
-      "--until-confident) the wider confidence sequence.\n"
-      "\n"
-      "--until-confident looks after every trial, which an interval made for a fixed number of trials does not\n"
-      "bear. It uses a confidence sequence (a mixture of all rates against each rate), and for two kernels a\n"
-      "sequential test over the pairs: the probability that either is ever wrong stays below 1 - P however often\n"
-      "it is looked at. The price is about twice the trials of a number fixed beforehand: 116 passes show that a\n"
-      "rate is below 5 % with 95 %. Without it, --against goes by Fisher's exact test at the end.\n"
-      "\n"
-      "  o2lab run Workload.NetworkSplit --repeat 20                          3 of 20 failed, 15 % [5.2-36]\n"
-      "  o2lab run Workload.NetworkSplit --until-confident 0.95 --rate 0.05   is it below 5 %?\n"
-      "  o2lab run Workload.NetworkSplit --until-confident 0.95 --within 0.1  to ten points either way\n"
-      "  o2lab run Workload.NetworkSplit --kernel lab@none --against lab --until-confident 0.99");
+      R"(Failure rates count only trials with a verdict, not skips or infrastructure errors (INFRA). The brackets
+after a rate show the 95 % Wilson interval. If the results decide when the run ends (--until-fail,
+--until-confident), the brackets show a confidence sequence, which is wider.
+
+--until-confident checks the result after every trial, which would invalidate an interval designed for a
+fixed number of trials. It therefore uses a mixture confidence sequence, and for two kernels a sequential
+test on the pairs. With confidence P, the probability that either is ever wrong stays below 1 - P, however
+often it is checked. This takes about twice as many trials as a fixed sample: 116 passes show with 95 %
+confidence that a rate is below 5 %. Without --until-confident, --against uses Fisher's exact test at the end.
+
+  o2lab run Workload.NetworkSplit --repeat 20                          3 of 20 failed, 15 % [5.2-36]
+  o2lab run Workload.NetworkSplit --until-confident 0.95 --rate 0.05   is the rate below 5 %?
+  o2lab run Workload.NetworkSplit --until-confident 0.95 --within 0.1  measure the rate to +/- 10 points
+  o2lab run Workload.NetworkSplit --kernel lab@none --against lab --until-confident 0.99)");
 }
 
 }  // namespace
 
-/// Fills in what follows from the options that were given.
-static void complete(RunArguments& options, Args& args) {
+/// Selects the cases and derives the options that the user did not give.
+static void complete_run_arguments(RunArguments& options, Args& args) {
   check_suite(options);
-  const bool has_own_cases = options.plan.empty() && options.suite.empty();
-  if (has_own_cases)
+  const bool selects_cases = options.plan.empty() && options.suite.empty();
+  if (selects_cases)
     choose_cases(options, options.run);
   else
     load_cases();
@@ -109,72 +104,75 @@ static void complete(RunArguments& options, Args& args) {
   settle(options.run, args.line(), true);
   options.line = args.line();
   if (options.line.resumed) options.resume = options.line.resumed->run_dir;
-  if (!has_topology && has_own_cases) options.run.topology = default_topology(options, options.run);
+  if (!has_topology && selects_cases) options.run.topology = default_topology(options, options.run);
   if ((options.until_fail || options.until_confident > 0) && options.repeat == 1) options.repeat = 1000000;
-  // Such a run counts failures. Smaller fault schedules would not help to answer its question.
+  // Such a run only counts failures, so minimizing the fault schedule of a failure would waste time.
   if ((options.until_confident > 0 || !options.against.empty()) && !args.option("--shrink").given())
     options.run.shrink = 0;
 }
 
 int run_command(Args& args) {
   RunArguments options;
-  args.add("PATTERN", options.patterns, "Names, * and ? allowed, e.g. 'Fencing.*'; default: the selection");
+  args.add("PATTERN", options.patterns,
+           "Case names, with the wildcards * and ?, e.g. 'Fencing.*'. Default: the cases of --selection");
   add_run_options(args, options.run);
   add_stack_options(args, options.stacks, options.file_systems);
   args.add(
           "--selection", options.selection,
-          "lab-test; all: every case; nightly: every case, with the kernel's default timeouts unless --topology says otherwise")
+          "lab-test: all cases except the nightly ones; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
       .one_of({"lab-test", "all", "nightly"})
       .shows_default();
   args.add(
           "--jobs", options.jobs,
-          "Run N cases side by side, each with nodes of its own, the longest first; auto: as many as this host carries. With --keep the first failure stays, cases that run then still end, and no other begins")
-      .checked_by(number_or_auto)
+          "Run N cases in parallel, each on its own nodes, longest first; auto: as many as this host has resources for. With --keep, the lab of the first failure stays up, running cases finish, and no new case starts")
+      .checked_by(jobs_option_error)
       .shows_type("N|auto")
       .shows_default(is_installed() ? "auto" : "1");
   const Args::Option plan =
-      args.add("--plan", options.plan,
-               "Of a night (o2lab plan): the cases of the own shard, kernel and seed come from it")
+      args.add(
+              "--plan", options.plan,
+              "Plan of a nightly run (see `o2lab plan`), which sets the kernel, the seed and the cases of this shard")
           .existing_file();
-  plan.needs(args.add("--leg", options.leg, "Which leg of that plan").needs(plan));
+  plan.needs(args.add("--leg", options.leg,
+                      "Leg of the plan to run; a leg is one kernel with one selection, e.g. lab-all")
+                 .needs(plan));
   for (const char* other : {"PATTERN", "--kernel", "--topology", "--selection", "--stack", "--fs"})
     plan.excludes(args.option(other));
   args.add(
       "--resume", options.resume,
-      "Go on with an interrupted run (its directory, and nothing beside it): with its arguments, seed and shard; cases that have a verdict keep it");
+      "Continue the interrupted run in this directory with its original arguments, seed and shard. Cases that have a verdict do not run again. No other argument is allowed");
   add_repeat_options(args, options);
   add_suite_options(args, options);
   args.option("--suite").excludes(plan);
   args.add(
       "--seed", options.run.seed,
-      "Seed of everything random; default: from the clock, see run.json. As with GoogleTest's own --gtest_repeat each repetition takes the next one: a case's verdict.json has its seed");
+      "Seed for all random choices. Default: derived from the clock and stored in run.json. As with --gtest_repeat, each repetition uses the next seed, which the case's verdict.json records");
   args.add_with<std::string>(
           "--schedule", [&options](const std::string& file) { options.run.schedule = read_schedule(file); },
-          "Repeat the faults of this schedule.json, for cases that choose theirs at random")
+          "Replay the faults in this schedule.json, in cases that otherwise inject random faults")
       .existing_file();
   args.add("--shrink", options.run.shrink,
-           "When such a case fails, try it with fewer faults, at most N times")
+           "When a case with random faults fails, minimize its fault schedule with at most N more trials")
       .from(0, 1000)
       .shows_default();
   args.add(
           "--bundles", options.run.bundles,
-          "At most N failures leave bundle.tar.zst in their folder, which `o2lab repro` runs again anywhere; expected ones leave none")
+          "Write bundle.tar.zst for at most N unexpected failures. `o2lab repro` replays such a bundle on any host")
       .from(0, 1000)
       .shows_default();
-  args.flag(
-      "--fresh", options.run.fresh,
-      "Boot the nodes of every case instead of letting them go on from a checkpoint of a cluster like theirs");
+  args.flag("--fresh", options.run.fresh,
+            "Boot the nodes for every case instead of restoring them from a checkpoint");
   args.flag("--no-skips", options.no_skips,
-            "Exit with 1 if a case was skipped: for CI, which has built what every case needs");
-  args.flag("--keep", options.run.keep, "Stay at the first failure, nodes running, until Ctrl-C");
+            "Exit with 1 if a case was skipped. Meant for CI, where all kernels and images should be built");
+  args.flag("--keep", options.run.keep, "Stop at the first failure and keep its nodes running until Ctrl-C");
   args.flag("--no-faults", options.run.no_faults,
-            "Leave every fault out: cases that pass all the same prove nothing")
+            "Inject no faults, to find cases that pass even without their fault")
       .group("");
   args.flag("--naive-disk", options.run.naive_disk,
             "Let QEMU open the disk image with cache=none: loses writes")
       .group("");
   if (!args.parse()) return 0;
-  complete(options, args);
+  complete_run_arguments(options, args);
   return supervised([&](const StopFd& stop) { return run_cases(options, stop); });
 }
 

@@ -42,23 +42,24 @@ namespace o2lab {
 
 namespace {
 
-constexpr const char* kScript = "run.sh";
+constexpr const char* kRemoteScriptName = "run.sh";
 constexpr std::array<std::string_view, 4> kFileOptions{"--topology", "--schedule", "--plan", "--expected"};
-constexpr std::chrono::seconds kEnd = 120s;  ///< time limit for an interrupted run to write its reports
-constexpr Duration kReturn = 10min;          ///< time limit for the host to reboot
-constexpr int kConnectionLost = 255;         // ssh(1)
+constexpr std::chrono::seconds kShutdownTimeout =
+    120s;                                   ///< time limit for an interrupted run to write its reports
+constexpr Duration kRebootTimeout = 10min;  ///< time limit for the host to reboot
+constexpr int kConnectionLost = 255;        // exit code of ssh(1)
 
-std::string script() {
+std::string remote_script() {
   return R"sh(#!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `o2lab run --connect qemu+ssh://…` sends this and starts it: runs the cases here for as long as stdin is open.
+# `o2lab run --connect qemu+ssh://…` copies this script here and starts it. The run is stopped when stdin closes.
 set -eu
 unset CDPATH
 cd "$(dirname -- "$0")"
-)sh" + host_checks(kScript) +
+)sh" + host_checks(kRemoteScriptName) +
          R"sh(exec 3<&0 9>lock
 if ! flock -n 9; then
-  echo "run.sh: $PWD: another run from the same tree goes on here: wait for it, or end it" >&2
+  echo "run.sh: $PWD: another run from the same source tree is in progress on this host: wait for it, or stop it" >&2
   exit 3
 fi
 bin/o2lab run "$@" 3<&- </dev/null &
@@ -66,11 +67,12 @@ lab=$!
 { cat; kill "$lab"; } <&3 >/dev/null 2>&1 9>&- &
 code=0
 wait "$lab" || code=$?
-kill $! 2>/dev/null || : # it has gone when the connection has
+kill $! 2>/dev/null || : # the stdin watcher has already exited if the connection was closed
 exit "$code"
 )sh";
 }
 
+// One run on a remote host: uploads the files, runs the cases over SSH, and downloads the results.
 class RemoteRun {
  public:
   RemoteRun(const OtherHost& host, const RunArguments& options, const StopFd& stop)
@@ -84,28 +86,30 @@ class RemoteRun {
 
   int run() {
     leave_clean(staging_.path(), {});
-    gather();
-    finish(ssh("mkdir -p " + dir_ + "/results"), "cannot be used");
-    fmt::print(stderr, "o2lab: {}: sending what has changed of program, kernels and images\n", host_.name);
-    finish(rsync({"--delete", "--exclude=/results", "--exclude=/lock", "--copy-links", (tree_ / "").native(),
-                  there("")}),
-           "what the run needs cannot be sent: does another run from this tree go on there?");
+    stage_files();
+    run_checked(ssh("mkdir -p " + dir_ + "/results"), "cannot create the working directory");
+    fmt::print(stderr, "o2lab: {}: uploading changes to the program, kernels and images\n", host_.name);
+    run_checked(
+        rsync({"--delete", "--exclude=/results", "--exclude=/lock", "--copy-links", (tree_ / "").native(),
+               remote_path("")}),
+        "cannot upload the files for the run: check whether another run from this source tree is in progress there");
     if (!options_.resume.empty())
-      finish(rsync({options_.resume, there("results/")}), "the run to go on with cannot be sent");
-    const int code = run_there();
-    began_ = true;
-    if (code == kConnectionLost && !back_within(kReturn))
-      fail(ErrorKind::environment, "{}: it has not come back: what the run has left comes with the next one",
+      run_checked(rsync({options_.resume, remote_path("results/")}), "cannot upload the run to resume");
+    const int code = run_on_host();
+    started_ = true;
+    if (code == kConnectionLost && !wait_for_host(kRebootTimeout))
+      fail(ErrorKind::environment,
+           "{}: the host is still unreachable: the next remote run will download the results of this one",
            host_.name);
     fetch();
     if (code == kConnectionLost)
-      fail(ErrorKind::environment, "{}: the connection was lost: {} run --resume goes on with the run",
-           host_.name, typed_program());
+      fail(ErrorKind::environment, "{}: the connection was lost: continue with `{} run --resume`", host_.name,
+           typed_program());
     return stop_.raised() ? kInterrupted : code;
   }
 
  private:
-  std::string there(const char* what) const {
+  std::string remote_path(const char* what) const {
     const bool v6 = host_.name.find(':') != std::string::npos;
     return fmt::format("{}:{}/{}", v6 ? "[" + host_.name + "]" : host_.name, dir_, what);
   }
@@ -114,30 +118,31 @@ class RemoteRun {
     out.insert(out.end(), {host_.name, command});
     return out;
   }
-  /// Makes a command wait for the lock that run.sh holds while nodes are up, as they use the sent files and
-  /// write results.
-  std::string locked(const std::string& command) const {
-    return fmt::format("flock -w {} {}/lock {}", began_ ? kEnd.count() : 0, dir_, command);
+  /// Wraps a remote command so that it takes the lock that run.sh holds during a run. A run reads the
+  /// uploaded files and writes results, so no transfer may overlap with it.
+  std::string with_lock(const std::string& command) const {
+    return fmt::format("flock -w {} {}/lock {}", started_ ? kShutdownTimeout.count() : 0, dir_, command);
   }
   std::vector<std::string> rsync(const std::vector<std::string>& arguments) const {
     std::vector<std::string> out{"rsync", "--archive", "--compress", "--rsh=" + shell_line(host_.ssh),
-                                 "--rsync-path=" + locked("rsync")};
+                                 "--rsync-path=" + with_lock("rsync")};
     out.insert(out.end(), arguments.begin(), arguments.end());
     return out;
   }
 
-  /// Runs a program that prints its own messages, and waits for its end. Throws an environment error if it
-  /// fails, and on Ctrl-C unless there is a run to fetch.
-  void finish(const std::vector<std::string>& argv, const char* failure) const {
+  /// Runs a program with inherited output and waits for it to exit. Throws an environment error if the
+  /// program fails. Ctrl-C also throws, but only before the run has started: afterwards the results must
+  /// still be downloaded.
+  void run_checked(const std::vector<std::string>& argv, const char* failure) const {
     Process process = Process::start({argv, {}, {}});
     while (!process.wait(Deadline::in(100ms)))
-      if (stop_.raised() && !began_) fail(ErrorKind::environment, "{}: interrupted", host_.name);
+      if (stop_.raised() && !started_) fail(ErrorKind::environment, "{}: interrupted", host_.name);
     if (const ExitStatus status = *process.poll(); !status.ok())
       fail(ErrorKind::environment, "{}: {} ({}: {})", host_.name, failure, argv[0], status.text());
   }
 
-  /// Creates the folder to send, made of links.
-  void gather() {
+  /// Builds the directory to upload, as a tree of symbolic links.
+  void stage_files() {
     const fs::path& repository = options_.run.repository;
     const auto add = [&](const fs::path& name, const fs::path& from) {
       fs::create_directories((tree_ / name).parent_path());
@@ -158,18 +163,19 @@ class RemoteRun {
       if (image_is_built(repository, image))
         add(fs::path("build/image") / image, repository / "build/image" / image);
     for (const auto& [name, file] : arguments_.files) add(name, file);
-    write_file(tree_ / kScript, script(), 0755);
+    write_file(tree_ / kRemoteScriptName, remote_script(), 0755);
   }
 
-  /// Runs the cases on the other host. Ctrl-C closes stdin of run.sh, which ends the run there like Ctrl-C.
-  int run_there() const {
+  /// Runs the cases on the remote host and returns the exit code. Ctrl-C closes the stdin of run.sh, which
+  /// then interrupts the remote run.
+  int run_on_host() const {
     const TypedCommand typed{options_.line.args, fs::current_path(), options_.run.command};
     std::vector<std::string> command{"env",
                                      fmt::format("{}={}", kTypedVariable, json_text(nlohmann::json(typed)))};
     command.push_back(fmt::format("{}={}", kCalledAs, program_invocation_name));
     for (char** variable = environ; *variable != nullptr; ++variable)
       if (std::string_view(*variable).starts_with("GTEST_")) command.emplace_back(*variable);
-    command.push_back(dir_ + "/" + kScript);
+    command.push_back(dir_ + "/" + kRemoteScriptName);
     if (!options_.resume.empty()) {
       command.insert(command.end(), {"--resume", "results/" + fs::path(options_.resume).filename().native()});
     } else {
@@ -186,13 +192,14 @@ class RemoteRun {
     while (!process.wait(Deadline::in(100ms)) && !stop_.raised()) {
     }
     held_open.reset();
-    const std::optional<ExitStatus> status = process.wait(Deadline::in(kEnd));
+    const std::optional<ExitStatus> status = process.wait(Deadline::in(kShutdownTimeout));
     return status && status->signal == 0 ? status->code : kConnectionLost;
   }
 
-  /// Returns true if the host answers within `limit`; asks every few seconds.
-  bool back_within(Duration limit) const {
-    fmt::print(stderr, "o2lab: {}: the connection is lost: asking for the run directory for {} min\n",
+  /// Polls the host every few seconds. Returns true if it becomes reachable within `limit`.
+  bool wait_for_host(Duration limit) const {
+    fmt::print(stderr,
+               "o2lab: {}: the connection is lost: trying to reconnect for {} min to download the results\n",
                host_.name, std::chrono::duration_cast<std::chrono::minutes>(limit).count());
     const Deadline deadline = Deadline::in(limit);
     constexpr int every_ms = 5000;
@@ -204,38 +211,40 @@ class RemoteRun {
 
   /// Fetches all run directories from the other host, including those of runs whose connection was lost.
   void fetch() const {
-    const fs::path come = staging_.path() / "results";
-    finish(rsync({"--exclude=/latest", "--exclude=/.*", there("results/"), (come / "").native()}),
-           "the run directory cannot be brought here: it comes with the next run");
+    const fs::path downloaded = staging_.path() / "results";
+    run_checked(
+        rsync({"--exclude=/latest", "--exclude=/.*", remote_path("results/"), (downloaded / "").native()}),
+        "cannot download the run directory: the next remote run will download it");
     std::set<fs::path> runs;
-    for (const fs::directory_entry& entry : fs::directory_iterator(come))
+    for (const fs::directory_entry& entry : fs::directory_iterator(downloaded))
       runs.insert(entry.path().filename());
     for (const fs::path& run : runs) {
-      const fs::path here = options_.run.results / run;
+      const fs::path local_dir = options_.run.results / run;
       std::error_code is_new;  // set unless the run was sent to be resumed
-      fs::rename(here, staging_.path() / ("old-" + run.native()), is_new);
-      fs::rename(come / run, here);
+      fs::rename(local_dir, staging_.path() / ("old-" + run.native()), is_new);
+      fs::rename(downloaded / run, local_dir);
       link_latest(options_.run.results, run);
       try {
-        report_anew(here);
-      } catch (const Error& error) {  // it was interrupted before it had results
+        report_anew(local_dir);
+      } catch (const Error& error) {  // the run was interrupted before it had results
         fmt::print(stderr, "o2lab: {}\n", error.what());
       }
-      fmt::print(stderr, "o2lab: {}: what it has written is here now: {}\n", host_.name,
-                 (here / "index.html").native());
+      fmt::print(stderr, "o2lab: {}: results downloaded: {}\n", host_.name,
+                 (local_dir / "index.html").native());
     }
     // Delete the remote copy last: the fetched files are temporary until they are renamed.
-    finish(ssh(locked("rm -rf " + dir_ + "/results")), "the run directory is still there, too");
+    run_checked(ssh(with_lock("rm -rf " + dir_ + "/results")),
+                "cannot delete the remote copy of the run directory");
   }
 
   const OtherHost& host_;
   const RunArguments& options_;
   const StopFd& stop_;
-  const std::string dir_;  ///< on the other host, below the home directory
+  const std::string dir_;  ///< on the remote host, relative to the home directory
   const RemoteArguments arguments_;
   const TemporaryDir staging_;
   const fs::path tree_ = staging_.path() / "tree";
-  bool began_ = false;  ///< the run has started, so it has left files there
+  bool started_ = false;  ///< the remote run has started, so there are results to download
 };
 
 }  // namespace
@@ -245,9 +254,9 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
   for (size_t i = 1; i < args.size(); ++i) {  // the first is "run"
     const size_t equals = args[i].find('=');
     const std::string name = args[i].substr(0, equals);
-    const bool here = name == "--connect" || name == "--results";
-    std::error_code none;
-    if (args[i].ends_with(".sh") && fs::is_regular_file(args[i], none)) {
+    const bool is_local_option = name == "--connect" || name == "--results";
+    std::error_code ignored;
+    if (args[i].ends_with(".sh") && fs::is_regular_file(args[i], ignored)) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(args[i]).filename();
       out.files[sent] = args[i];
       for (const ScriptFile& used : files_beside(args[i], read_text(args[i]))) {
@@ -262,13 +271,13 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
       out.words.push_back(sent);
       continue;
     }
-    if (!here && std::ranges::find(kFileOptions, name) == kFileOptions.end()) {
+    if (!is_local_option && std::ranges::find(kFileOptions, name) == kFileOptions.end()) {
       out.words.push_back(args[i]);
       continue;
     }
-    const bool apart = equals == std::string::npos && i + 1 < args.size();
-    std::string value = apart ? args[++i] : args[i].substr(equals + 1);
-    if (here) continue;
+    const bool value_is_next_argument = equals == std::string::npos && i + 1 < args.size();
+    std::string value = value_is_next_argument ? args[++i] : args[i].substr(equals + 1);
+    if (is_local_option) continue;
     std::error_code error;
     if (fs::is_regular_file(value, error)) {
       const fs::path sent = fs::path("given") / std::to_string(i) / fs::path(value).filename();
@@ -283,10 +292,12 @@ RemoteArguments remote_arguments(const std::vector<std::string>& args) {
 int run_remote(const OtherHost& host, const RunArguments& options, const StopFd& stop) {
   refuse_unknown(options.patterns);
   if (!options.against.empty())
-    fail(ErrorKind::input, "--against builds kernels, which --connect does on no other host: run it there");
+    fail(
+        ErrorKind::input,
+        "--against builds kernels, which is not supported with a remote --connect: run the command on that host");
   if (!testing::GTEST_FLAG(output).empty())
-    fail(ErrorKind::input, "--gtest_output would write on {}: the run directory has the same as junit.xml",
-         host.name);
+    fail(ErrorKind::input,
+         "--gtest_output would write its file on {}: use junit.xml in the run directory instead", host.name);
   build_for_run(options.run, stop);
   build_for_cases(options.run, options, stop);
   ensure_kernel_built(options.run.repository, options.run.flavour, stop, stderr);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Implements `o2lab run --connect qemu+ssh://HOST`, which runs the cases on a remote host.
 #pragma once
 
 #include <map>
@@ -10,13 +11,13 @@
 
 namespace o2lab {
 
-/// Arguments for `o2lab run` on the other host, without options that concern only this host, and the files to
-/// send along.
+/// The arguments for `o2lab run` on the remote host, without the options that concern only this host, and the
+/// files to upload.
 struct RemoteArguments {
   std::vector<std::string> words;
-  std::map<fs::path, fs::path> files;  ///< by path in the folder that is sent
+  std::map<fs::path, fs::path> files;  ///< maps the path in the uploaded directory to the local file
 };
-/// `args`: the command line from "run" on.
+/// `args` is the command line, starting with "run".
 RemoteArguments remote_arguments(const std::vector<std::string>& args);
 
 /// Runs `o2lab run` on another host. Sends this program, the kernels and images that the cases need, and the

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reads the fault schedule that `o2lab run --schedule` replays.
 #pragma once
 
 #include "base/fd.h"
@@ -6,7 +7,7 @@
 
 namespace o2lab {
 
-/// Reads schedule.json of a case. Throws an input error of one line that names the file.
+/// Reads the schedule.json of a case. Throws a one-line input error that names the file if it is invalid.
 Schedule read_schedule(const fs::path& file);
 
 }  // namespace o2lab

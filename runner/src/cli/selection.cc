@@ -28,20 +28,20 @@ void refuse_unknown(const std::vector<std::string>& patterns) {
       refuse_case_name(pattern);
 }
 
-void refuse_invalid_scripts(const CaseChoice& asked) {
+void refuse_invalid_scripts(const CaseChoice& choice) {
   for (const RegisteredCase& one : invalid_scripts())
-    if (is_wanted(asked, one))
+    if (is_wanted(choice, one))
       fail(ErrorKind::input, "{} is selected, but cannot be loaded: fix or remove {}", one.full_name(),
            one.spec.file);
 }
 
-static void check_scripts(const CaseChoice& asked, const fs::path& repository) {
-  refuse_invalid_scripts(asked);
+static void check_scripts(const CaseChoice& choice, const fs::path& repository) {
+  refuse_invalid_scripts(choice);
   for (const RegisteredCase& one : all_cases()) {
-    if (!one.spec.file.ends_with(".sh") || !is_wanted(asked, one)) continue;
+    if (!one.spec.file.ends_with(".sh") || !is_wanted(choice, one)) continue;
     const auto check_kernel = [&](const char* key, const std::string& kernel) {
-      if (const std::string wrong = flavour_problem(repository, kernel); !wrong.empty())
-        fail(ErrorKind::input, "{}: {}: {}: {}", one.spec.file, key, kernel, wrong);
+      if (const std::string error = flavour_problem(repository, kernel); !error.empty())
+        fail(ErrorKind::input, "{}: {}: {}: {}", one.spec.file, key, kernel, error);
     };
     if (!one.spec.flavour.empty()) check_kernel("Kernel", one.spec.flavour);
     for (const auto& [node, kernel] : one.spec.kernels)
@@ -54,28 +54,29 @@ static void check_scripts(const CaseChoice& asked, const fs::path& repository) {
   }
 }
 
-bool is_wanted(const CaseChoice& asked, const RegisteredCase& one) {
+bool is_wanted(const CaseChoice& choice, const RegisteredCase& one) {
   const std::string name = one.full_name();
-  const auto& patterns = asked.patterns;
+  const auto& patterns = choice.patterns;
   if (std::find(patterns.begin(), patterns.end(), name) != patterns.end()) return true;
-  if (asked.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
+  if (choice.selection == "lab-test" && one.spec.selection == Selection::nightly) return false;
   return patterns.empty() || std::any_of(patterns.begin(), patterns.end(), [&](const std::string& pattern) {
            return pattern_matches(pattern, name);
          });
 }
 
-std::vector<const RegisteredCase*> wanted_cases(const CaseChoice& asked) {
+std::vector<const RegisteredCase*> wanted_cases(const CaseChoice& choice) {
   std::vector<const RegisteredCase*> out;
   for (const RegisteredCase& one : all_cases())
-    if (is_wanted(asked, one)) out.push_back(&one);
+    if (is_wanted(choice, one)) out.push_back(&one);
   return out;
 }
 
 std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec) {
   const std::string image = spec.topology.empty() ? "default" : find_topology(spec.topology).image;
   if (find_topology(topology_in(spec, run_options.topology)).image != image)
-    return fmt::format("needs nodes with the {} image: topology {} has others", image, run_options.topology);
-  // The default image must exist: without it there is no run.
+    return fmt::format("needs nodes with the {} image: topology {} uses a different image", image,
+                       run_options.topology);
+  // The default image is not checked here, because the whole run fails without it.
   if (image == "default" || image_is_built(run_options.repository, image)) return {};
   return fmt::format("needs the {} image: {}", image, command_for_image(image));
 }
@@ -83,29 +84,32 @@ std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec) {
 void require_image(RunOptions run_options, const std::string& topology, const CaseSpec& spec) {
   run_options.topology = topology;
   load_image(run_options.repository, "default");
-  if (std::string why = lacks_image(run_options, spec); !why.empty()) fail(ErrorKind::environment, "{}", why);
+  if (std::string reason = lacks_image(run_options, spec); !reason.empty())
+    fail(ErrorKind::environment, "{}", reason);
 }
 
 std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   const fs::path& repository = run_options.repository;
-  if (std::string why = lacks_servers(spec); !why.empty()) return why;
+  if (std::string reason = lacks_servers(spec); !reason.empty()) return reason;
   if (spec.repro_only)
     return fmt::format("needs a kernel with its own patches: {} repro {}", typed_program(),
                        fs::path(spec.file).parent_path().filename().native());
   const std::string& flavour = flavour_in(spec, run_options.flavour);
-  // The run's own kernel must exist: without it there is no run.
-  const auto is_there = [&](const std::string& one) {
+  // The run's own kernel is not checked here, because the whole run fails without it.
+  const auto is_available = [&](const std::string& one) {
     return one == run_options.flavour || kernel_is_built(repository, one);
   };
-  // Check this first: if the series is missing, no other kernel would help.
-  if (is_there(flavour)) {
+  // A missing part of the membership patch series is reported first, because building another kernel would
+  // not help then.
+  if (is_available(flavour)) {
     const KernelBuild kernel = load_kernel(repository, flavour);
     for (const std::string& part : {tested_part(kernel, spec), spec.from_part})
-      if (std::string why = lacks_part(kernel, part); !why.empty()) return why;
+      if (std::string reason = lacks_part(kernel, part); !reason.empty()) return reason;
   }
   for (const std::string& one : flavours_of(run_options, spec))
-    if (!is_there(one)) return fmt::format("needs the {} kernel: {}", one, command_for_kernel(one));
-  if (std::string why = lacks_image(run_options, spec); !why.empty() || spec.stack.empty()) return why;
+    if (!is_available(one)) return fmt::format("needs the {} kernel: {}", one, command_for_kernel(one));
+  if (std::string reason = lacks_image(run_options, spec); !reason.empty() || spec.stack.empty())
+    return reason;
   ClusterPlan plan;
   plan.topology = topology_of_case(spec, run_options.topology);
   const KernelBuild kernel = load_kernel(repository, flavour);
@@ -115,46 +119,49 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
   return stack_lacks(plan);
 }
 
-void select_by_stack(CaseChoice& asked, const std::string& of_run, bool every_case) {
-  StackChoice choice{asked.stacks, asked.file_systems};
-  if (!of_run.empty() && of_run != kShortTimeouts) {
-    const Topology topology = find_topology(of_run);
-    if (choice.stacks.empty() && topology.stack != Topology().stack) choice.stacks = {topology.stack};
-    if (choice.file_systems.empty() && topology.file_system != Topology().file_system)
-      choice.file_systems = {topology.file_system};
+void select_by_stack(CaseChoice& choice, const std::string& run_topology, bool every_case) {
+  StackChoice stack_choice{choice.stacks, choice.file_systems};
+  if (!run_topology.empty() && run_topology != kShortTimeouts) {
+    const Topology topology = find_topology(run_topology);
+    if (stack_choice.stacks.empty() && topology.stack != Topology().stack)
+      stack_choice.stacks = {topology.stack};
+    if (stack_choice.file_systems.empty() && topology.file_system != Topology().file_system)
+      stack_choice.file_systems = {topology.file_system};
   }
-  asked.patterns = choose_stacks(choice, asked.patterns, every_case || asked.selection != "lab-test");
+  choice.patterns =
+      choose_stacks(stack_choice, choice.patterns, every_case || choice.selection != "lab-test");
 }
 
 void add_stack_options(Args& args, std::vector<std::string>& stacks, std::vector<std::string>& file_systems) {
   args.add(
           "--stack", stacks,
-          "Cluster stack: o2cb, o2cb-user, pacemaker, dlm (corosync and the kernel's DLM), or controld (dlm under Pacemaker); for cases also several, with commas. Default: what the topology or each case says")
+          "Cluster stack: o2cb, o2cb-user, pacemaker, dlm (corosync and the kernel's DLM), or controld (dlm under Pacemaker). Commands that run cases accept a comma-separated list. Default: the stack of the topology or of each case")
       .with_commas();
-  args.add("--fs", file_systems,
-           "File system: ocfs2, or on the stack dlm gfs2; for cases also both, with a comma")
+  args.add(
+          "--fs", file_systems,
+          "File system: ocfs2, or gfs2 (on the dlm stack). Commands that run cases accept both, separated by a comma")
       .with_commas();
 }
 
-void choose_cases(CaseChoice& asked, const RunOptions& run) {
+void choose_cases(CaseChoice& choice, const RunOptions& run) {
   load_cases();
-  for (std::string& pattern : asked.patterns)
+  for (std::string& pattern : choice.patterns)
     if (pattern.ends_with(".sh")) pattern = register_script(pattern);
-  asked.named = asked.patterns;
-  expand_suites(asked.patterns);
-  check_scripts(asked, run.repository);
-  select_by_stack(asked, run.topology, false);
+  choice.named = choice.patterns;
+  expand_suites(choice.patterns);
+  check_scripts(choice, run.repository);
+  select_by_stack(choice, run.topology, false);
 }
 
-std::string default_topology(const CaseChoice& asked, const RunOptions& run) {
-  const auto fast = [&] {
+std::string default_topology(const CaseChoice& choice, const RunOptions& run) {
+  const auto clock_is_accelerated = [&] {
     return !run.clock.value_or(default_pace(resolve(run.accel).accel, run.connect)).real();
   };
   const std::vector<RegisteredCase>& all = all_cases();
-  const bool by_lab_clock = std::any_of(all.begin(), all.end(), [&](const RegisteredCase& one) {
-    return !one.spec.real_time && is_wanted(asked, one);
+  const bool uses_lab_time = std::any_of(all.begin(), all.end(), [&](const RegisteredCase& one) {
+    return !one.spec.real_time && is_wanted(choice, one);
   });
-  return asked.selection == "nightly" || (by_lab_clock && fast()) ? "kernel-defaults" : "";
+  return choice.selection == "nightly" || (uses_lab_time && clock_is_accelerated()) ? "kernel-defaults" : "";
 }
 
 }  // namespace o2lab

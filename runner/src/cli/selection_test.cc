@@ -6,7 +6,7 @@
 namespace o2lab {
 namespace selection_test {
 
-bool add(const char* name, bool real_time) {
+bool register_test_case(const char* name, bool real_time) {
   CaseSpec spec;
   spec.suite = "SelectionTest";
   spec.name = name;
@@ -15,21 +15,21 @@ bool add(const char* name, bool real_time) {
 }
 
 std::string topology_for(const std::string& name, const char* clock, const char* selection = "lab-test") {
-  static const bool added = add("Case", false) && add("Script", true);
+  static const bool added = register_test_case("Case", false) && register_test_case("Script", true);
   EXPECT_TRUE(added);
   RunOptions run;
   run.clock = pace_from(clock);
   return default_topology({{"SelectionTest." + name}, selection, {}, {}}, run);
 }
 
-TEST(DefaultTopology, HasTheKernelsTimeoutsWhereTheyCostLittle) {
+TEST(DefaultTopology, UsesKernelTimeoutsIfIdleTimeIsSkipped) {
   EXPECT_EQ(topology_for("Case", "auto"), "kernel-defaults");
   EXPECT_EQ(topology_for("Case", "real"), "");
   EXPECT_EQ(topology_for("Script", "auto"), "") << "a script waits in real time";
   EXPECT_EQ(topology_for("*", "auto"), "kernel-defaults");
 }
 
-TEST(DefaultTopology, OfTheNightIsThatOfTheKernel) {
+TEST(DefaultTopology, UsesKernelTimeoutsForTheNightlySelection) {
   EXPECT_EQ(topology_for("Script", "real", "nightly"), "kernel-defaults");
 }
 

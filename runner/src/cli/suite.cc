@@ -15,10 +15,12 @@ namespace o2lab {
 
 namespace {
 
-/// The folder of the suite. Throws what is wrong with it or with the host before it is copied.
-fs::path checked_folder(const RunArguments& options) {
+/// Returns the directory of the suite. Throws if the directory, the host or the image is unusable, so that
+/// the error comes before the directory is copied.
+fs::path validated_suite_dir(const RunArguments& options) {
   fs::path dir = suite_folder(options.suite);
-  if (other_host(options.run.connect)) fail(ErrorKind::input, "--suite goes to no other host: run it there");
+  if (other_host(options.run.connect))
+    fail(ErrorKind::input, "--suite is not supported with a remote --connect: run the command on that host");
   load_image(options.run.repository, "suite");
   return dir;
 }
@@ -28,15 +30,15 @@ fs::path checked_folder(const RunArguments& options) {
 void add_suite_options(Args& args, RunArguments& options) {
   const Args::Option suite = args.add(
       "--suite", options.suite,
-      "Run a suite of your own: every node has this folder at the same path, writable, and the command behind -- runs there: o2lab run --suite DIR -- ./run-tests -v");
+      "Run an external test suite. Every node gets a writable copy of this directory at the same path, and the command after -- runs in it: o2lab run --suite DIR -- ./run-tests -v");
   suite.excludes(args.option("--selection"));
-  args.add("--on", options.node, "Where that command runs: node1 or all")
+  args.add("--on", options.node, "Nodes that run the suite's command: node1 or all")
       .one_of({"node1", "all"})
       .shows_default("node1")
       .needs(suite);
   args.add_with<int>(
           "--timeout", [&options](int seconds) { options.limit = std::chrono::seconds(seconds); },
-          "Seconds that it may take (900)")
+          "Timeout for the suite's command in seconds. Default: 900")
       .from(1, 86400 * 7)
       .needs(suite);
 
@@ -53,23 +55,24 @@ void add_suite_options(Args& args, RunArguments& options) {
 void check_suite(const RunArguments& options) {
   if (options.suite.empty()) return;
   if (!options.patterns.empty())
-    fail(ErrorKind::input, "--suite: {}: no case runs beside a suite, and its command stands behind --",
+    fail(ErrorKind::input,
+         "--suite: {}: cases cannot be combined with a suite: put the suite's command after --",
          options.patterns.front());
   if (!options.stacks.empty() || !options.file_systems.empty())
-    fail(ErrorKind::input, "--suite runs on o2cb only: the image suite has no other cluster stack");
+    fail(ErrorKind::input, "--suite runs on o2cb only: the `suite` image has no other cluster stack");
   if (options.command.empty())
-    fail(ErrorKind::input, "--suite {0}: which command? {1} run --suite {0} -- COMMAND", options.suite,
-         typed_program());
+    fail(ErrorKind::input, "--suite {0}: the command is missing: use {1} run --suite {0} -- COMMAND",
+         options.suite, typed_program());
 }
 
 SuiteOfUser::SuiteOfUser(const RunArguments& given, const StopFd& stop)
     : options_(given),
-      dir_(checked_folder(given)),
+      dir_(validated_suite_dir(given)),
       image_(dir_, find_topology(given.run.topology.empty() ? "three-node" : given.run.topology), stop) {
   options_.patterns = {register_suite({dir_, remote_command(given.command), given.node == "all",
                                        given.limit.value_or(SuiteProgram::kTimeLimit)},
                                       image_.topology())};
-  options_.run.topology.clear();  // that of the case
+  options_.run.topology.clear();  // the case has its own topology
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Implements `o2lab run --suite`, which runs an external test suite on the nodes as one case.
 #pragma once
 
 #include "cli/run.h"
@@ -6,18 +7,19 @@
 
 namespace o2lab {
 
-/// --suite and what belongs to it, for `o2lab run`. With it, the words behind -- are its command and no
-/// cases.
+/// Declares --suite, --on and --timeout. If --suite is given, the arguments after "--" are the suite's
+/// command instead of case names.
 void add_suite_options(Args& args, RunArguments& options);
 /// Throws an input error if a suite has no command, or if cases are named as well.
 void check_suite(const RunArguments& options);
 
-/// The suite that the user gave, registered as a case, and its folder as a disk for the nodes.
+/// The user's external suite. The constructor registers the suite as a case and packs its directory into a
+/// disk image for the nodes.
 class SuiteOfUser {
  public:
   /// Throws as SuiteImage does, and an environment error if there is no image for its nodes.
   SuiteOfUser(const RunArguments& given, const StopFd& stop);
-  /// The given options, with this case as the only one.
+  /// Returns the given options, with the suite as the only selected case.
   const RunArguments& options() const { return options_; }
 
  private:

@@ -14,7 +14,7 @@ namespace o2lab {
 
 namespace {
 
-bool needs_the_series(const CaseSpec& spec) {
+bool needs_membership_series(const CaseSpec& spec) {
   return !spec.part.empty() || !spec.from_part.empty() || spec.heartbeat_mode == HeartbeatMode::user;
 }
 
@@ -41,7 +41,7 @@ std::string script_hint(const RunOptions& run, const CaseSpec& spec) {
   try {
     kernel = load_kernel(run.repository, flavour_in(spec, run.flavour));
   } catch (const Error&) {
-    return "";  // the build was removed during the run, which must still get its reports
+    return "";  // The kernel was removed during the run. The reports must still be written.
   }
   if (!has_patches(kernel)) return "";
   return fmt::format("{} passed on a patched kernel; to test the unpatched one, use `{} {}`",
@@ -54,7 +54,8 @@ std::string script_hint(const RunOptions& run, const CaseSpec& spec) {
 std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
                                    const std::vector<CaseResult>& results) {
   for (const RegisteredCase& one : all_cases()) {
-    if (!names_script(named, one) || needs_the_series(one.spec) || !always_passed(one.full_name(), results))
+    if (!names_script(named, one) || needs_membership_series(one.spec) ||
+        !always_passed(one.full_name(), results))
       continue;
     if (std::string hint = script_hint(run, one.spec); !hint.empty()) return hint;
   }
@@ -63,7 +64,8 @@ std::string hint_for_passed_script(const RunOptions& run, const std::vector<std:
 
 std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad) {
   const RegisteredCase* one = find_case(bug.case_name);
-  if (bug.bad.series_end == "none" || !has_patches(bad) || (one != nullptr && needs_the_series(one->spec)))
+  if (bug.bad.series_end == "none" || !has_patches(bad) ||
+      (one != nullptr && needs_membership_series(one->spec)))
     return "";
   const std::string unpatched = unpatched_name_of(bad);
   return "not reproduced on a patched kernel; to test the unpatched one, " +

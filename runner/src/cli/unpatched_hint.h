@@ -13,12 +13,13 @@
 
 namespace o2lab {
 
-/// The hint for the first script that the user named (CaseChoice::named), and that
-/// always passed on a patched kernel; empty if there is none.
+/// Returns a hint for the first script that the user named (CaseChoice::named) and that always passed on a
+/// patched kernel. Returns an empty string if there is no such script.
 std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
                                    const std::vector<CaseResult>& results);
 
-/// The hint for a bug that did not reproduce on `bad`; empty if that kernel has only the bug's own patches.
+/// Returns a hint for a bug that did not reproduce on the kernel `bad`. Returns an empty string if that
+/// kernel has only the bug's own patches.
 std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad);
 
 }  // namespace o2lab

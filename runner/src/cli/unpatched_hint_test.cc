@@ -20,7 +20,7 @@ json build_json(const char* flavour, size_t patches) {
           {"patches", std::vector<json>(patches, json::object())}};
 }
 
-TEST(UnpatchedHint, FollowsAScriptThatPassedOnAPatchedKernel) {
+TEST(UnpatchedHint, IsGivenForAScriptThatPassedOnAPatchedKernel) {
   const TemporaryDir dir(testing::TempDir());
   for (const auto& [name, patches] : {std::pair("stock", 83U), std::pair("debian", 0U)}) {
     const fs::path kernel = dir.path() / "build/kernel" / name;
@@ -45,7 +45,7 @@ TEST(UnpatchedHint, FollowsAScriptThatPassedOnAPatchedKernel) {
   EXPECT_EQ(hint_for_passed_script(run, {results[0].full_name()}, results), "") << "it reproduced once";
 }
 
-TEST(UnpatchedHint, FollowsABugThatDidNotReproduceOnAPatchedKernel) {
+TEST(UnpatchedHint, IsGivenForABugThatDidNotReproduceOnAPatchedKernel) {
   Bug bug;
   bug.id = "mine";
   bug.file = "mine/bug.toml";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Properties of every reader of a file that users give: how it was saved changes nothing, and whatever is
-// wrong with it is one line that names it. The seeds are fixed; --gtest_random_seed=N chooses others.
+// Property tests for every parser of user-supplied files. Encoding and line endings must not change the
+// result, and every error must be one line that names the file. The seeds are fixed; --gtest_random_seed=N
+// selects others.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -43,7 +44,7 @@ std::string utf16(std::string_view text, bool big_endian) {
   return out;
 }
 
-std::map<std::string, std::string> ways_to_save(const std::string& text) {
+std::map<std::string, std::string> encoding_variants(const std::string& text) {
   const std::string dos = with_line_end(text, "\r\n");
   return {{"CR LF", dos},
           {"byte order mark", "\xEF\xBB\xBF" + dos},
@@ -54,11 +55,11 @@ std::map<std::string, std::string> ways_to_save(const std::string& text) {
           {"empty lines around it", "\n" + text + "\n\n"}};
 }
 
-std::mt19937 seeded() {
+std::mt19937 seeded_random() {
   return std::mt19937(static_cast<uint32_t>(GTEST_FLAG_GET(random_seed)));
 }
 
-/// One slip of a person or a program.
+/// Applies one random corruption, such as a typo or a truncation.
 void damage(std::string& text, std::mt19937& random) {
   constexpr std::array kWords{"\"", "'", "=",   "#",  ":",        ",", "\n",  "\t",
                               "(",  "-", "\\n", "{}", "\xC2\xA0", "“", "\xE4"};
@@ -88,7 +89,7 @@ void damage(std::string& text, std::mt19937& random) {
   }
 }
 
-// Each reader returns what it has understood, as text.
+// Each of the following readers returns what it has parsed, as text.
 std::string topology(const fs::path& file) {
   const Topology read = load_topology(file);
   EXPECT_EQ(parse_topology(with_suite_image(read_text(file)), file).image, "suite");
@@ -140,7 +141,7 @@ struct Reader {
   const char* name;
   const char* file;
   std::string (*read)(const fs::path&);
-  const char* understood;  ///< a part of it
+  const char* parsed;  ///< a substring of the result for `example`
   std::string example;
 };
 
@@ -180,17 +181,18 @@ class UserFile : public testing::TestWithParam<Reader> {
   const TemporaryDir dir_{testing::TempDir()};
 };
 
-TEST_P(UserFile, MeansTheSameHoweverItWasSaved) {
-  const std::string understood = read(GetParam().example);
-  EXPECT_THAT(understood, HasSubstr(GetParam().understood));
-  for (const auto& [way, text] : ways_to_save(GetParam().example)) EXPECT_EQ(read(text), understood) << way;
+TEST_P(UserFile, ParsesTheSameInEveryEncoding) {
+  const std::string parsed = read(GetParam().example);
+  EXPECT_THAT(parsed, HasSubstr(GetParam().parsed));
+  for (const auto& [variant, text] : encoding_variants(GetParam().example))
+    EXPECT_EQ(read(text), parsed) << variant;
 }
 
-TEST_P(UserFile, ThatIsDamagedIsReadOrRefusedInOneLine) {
-  std::mt19937 random = seeded();
+TEST_P(UserFile, CorruptFileIsParsedOrRejectedInOneLine) {
+  std::mt19937 random = seeded_random();
   for (int round = 0; round < 300 && !HasFailure(); ++round) {
     std::string text = GetParam().example;
-    for (int slips = 1 + round % 3; slips > 0; --slips) damage(text, random);
+    for (int corruptions = 1 + round % 3; corruptions > 0; --corruptions) damage(text, random);
     try {
       read(text);
     } catch (const Error& error) {
@@ -206,9 +208,9 @@ TEST_P(UserFile, ThatIsDamagedIsReadOrRefusedInOneLine) {
 INSTANTIATE_TEST_SUITE_P(All, UserFile, testing::ValuesIn(readers()),
                          [](const auto& one) { return one.param.name; });
 
-TEST(SuiteResults, AreThoseThatWereWrittenAndNeverCompleteWhenCutShort) {
+TEST(SuiteResults, RoundTripAndDetectTruncation) {
   const TemporaryDir dir(testing::TempDir());
-  std::mt19937 random = seeded();
+  std::mt19937 random = seeded_random();
   for (int round = 0; round < 100; ++round) {
     const size_t count = 1 + random() % 9;
     std::string tap = fmt::format("1..{}\n", count), xml = "<testsuite>\n", wanted;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab bench` measures the lab's own performance and compares each metric with its goal.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -27,29 +28,30 @@ namespace o2lab {
 namespace {
 
 struct BenchOptions {
-  std::vector<std::string> parts;  ///< empty: all
+  std::vector<std::string> parts;  ///< the benchmarks to run; empty for all
   RunOptions run = default_run_options();
   int rounds = 10;
   bool json = false;
 };
 
-using Figures = std::vector<BenchFigure>;
+using Metrics = std::vector<BenchMetric>;
 
-constexpr std::ptrdiff_t kWholeRun = 10;  // minimum number of cases; smaller runs do not count
+constexpr std::ptrdiff_t kMinCasesPerRun = 10;  // smaller runs give no meaningful totals
 
 /// Returns the newest stored run with enough cases for meaningful totals.
-std::optional<RunResult> newest_whole_run(const fs::path& results) {
+std::optional<RunResult> newest_large_run(const fs::path& results) {
   std::vector<fs::path> runs;
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(results, error))
     if (entry.is_directory() && !entry.is_symlink()) runs.push_back(entry.path());
-  // Run directories are named by their UTC start, so the names sort by age.
+  // Run directories are named after their start time in UTC, so the names sort by age.
   std::sort(runs.rbegin(), runs.rend());
   for (const fs::path& run : runs) {
     try {
       RunResult result = read_results(run);
-      if (std::count_if(result.cases.begin(), result.cases.end(),
-                        [](const CaseResult& one) { return one.verdict != Verdict::skip; }) >= kWholeRun)
+      if (std::count_if(result.cases.begin(), result.cases.end(), [](const CaseResult& one) {
+            return one.verdict != Verdict::skip;
+          }) >= kMinCasesPerRun)
         return result;
     } catch (const Error&) {
       continue;
@@ -58,30 +60,31 @@ std::optional<RunResult> newest_whole_run(const fs::path& results) {
   return std::nullopt;
 }
 
-Figures stored_figures(const fs::path& results) {
-  const std::optional<RunResult> run = newest_whole_run(results);
+Metrics metrics_from_stored_run(const fs::path& results) {
+  const std::optional<RunResult> run = newest_large_run(results);
   if (!run) {
-    BenchFigure figure = runner_cpu_figure({});
-    figure.missing = fmt::format("no run of {} cases or more in {}: run `make lab-test` first", kWholeRun,
-                                 results.native());
-    return {figure};
+    BenchMetric metric = runner_cpu_metric({});
+    metric.missing = fmt::format("no run of {} cases or more in {}: run `make lab-test` first",
+                                 kMinCasesPerRun, results.native());
+    return {metric};
   }
-  Figures out{runner_cpu_figure(*run)};
-  for (BenchFigure& figure : bound_figures(*run)) out.push_back(std::move(figure));
-  fmt::print(stderr, "o2lab: CPU time and bounds are those of run {}\n", run->id);
+  Metrics out{runner_cpu_metric(*run)};
+  for (BenchMetric& metric : bound_metrics(*run)) out.push_back(std::move(metric));
+  fmt::print(stderr, "o2lab: CPU times and timing bounds are taken from run {}\n", run->id);
   return out;
 }
 
-/// Runs `rounds` rounds of a measurement, prints the result of each, and adds the figures.
-template <class Measured>
-void measure(const char* what, int rounds, Measured& of, Figures& figures) {
+/// Runs `rounds` rounds of a benchmark, prints the result of each, and appends the metrics to `all_metrics`.
+template <class Benchmark>
+void measure(const char* label, int rounds, Benchmark& benchmark, Metrics& all_metrics) {
   for (int round = 1; round <= rounds; ++round)
-    fmt::print(stderr, "o2lab: {} {} of {}: {}\n", what, round, rounds, of.round());
-  for (BenchFigure& figure : of.figures()) figures.push_back(std::move(figure));
+    fmt::print(stderr, "o2lab: {} {} of {}: {}\n", label, round, rounds, benchmark.run_round());
+  for (BenchMetric& metric : benchmark.metrics()) all_metrics.push_back(std::move(metric));
 }
 
-/// Returns machine settings like those of a node, for all boots of the bench.
-PlainMachine machine_of_a_node(ManualLab& lab) {
+/// Returns the memory, CPU count and accelerator of a lab node. Every machine that the benchmark boots uses
+/// them.
+PlainMachine node_sized_machine(ManualLab& lab) {
   const Topology topology = find_topology("three-node");
   return {.memory = topology.memory,
           .vcpus = topology.vcpus,
@@ -89,76 +92,76 @@ PlainMachine machine_of_a_node(ManualLab& lab) {
           .runtime_dir = lab.context().runtime_dir()};
 }
 
-/// Number of rounds for slow measurements: half as many.
-int pairs_of(int rounds) {
+/// Returns the number of rounds for slow benchmarks, which is half the usual number.
+int slow_rounds(int rounds) {
   return (rounds + 1) / 2;
 }
 
-std::string bench_boot(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Figures& figures) {
+std::string bench_boot(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Metrics& metrics) {
   BareSpec bare;
   bare.kernel = lab.context().kernel(options.run.flavour).boot;
   bare.initrd = load_image(options.run.repository, "default").dir / "bare.cpio";
-  bare.machine = machine_of_a_node(lab);
-  BenchRounds rounds(lab, bare, stop);
+  bare.machine = node_sized_machine(lab);
+  BenchBootRounds rounds(lab, bare, stop);
   rounds.warm_up();
-  measure("round", options.rounds, rounds, figures);
+  measure("round", options.rounds, rounds, metrics);
   return rounds.stages();
 }
 
-std::string bench_peers(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Figures& figures) {
-  BenchPeers peers(lab, options.run, machine_of_a_node(lab), stop);
-  if (peers.any()) peers.warm_up();
-  measure("peers", peers.any() ? pairs_of(options.rounds) : 0, peers, figures);
+std::string bench_peers(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Metrics& metrics) {
+  BenchPeers peers(lab, options.run, node_sized_machine(lab), stop);
+  if (peers.has_any_peer()) peers.warm_up();
+  measure("peers", peers.has_any_peer() ? slow_rounds(options.rounds) : 0, peers, metrics);
   return {};
 }
 
-std::string bench_reset(ManualLab& lab, const BenchOptions& options, const StopFd&, Figures& figures) {
+std::string bench_reset(ManualLab& lab, const BenchOptions& options, const StopFd&, Metrics& metrics) {
   BenchReset reset(lab);
   reset.warm_up();
-  measure("reset", options.rounds, reset, figures);
+  measure("reset", options.rounds, reset, metrics);
   return {};
 }
 
-std::string bench_scale(ManualLab& lab, const BenchOptions& options, const StopFd&, Figures& figures) {
+std::string bench_scale(ManualLab& lab, const BenchOptions& options, const StopFd&, Metrics& metrics) {
   BenchScale scale(lab);
   scale.warm_up();
-  measure("scale", pairs_of(options.rounds), scale, figures);
+  measure("scale", slow_rounds(options.rounds), scale, metrics);
   return {};
 }
 
-std::string bench_clock(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Figures& figures) {
+std::string bench_clock(ManualLab& lab, const BenchOptions& options, const StopFd& stop, Metrics& metrics) {
   BenchClock clock(lab, options.run, stop);
   clock.warm_up();
-  measure("clock", pairs_of(options.rounds), clock, figures);
+  measure("clock", slow_rounds(options.rounds), clock, metrics);
   return {};
 }
 
 std::string bench_recorders(ManualLab& lab, const BenchOptions& options, const StopFd& stop,
-                            Figures& figures) {
+                            Metrics& metrics) {
   BenchRecorders recorders(lab, stop);
-  measure("recorders", pairs_of(options.rounds), recorders, figures);
+  measure("recorders", slow_rounds(options.rounds), recorders, metrics);
   return recorders.medians();
 }
 
-/// A measurement that boots nodes. `measure` returns medians of single steps, as text for the user.
+/// A benchmark that boots nodes. `measure` returns the median times of its steps as text, or an empty string.
 struct BenchPart {
   const char* name;
-  std::string (*measure)(ManualLab&, const BenchOptions&, const StopFd&, Figures&);
+  std::string (*measure)(ManualLab&, const BenchOptions&, const StopFd&, Metrics&);
 };
 constexpr std::array kParts{BenchPart{"boot", bench_boot},   BenchPart{"peers", bench_peers},
                             BenchPart{"reset", bench_reset}, BenchPart{"scale", bench_scale},
                             BenchPart{"clock", bench_clock}, BenchPart{"recorders", bench_recorders}};
-constexpr const char* kOfRun = "run";
+constexpr const char* kStoredRunPart = "run";
 
-bool wanted(const BenchOptions& options, const char* part) {
+bool is_part_selected(const BenchOptions& options, const char* part) {
   return options.parts.empty() ||
          std::find(options.parts.begin(), options.parts.end(), part) != options.parts.end();
 }
 
-/// Boots nothing if none of these measurements is wanted.
-std::string boot_and_measure(const BenchOptions& given, const StopFd& stop, Figures& figures) {
+/// Runs the selected benchmarks that need nodes. Boots nothing if none of them is selected.
+std::string boot_and_measure(const BenchOptions& given, const StopFd& stop, Metrics& metrics) {
   if (std::none_of(kParts.begin(), kParts.end(),
-                   [&](const BenchPart& part) { return wanted(given, part.name); }))
+                   [&](const BenchPart& part) { return is_part_selected(given, part.name); }))
     return {};
   build_for_run(given.run, stop);
   ensure_kernel_built(given.run.repository, given.run.flavour, stop, stderr);
@@ -169,34 +172,35 @@ std::string boot_and_measure(const BenchOptions& given, const StopFd& stop, Figu
   ManualLab lab(options.run, stop);
   std::string medians;
   for (const BenchPart& part : kParts)
-    if (wanted(options, part.name)) medians += part.measure(lab, options, stop, figures);
+    if (is_part_selected(options, part.name)) medians += part.measure(lab, options, stop, metrics);
   return medians;
 }
 
 }  // namespace
 
-/// Names of the groups of figures, in the order of the table.
+/// Returns the names of the benchmarks, in the order of the result table.
 static std::vector<std::string> bench_parts() {
   std::vector<std::string> out;
   out.reserve(kParts.size() + 1);
   for (const BenchPart& part : kParts) out.emplace_back(part.name);
-  out.emplace_back(kOfRun);
+  out.emplace_back(kStoredRunPart);
   return out;
 }
 
 static int run_bench(const BenchOptions& options, const StopFd& stop) {
-  if (wanted(options, "peers")) find_vng();  // reports a wrong $VNG before anything boots
+  if (is_part_selected(options, "peers")) find_vng();  // reports a wrong $VNG before anything boots
   try {
-    Figures figures;
-    const std::string medians = boot_and_measure(options, stop, figures);
-    if (wanted(options, kOfRun))
-      for (BenchFigure& figure : stored_figures(options.run.results)) figures.push_back(std::move(figure));
+    Metrics metrics;
+    const std::string medians = boot_and_measure(options, stop, metrics);
+    if (is_part_selected(options, kStoredRunPart))
+      for (BenchMetric& metric : metrics_from_stored_run(options.run.results))
+        metrics.push_back(std::move(metric));
     if (options.json)
-      fmt::print("{}\n", json_text(bench_json(figures), 2));
+      fmt::print("{}\n", json_text(bench_json(metrics), 2));
     else
-      fmt::print("{}\n{}", bench_table(figures), medians);
+      fmt::print("{}\n{}", bench_table(metrics), medians);
     const bool all_met =
-        std::all_of(figures.begin(), figures.end(), [](const BenchFigure& figure) { return figure.ok(); });
+        std::all_of(metrics.begin(), metrics.end(), [](const BenchMetric& metric) { return metric.ok(); });
     return all_met ? 0 : 1;
   } catch (const Error&) {
     if (stop.raised()) return kInterrupted;
@@ -208,24 +212,27 @@ int bench_command(Args& args) {
   BenchOptions options;
   args.add(
           "FIGURES", options.parts,
-          "Only these: boot, reset, scale, clock, recorders, peers (other programs), run (the newest stored run)")
+          "Run only these benchmarks: boot, reset, scale, clock, recorders, peers (comparison with other tools), run (metrics of the newest stored run)")
       .one_of(bench_parts());
   args.add("--kernel", options.run.flavour, "Kernel flavour").shows_default();
   add_accel_option(args, options.run);
-  args.add("--rounds", options.rounds,
-           "Measurements of each figure; half as many of the recorders, the clock, sixteen nodes and peers")
+  args.add(
+          "--rounds", options.rounds,
+          "Number of measurements for each metric. The benchmarks recorders, clock, scale and peers take half as many")
       .from(1, 1000)
       .shows_default();
-  args.flag("--json", options.json, "Machine-readable");
+  args.flag("--json", options.json, "Print JSON");
   args.footer(
-      "Peers run on the RAM, CPUs and accelerator of a node: virtme-ng, where PATH or VNG has its vng,\n"
-      "whole processes on one kernel (stock where the bench's has neither 9p nor virtiofs); and a plain\n"
-      "Debian as clouds have it, until it answers over SSH. `make bench-peers` makes that image and that\n"
-      "kernel. A peer that is not here is no failure: its line says how to have it.\n"
-      "\n"
-      "  o2lab bench peers --rounds 4     two of each\n"
-      "\n"
-      "Exit: 0 all goals met, 1 one is not.");
+      R"(The peers benchmark compares o2lab with two other tools, using the RAM, CPUs and accelerator of a node:
+- virtme-ng, if vng is in PATH or named by VNG. Both tools are timed from start to exit on the same kernel.
+  The stock kernel is used if the selected kernel has neither 9p nor virtiofs.
+- A plain Debian cloud image, timed until it answers over SSH.
+`make bench-peers` builds that image and the stock kernel. A missing tool is not a failure: its row in the
+table explains how to install it.
+
+  o2lab bench peers --rounds 4     two measurements for each tool
+
+Exit code: 0 if all goals are met, otherwise 1.)");
   if (!args.parse()) return 0;
   settle(options.run, args.line());
   return supervised([&](const StopFd& stop) { return run_bench(options, stop); });

@@ -18,9 +18,9 @@ Cluster& boot_until_answered(ManualLab& lab, int nodes, double& seconds) {
   Cluster& cluster = lab.boot(booted_spec(nodes));
   on_each(cluster.nodes(), [](Node& node) { node.sh("true"); });
   const TimePoint answered = Clock::now();
-  TimePoint asked = answered;
-  for (const Node* node : cluster.nodes()) asked = std::min(asked, node->asked_at());
-  seconds = to_seconds(answered - asked);
+  TimePoint requested = answered;
+  for (const Node* node : cluster.nodes()) requested = std::min(requested, node->asked_at());
+  seconds = to_seconds(answered - requested);
   return cluster;
 }
 

@@ -9,14 +9,14 @@ namespace o2lab {
 
 namespace {
 
-/// It waits for a timeout most of the time.
-constexpr const char* kCase = "Fencing.OneOfThreeCutOffTheNetworkFences";
-constexpr const char* kShort = "three-node";
-constexpr const char* kDefaults = "kernel-defaults";
-constexpr Duration kCaseLimit = 600s;  ///< generous: takes a minute on an idle host
+/// This case spends most of its time waiting for a timeout.
+constexpr const char* kIdleCase = "Fencing.OneOfThreeCutOffTheNetworkFences";
+constexpr const char* kShortTimeoutTopology = "three-node";
+constexpr const char* kDefaultTimeoutTopology = "kernel-defaults";
+constexpr Duration kIdleCaseTimeout = 600s;  ///< generous: the case takes a minute on an idle host
 
-/// CPU seconds of all processes that have ended below this one.
-double cpu_of_ended() {
+/// Returns the CPU seconds used by all terminated descendants of this process.
+double children_cpu_seconds() {
   rusage used{};
   ::getrusage(RUSAGE_CHILDREN, &used);
   const auto seconds = [](const timeval& time) {
@@ -31,35 +31,35 @@ BenchClock::BenchClock(ManualLab& lab, const RunOptions& options, const StopFd& 
     : lab_(lab), options_(options), stop_(stop) {
   if (lab.context().accel() == Accel::kvm)
     idle_.missing = defaults_.missing =
-        "nodes with KVM read the host's own counter: they have real time only";
+        "idle time cannot be skipped with KVM, because the nodes read the host's clock directly";
 }
 
 BenchClock::Cost BenchClock::run(const char* clock, const char* topology) {
-  const double before = cpu_of_ended();
+  const double before = children_cpu_seconds();
   const double wall =
-      timed_run({fs::read_symlink("/proc/self/exe"), "run", kCase, "--clock", clock, "--topology", topology,
-                 "--kernel", options_.flavour, "--accel", "tcg", "--results", options_.results},
-                lab_.context().runtime_dir() / "case.messages", kCaseLimit, stop_);
-  return {wall, cpu_of_ended() - before};
+      timed_run({fs::read_symlink("/proc/self/exe"), "run", kIdleCase, "--clock", clock, "--topology",
+                 topology, "--kernel", options_.flavour, "--accel", "tcg", "--results", options_.results},
+                lab_.context().runtime_dir() / "case.messages", kIdleCaseTimeout, stop_);
+  return {wall, children_cpu_seconds() - before};
 }
 
 void BenchClock::warm_up() {
-  // A running node would use part of the host.
+  // A running node would compete for the host's CPU.
   lab_.power_off();
   if (!idle_.missing.empty()) return;
-  run("auto", kShort);
-  run("auto", kDefaults);
+  run("auto", kShortTimeoutTopology);
+  run("auto", kDefaultTimeoutTopology);
 }
 
-std::string BenchClock::round() {
+std::string BenchClock::run_round() {
   if (!idle_.missing.empty()) return idle_.missing;
-  const Cost skipped = run("auto", kShort);
-  const Cost defaults = run("auto", kDefaults);
-  const Cost real = run("real", kShort);
+  const Cost skipped = run("auto", kShortTimeoutTopology);
+  const Cost defaults = run("auto", kDefaultTimeoutTopology);
+  const Cost real = run("real", kShortTimeoutTopology);
   idle_.values.push_back(skipped.wall / skipped.cpu);
   defaults_.values.push_back(defaults.wall / real.wall);
   return fmt::format(
-      "a case without idle time {:.2f} s, CPU {:.2f} s ({:.2f}); with the kernel's default timeouts {:.2f} s, with short ones in real time {:.2f} s ({:.2f})",
+      "case with idle time skipped {:.2f} s, CPU {:.2f} s ({:.2f}); with the kernel's default timeouts {:.2f} s, with short timeouts in real time {:.2f} s ({:.2f})",
       skipped.wall, skipped.cpu, idle_.values.back(), defaults.wall, real.wall, defaults_.values.back());
 }
 

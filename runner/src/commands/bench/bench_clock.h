@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The `clock` benchmark of `o2lab bench`.
 #pragma once
 
 #include <string>
@@ -9,28 +10,29 @@
 
 namespace o2lab {
 
-/// Measures what a clock that leaves idle time out saves: a case as people run it, whole processes.
+/// Measures how much time is saved by skipping idle time. Each measurement times a complete `o2lab run`
+/// process for one case.
 class BenchClock {
  public:
   BenchClock(ManualLab& lab, const RunOptions& options, const StopFd& stop);
 
-  /// Makes the checkpoints, without measuring. Call it once, first.
+  /// Creates the checkpoints without measuring. Must be called once, before the first round.
   void warm_up();
   /// Runs one round. Returns the results as text.
-  std::string round();
-  std::vector<BenchFigure> figures() const { return {idle_, defaults_}; }
+  std::string run_round();
+  std::vector<BenchMetric> metrics() const { return {idle_, defaults_}; }
 
  private:
   struct Cost {
-    double wall = 0, cpu = 0;  ///< seconds; `cpu`: of all processes
+    double wall = 0, cpu = 0;  ///< in seconds; `cpu` is the total of all processes
   };
   Cost run(const char* clock, const char* topology);
 
   ManualLab& lab_;
   const RunOptions& options_;
   const StopFd& stop_;
-  BenchFigure idle_{.name = "case_wall / case_cpu", .goal = 1.5};
-  BenchFigure defaults_{.name = "default_timeouts_auto / short_timeouts_real", .goal = 1.0};
+  BenchMetric idle_{.name = "case_wall / case_cpu", .goal = 1.5};
+  BenchMetric defaults_{.name = "default_timeouts_auto / short_timeouts_real", .goal = 1.0};
 };
 
 }  // namespace o2lab

@@ -15,10 +15,10 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kLimit = 300s;  ///< generous: takes seconds on an idle host
+constexpr Duration kPeerTimeout = 300s;  ///< generous: a run takes seconds on an idle host
 
 constexpr Duration kPollInterval = 200ms;  ///< how often `stop` is checked
-constexpr Duration kGrace = 5s;
+constexpr Duration kKillGracePeriod = 5s;
 
 std::string last_output_line(const fs::path& file) {
   const std::string line = last_line(read_file_or_empty(file));
@@ -29,44 +29,44 @@ std::string last_output_line(const fs::path& file) {
 
 double timed_run(const std::vector<std::string>& argv, const fs::path& out, Duration limit,
                  const StopFd& stop) {
-  const TimePoint begun = Clock::now();
-  const Deadline deadline = Deadline::at(begun + limit);
+  const TimePoint start = Clock::now();
+  const Deadline deadline = Deadline::at(start + limit);
   Process process = Process::start({.argv = argv, .env = {}, .out = out});
   std::optional<ExitStatus> status;
   while (!(status = process.wait(Deadline::at(std::min(Clock::now() + kPollInterval, deadline.when()))))) {
     if (!stop.raised() && !deadline.passed()) continue;
-    process.stop_group(kGrace);
+    process.stop_group(kKillGracePeriod);
     if (stop.raised()) fail(ErrorKind::infra, "interrupted");
     fail(ErrorKind::infra, "{}: still running after {}: {}", argv[0], human(limit), last_output_line(out));
   }
-  const double seconds = to_seconds(Clock::now() - begun);
+  const double seconds = to_seconds(Clock::now() - start);
   if (!status->ok()) fail(ErrorKind::infra, "{}: {}: {}", argv[0], status->text(), last_output_line(out));
   return seconds;
 }
 
-PeerFigure::PeerFigure(std::string name, std::string peer, std::string missing, const StopFd& stop)
-    : figure_{.name = std::move(name), .goal = 1.0, .missing = std::move(missing)},
+PeerComparison::PeerComparison(std::string name, std::string peer, std::string missing, const StopFd& stop)
+    : metric_{.name = std::move(name), .goal = 1.0, .missing = std::move(missing)},
       peer_(std::move(peer)),
       stop_(stop) {}
 
-std::string PeerFigure::measure(const std::function<double()>& ours, const std::function<double()>& theirs,
-                                bool record) {
-  if (!figure_.missing.empty()) return fmt::format("not compared with {}", peer_);
+std::string PeerComparison::measure(const std::function<double()>& ours,
+                                    const std::function<double()>& theirs, bool record) {
+  if (!metric_.missing.empty()) return fmt::format("not compared with {}", peer_);
   double own = 0, other = 0;
-  // Alternate the order, so that a drift of the host favours neither.
-  const bool ours_first = figure_.values.size() % 2 == 0;
+  // The order alternates, so that a drift in host speed favours neither side.
+  const bool ours_first = metric_.values.size() % 2 == 0;
   if (ours_first) own = ours();
   try {
     other = theirs();
   } catch (const Error& error) {
     if (stop_.raised()) throw;
-    // Drop earlier rounds, because their median would look like a complete measurement.
-    figure_.values.clear();
-    figure_.missing = error.what();
+    // Earlier rounds are dropped, because their median would look like a complete measurement.
+    metric_.values.clear();
+    metric_.missing = error.what();
     return fmt::format("{} failed: {}", peer_, error.what());
   }
   if (!ours_first) own = ours();
-  if (record) figure_.values.push_back(own / other);
+  if (record) metric_.values.push_back(own / other);
   return fmt::format("{:.2f} s, {} {:.2f} s ({:.3f})", own, peer_, other, own / other);
 }
 
@@ -78,40 +78,40 @@ BenchPeers::BenchPeers(ManualLab& lab, const RunOptions& options, PlainMachine m
       stop_(stop),
       kernel_(kernel_for_vng(options.repository, options.flavour)),
       vng_("boot_run_exit / virtme_ng", "virtme-ng", program_.empty() ? vng_hint() : kernel_.missing, stop),
-      cloud_("node_ssh / cloud_ssh", "plain Debian", cloud_missing(options.repository), stop) {}
+      cloud_("node_ssh / cloud_ssh", "plain Debian", cloud_image_error(options.repository), stop) {}
 
-double BenchPeers::up_command() {
+double BenchPeers::time_o2lab_up() {
   return timed_run(
       {fs::read_symlink("/proc/self/exe"), "up", "one-node", "--ready", "booted", "--fresh", "--kernel",
        kernel_.flavour, "--accel", name_of(machine_.accel), "--results", options_.results, "--", "true"},
-      machine_.runtime_dir / "once.messages", kLimit, stop_);
+      machine_.runtime_dir / "once.messages", kPeerTimeout, stop_);
 }
 
-double BenchPeers::virtme_ng() {
+double BenchPeers::time_virtme_ng() {
   return timed_run(vng_command(program_, kernel_.image, machine_, virtiofs_),
-                   machine_.runtime_dir / "vng.messages", kLimit, stop_);
+                   machine_.runtime_dir / "vng.messages", kPeerTimeout, stop_);
 }
 
-double BenchPeers::node_to_ssh() {
+double BenchPeers::time_node_boot() {
   double seconds = 0;
   boot_until_answered(lab_, 1, seconds);
   lab_.power_off();
   return seconds;
 }
 
-double BenchPeers::cloud_to_ssh() {
+double BenchPeers::time_cloud_boot() {
   return to_seconds(boot_cloud(cloud_image(options_.repository), machine_, stop_));
 }
 
 std::string BenchPeers::run_pairs(bool record) {
-  // A running node would use part of the host.
+  // A running node would compete for the host's CPU.
   lab_.power_off();
   const std::string command =
-      vng_.measure([this] { return up_command(); }, [this] { return virtme_ng(); }, record);
+      vng_.measure([this] { return time_o2lab_up(); }, [this] { return time_virtme_ng(); }, record);
   const std::string ssh =
-      cloud_.measure([this] { return node_to_ssh(); }, [this] { return cloud_to_ssh(); }, record);
-  return fmt::format("up with a command on kernel {}: {}; SSH to one node: {}", kernel_.flavour, command,
-                     ssh);
+      cloud_.measure([this] { return time_node_boot(); }, [this] { return time_cloud_boot(); }, record);
+  return fmt::format("`o2lab up` with a command on kernel {}: {}; SSH to one node: {}", kernel_.flavour,
+                     command, ssh);
 }
 
 }  // namespace o2lab

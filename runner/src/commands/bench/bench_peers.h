@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The `peers` benchmark of `o2lab bench`, which compares o2lab's boot time with that of other tools.
 #pragma once
 
 #include <functional>
@@ -14,27 +15,28 @@
 namespace o2lab {
 
 /// Runs a program and returns its duration in seconds. Its output is appended to `out`. Throws an infra error
-/// with the last line if it fails, does not end within `limit`, or `stop` is raised; in the latter cases,
-/// ends its process group.
+/// with the last output line if the program fails or exceeds `limit`. Also throws if `stop` is raised. On a
+/// timeout or stop, the program's process group is terminated.
 double timed_run(const std::vector<std::string>& argv, const fs::path& out, Duration limit,
                  const StopFd& stop);
 
-/// A figure that compares o2lab with another program (the peer). If the peer is missing or fails, the bench
-/// still succeeds.
-class PeerFigure {
+/// A metric that compares o2lab with another tool (the peer). The benchmark still succeeds if the peer is
+/// missing or fails.
+class PeerComparison {
  public:
-  /// `name`: as in BenchFigure; `peer`: name for people; `missing`: why the peer is not available, otherwise
-  /// empty.
-  PeerFigure(std::string name, std::string peer, std::string missing, const StopFd& stop);
+  /// `name` is the name of the metric, and `peer` the display name of the tool. `missing` is the reason why
+  /// the tool is unavailable, or empty.
+  PeerComparison(std::string name, std::string peer, std::string missing, const StopFd& stop);
 
-  /// Measures both in turn; the functions return seconds. `record`: add the ratio to the figure. Returns the
-  /// results as text, or why there are none. Errors of `ours` and interruptions are thrown.
+  /// Calls `ours` and `theirs`, which return seconds. Adds their ratio to the metric if `record` is set.
+  /// Returns the results as text, or the reason why there are none. Errors of `ours` and interruptions
+  /// propagate.
   std::string measure(const std::function<double()>& ours, const std::function<double()>& theirs,
                       bool record);
-  const BenchFigure& figure() const { return figure_; }
+  const BenchMetric& metric() const { return metric_; }
 
  private:
-  BenchFigure figure_;
+  BenchMetric metric_;
   std::string peer_;
   const StopFd& stop_;
 };
@@ -42,34 +44,33 @@ class PeerFigure {
 /// Compares one node with other programs: virtme-ng running the same command, and a plain Debian cloud image.
 class BenchPeers {
  public:
-  /// `options`: options of the lab.
   BenchPeers(ManualLab& lab, const RunOptions& options, PlainMachine machine, const StopFd& stop);
 
-  /// True if at least one of them is available.
-  bool any() const { return vng_.figure().missing.empty() || cloud_.figure().missing.empty(); }
-  /// Fills the caches of the host, without measuring. Call it once, first.
+  /// Returns true if at least one of the other tools is available.
+  bool has_any_peer() const { return vng_.metric().missing.empty() || cloud_.metric().missing.empty(); }
+  /// Warms the host's caches without measuring. Must be called once, before the first round.
   void warm_up() { run_pairs(false); }
   /// Runs one round. Returns the results as text.
-  std::string round() { return run_pairs(true); }
-  std::vector<BenchFigure> figures() const { return {vng_.figure(), cloud_.figure()}; }
+  std::string run_round() { return run_pairs(true); }
+  std::vector<BenchMetric> metrics() const { return {vng_.metric(), cloud_.metric()}; }
 
  private:
   std::string run_pairs(bool record);
-  /// Seconds from starting the command to its exit.
-  double up_command();
-  double virtme_ng();
-  /// Seconds from requesting the node to its first answer over SSH.
-  double node_to_ssh();
-  double cloud_to_ssh();
+  /// These two return the seconds from the start of the tool to its exit.
+  double time_o2lab_up();
+  double time_virtme_ng();
+  /// These two return the seconds from requesting the machine to its first answer over SSH.
+  double time_node_boot();
+  double time_cloud_boot();
 
   ManualLab& lab_;
   const RunOptions& options_;
   const PlainMachine machine_;
-  const fs::path program_;  ///< program of virtme-ng
+  const fs::path program_;  ///< path of vng
   const bool virtiofs_ = virtiofsd_usable();
   const StopFd& stop_;
   const VngKernel kernel_;
-  PeerFigure vng_, cloud_;
+  PeerComparison vng_, cloud_;
 };
 
 }  // namespace o2lab

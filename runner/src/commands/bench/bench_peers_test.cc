@@ -5,6 +5,7 @@
 #include <signal.h>
 
 #include "base/error.h"
+#include "base/strings.h"
 #include "base/temporary_dir.h"
 #include "base/wait.h"
 
@@ -39,13 +40,13 @@ TEST_F(TimedRun, FailsWithTheLastLineOfAProgramThatFails) {
   EXPECT_THAT(error_of("exit 1", 30s), HasSubstr("exit 1"));
 }
 
-TEST_F(TimedRun, EndsTheProcessGroupAtTheLimit) {
+TEST_F(TimedRun, KillsTheProcessGroupOnTimeout) {
   EXPECT_THAT(error_of("sleep 600 & echo $!; wait", 500ms), HasSubstr("still running after"));
   const pid_t child = std::stoi(read_file(out));
   WaitHub hub;
   hub.wait("the program's child to end", Deadline::in(20s), [&] {
     const std::string stat = read_file_or_empty(fmt::format("/proc/{}/stat", child));
-    return Seen{stat.empty() || stat.find(") Z ") != std::string::npos, "runs"};
+    return Seen{stat.empty() || contains(stat, ") Z "), "runs"};
   });
 }
 
@@ -59,7 +60,7 @@ TEST_F(TimedRun, EndsWhenInterrupted) {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-struct TwoSides : testing::Test {
+struct PeerComparisonTest : testing::Test {
   StopFd stop;
   std::string order;
   std::function<double()> ours = [this] {
@@ -72,39 +73,39 @@ struct TwoSides : testing::Test {
   };
 };
 
-TEST_F(TwoSides, AlternateAndGiveARatio) {
-  PeerFigure peer("a / b", "b", "", stop);
+TEST_F(PeerComparisonTest, AlternatesTheOrderAndRecordsTheRatio) {
+  PeerComparison peer("a / b", "b", "", stop);
   EXPECT_EQ(peer.measure(ours, theirs, true), "2.00 s, b 8.00 s (0.250)");
   peer.measure(ours, theirs, true);
   EXPECT_EQ(order, "otto");
-  EXPECT_THAT(peer.figure().values, ElementsAre(0.25, 0.25));
-  EXPECT_TRUE(peer.figure().ok());
+  EXPECT_THAT(peer.metric().values, ElementsAre(0.25, 0.25));
+  EXPECT_TRUE(peer.metric().ok());
 }
 
-TEST_F(TwoSides, AreNotCountedInTheWarmUp) {
-  PeerFigure peer("a / b", "b", "", stop);
+TEST_F(PeerComparisonTest, IgnoresTheWarmUp) {
+  PeerComparison peer("a / b", "b", "", stop);
   EXPECT_THAT(peer.measure(ours, theirs, false), HasSubstr("(0.250)"));
-  EXPECT_FALSE(peer.figure().measured());
+  EXPECT_FALSE(peer.metric().measured());
 }
 
-TEST_F(TwoSides, SkipAMissingPeer) {
-  PeerFigure peer("a / b", "b", "no b: get one", stop);
+TEST_F(PeerComparisonTest, SkipsAMissingPeer) {
+  PeerComparison peer("a / b", "b", "no b: get one", stop);
   EXPECT_EQ(peer.measure(ours, theirs, true), "not compared with b");
   EXPECT_EQ(order, "");
-  EXPECT_EQ(peer.figure().missing, "no b: get one");
+  EXPECT_EQ(peer.metric().missing, "no b: get one");
 }
 
-TEST_F(TwoSides, ReportAFailingPeer) {
-  PeerFigure peer("a / b", "b", "", stop);
+TEST_F(PeerComparisonTest, ReportsAFailingPeer) {
+  PeerComparison peer("a / b", "b", "", stop);
   peer.measure(ours, theirs, true);
   const auto failing = []() -> double { fail(ErrorKind::infra, "b: exit 1: no room"); };
   EXPECT_EQ(peer.measure(ours, failing, true), "b failed: b: exit 1: no room");
-  EXPECT_FALSE(peer.figure().measured());
-  EXPECT_THAT(bench_table({peer.figure()}), HasSubstr("b: exit 1: no room"));
+  EXPECT_FALSE(peer.metric().measured());
+  EXPECT_THAT(bench_table({peer.metric()}), HasSubstr("b: exit 1: no room"));
 }
 
-TEST_F(TwoSides, PassOnOurErrorsAndInterruptions) {
-  PeerFigure peer("a / b", "b", "", stop);
+TEST_F(PeerComparisonTest, PropagatesOwnErrorsAndInterruptions) {
+  PeerComparison peer("a / b", "b", "", stop);
   const auto failing = []() -> double { fail(ErrorKind::infra, "interrupted"); };
   EXPECT_THROW(peer.measure(failing, theirs, true), Error);
   stop.raise();

@@ -15,7 +15,7 @@ namespace {
 constexpr int kVictim = 2;
 constexpr int kSurvivor = 1;
 
-CaseSpec configured() {
+CaseSpec two_configured_nodes() {
   CaseSpec spec;
   spec.suite = "bench";
   spec.topology = "two-node";
@@ -25,7 +25,7 @@ CaseSpec configured() {
 }
 
 /// Sequence number of the node's last heartbeat.
-uint64_t last_beat_of(Cluster& cluster, const HeartbeatRegion& region, int node) {
+uint64_t last_heartbeat_sequence(Cluster& cluster, const HeartbeatRegion& region, int node) {
   for (const HeartbeatBlock& block :
        decode_heartbeat(cluster.disk().read(region.start_byte, region.bytes()), region.block_bytes))
     if (block.slot == node) return block.sequence;
@@ -35,7 +35,7 @@ uint64_t last_beat_of(Cluster& cluster, const HeartbeatRegion& region, int node)
 }  // namespace
 
 double BenchRecorders::recovery(Cluster& cluster) {
-  // The hub of the lab would report the kill as an unexpected death.
+  // This needs its own WaitHub, because the lab's hub would report the kill as an unexpected death.
   WaitHub hub;
   const WaitHub::Guard guard = hub.add_interrupt([this]() -> std::optional<Error> {
     if (stop_.raised()) return Error(ErrorKind::infra, "interrupted");
@@ -48,13 +48,14 @@ double BenchRecorders::recovery(Cluster& cluster) {
   FileLock wanted(survivor, hub, "/mnt/lock");
   Appender writer(victim, hub, "/mnt/log", 20ms);
   writer.wait_for(20, 60s);
-  // Kill the victim right after a heartbeat, because survivors count from the last one.
+  // The victim is killed right after a heartbeat, because the survivors' timeout starts at the last
+  // heartbeat.
   const HeartbeatRegion region = lab_.o2cb().heartbeat_region(survivor);
-  const uint64_t before = last_beat_of(cluster, region, kVictim);
+  const uint64_t before = last_heartbeat_sequence(cluster, region, kVictim);
   hub.wait(
-      "a beat of the node to be killed", Deadline::in(30s),
+      "a heartbeat of the node that will be killed", Deadline::in(30s),
       [&] {
-        return Seen{last_beat_of(cluster, region, kVictim) != before, "none"};
+        return Seen{last_heartbeat_sequence(cluster, region, kVictim) != before, "none"};
       },
       5ms);
   const TimePoint killed = Clock::now();
@@ -69,7 +70,7 @@ double BenchRecorders::recovery(Cluster& cluster) {
 }
 
 BenchRecorders::Run BenchRecorders::run(bool record) {
-  Cluster& cluster = lab_.boot(configured(), record);
+  Cluster& cluster = lab_.boot(two_configured_nodes(), record);
   const auto own = own_cpu();
   const auto paths = cluster.paths_cpu_time();
   const auto qemu = cluster.cpu_time();
@@ -87,8 +88,8 @@ BenchRecorders::Run BenchRecorders::run(bool record) {
   return out;
 }
 
-std::string BenchRecorders::round() {
-  // Alternate the order, so that a drift of the host favours neither.
+std::string BenchRecorders::run_round() {
+  // The order alternates, so that a drift in host speed favours neither side.
   const bool with_first = with_.size() % 2 == 0;
   for (const bool record : {with_first, !with_first}) {
     Run done = run(record);
@@ -107,17 +108,18 @@ std::string BenchRecorders::round() {
 
 std::string BenchRecorders::medians() const {
   if (with_.empty()) return "";
-  const auto middle = [](const std::vector<Run>& runs, double Run::*what) {
+  const auto median_of = [](const std::vector<Run>& runs, double Run::*field) {
     std::vector<double> values;
-    for (const Run& one : runs) values.push_back(one.*what);
+    for (const Run& one : runs) values.push_back(one.*field);
     return median(values);
   };
   std::string out = "two nodes from mount to recovery, median s with switch and recorders (without)\n";
-  for (const auto& [name, what] :
+  for (const auto& [name, field] :
        {std::pair{"heartbeat everywhere", &Run::heartbeat}, std::pair{"mount everywhere", &Run::mount},
         std::pair{"kill to a survivor's write", &Run::recovery}, std::pair{"CPU of the runner", &Run::runner},
         std::pair{"CPU of nbdkit", &Run::paths}, std::pair{"CPU of QEMU", &Run::qemu}})
-    out += fmt::format("  {:<34} {:>6.3f} ({:.3f})\n", name, middle(with_, what), middle(without_, what));
+    out += fmt::format("  {:<34} {:>6.3f} ({:.3f})\n", name, median_of(with_, field),
+                       median_of(without_, field));
   return out;
 }
 

@@ -15,7 +15,7 @@ CaseSpec three_nodes(Ready ready) {
   return spec;
 }
 
-void write_first(Cluster& cluster) {
+void write_on_every_node(Cluster& cluster) {
   on_each(cluster.nodes(),
           [](Node& node) { node.sh(fmt::format("echo first > /mnt/{0} && sync -d /mnt/{0}", node.name())); });
 }
@@ -25,37 +25,37 @@ void write_first(Cluster& cluster) {
 Cluster& restore_or_fail(ManualLab& lab, const CaseSpec& spec) {
   Cluster& cluster = lab.restore(spec);
   if (!lab.came_from_checkpoint())
-    fail(ErrorKind::environment, "no checkpoint could be used: see events.jsonl, no_checkpoint");
+    fail(ErrorKind::environment, "no checkpoint could be used: see the no_checkpoint event in events.jsonl");
   return cluster;
 }
 
-double BenchReset::from_checkpoint(Ready ready) {
+double BenchReset::time_from_checkpoint(Ready ready) {
   lab_.power_off();
-  const TimePoint begun = Clock::now();
+  const TimePoint start = Clock::now();
   Cluster& cluster = restore_or_fail(lab_, three_nodes(ready));
   if (ready != Ready::mounted) lab_.o2cb().mount_over_heartbeat(cluster.nodes());
-  write_first(cluster);
-  return to_seconds(Clock::now() - begun);
+  write_on_every_node(cluster);
+  return to_seconds(Clock::now() - start);
 }
 
-double BenchReset::from_boot() {
+double BenchReset::time_from_boot() {
   lab_.power_off();
-  const TimePoint begun = Clock::now();
-  write_first(lab_.boot(three_nodes(Ready::mounted)));
-  return to_seconds(Clock::now() - begun);
+  const TimePoint start = Clock::now();
+  write_on_every_node(lab_.boot(three_nodes(Ready::mounted)));
+  return to_seconds(Clock::now() - start);
 }
 
 void BenchReset::warm_up() {
   for (const Ready ready : {Ready::mounted, Ready::heartbeat}) lab_.restore(three_nodes(ready));
 }
 
-std::string BenchReset::round() {
-  // Alternate the order, so that a drift of the host favours neither.
+std::string BenchReset::run_round() {
+  // The order alternates, so that a drift in host speed favours neither side.
   const bool boot_first = round_++ % 2 == 0;
-  double boot = boot_first ? from_boot() : 0;
-  const double mounted = from_checkpoint(Ready::mounted);
-  const double steady = from_checkpoint(Ready::heartbeat);
-  if (!boot_first) boot = from_boot();
+  double boot = boot_first ? time_from_boot() : 0;
+  const double mounted = time_from_checkpoint(Ready::mounted);
+  const double steady = time_from_checkpoint(Ready::heartbeat);
+  if (!boot_first) boot = time_from_boot();
   lab_.power_off();
   mounted_.values.push_back(mounted / boot);
   steady_.values.push_back(steady / boot);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The `reset` benchmark of `o2lab bench`.
 #pragma once
 
 #include <string>
@@ -19,21 +20,21 @@ class BenchReset {
  public:
   explicit BenchReset(ManualLab& lab) : lab_(lab) {}
 
-  /// Makes the checkpoints, without measuring. Call it once, first.
+  /// Creates the checkpoints without measuring. Must be called once, before the first round.
   void warm_up();
   /// Runs one round. Returns the results as text.
-  std::string round();
-  std::vector<BenchFigure> figures() const { return {mounted_, steady_}; }
+  std::string run_round();
+  std::vector<BenchMetric> metrics() const { return {mounted_, steady_}; }
 
  private:
-  /// Seconds until every node has written, starting from a checkpoint of state `ready`.
-  double from_checkpoint(Ready ready);
-  double from_boot();
+  /// Returns the seconds until every node has written, starting from a checkpoint of the state `ready`.
+  double time_from_checkpoint(Ready ready);
+  double time_from_boot();
 
   ManualLab& lab_;
   size_t round_ = 0;
-  BenchFigure mounted_{.name = "checkpoint_to_first_write / boot_and_mount", .goal = 0.10};
-  BenchFigure steady_{.name = "checkpoint_of_steady_o2cb_to_first_write / boot_and_mount", .goal = 0.25};
+  BenchMetric mounted_{.name = "checkpoint_to_first_write / boot_and_mount", .goal = 0.10};
+  BenchMetric steady_{.name = "checkpoint_of_steady_o2cb_to_first_write / boot_and_mount", .goal = 0.25};
 };
 
 }  // namespace o2lab

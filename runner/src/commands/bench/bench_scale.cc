@@ -23,7 +23,7 @@ double pss_of(pid_t pid) {
     unsigned long long kib = 0;
     if (std::sscanf(line.c_str(), "Pss: %llu kB", &kib) == 1) return static_cast<double>(kib) * 1024;
   }
-  fail(ErrorKind::environment, "{}: has no Pss", file.native());
+  fail(ErrorKind::environment, "{}: has no Pss line", file.native());
 }
 
 CaseSpec nodes_spec(int nodes) {
@@ -41,32 +41,32 @@ void BenchScale::warm_up() {
   for (const int nodes : {1, kNodes}) lab_.restore(nodes_spec(nodes));
 }
 
-std::pair<Cluster&, double> BenchScale::up(int nodes, bool from_checkpoint) {
+std::pair<Cluster&, double> BenchScale::start_nodes(int nodes, bool from_checkpoint) {
   const CaseSpec spec = nodes_spec(nodes);
   lab_.power_off();
-  const TimePoint begun = Clock::now();
+  const TimePoint start = Clock::now();
   Cluster& cluster = from_checkpoint ? restore_or_fail(lab_, spec) : lab_.boot(spec);
   on_each(cluster.nodes(), [](Node& node) { node.sh("true"); });
-  return {cluster, to_seconds(Clock::now() - begun)};
+  return {cluster, to_seconds(Clock::now() - start)};
 }
 
 std::string BenchScale::measure(StartMode& mode) {
-  const double one = up(1, mode.from_checkpoint).second;
-  const auto [cluster, all] = up(kNodes, mode.from_checkpoint);
+  const double one = start_nodes(1, mode.from_checkpoint).second;
+  const auto [cluster, all] = start_nodes(kNodes, mode.from_checkpoint);
   double memory = 0;
   for (Node* node : cluster.nodes()) memory += pss_of(node->domain().pid()) / kNodes;
   const auto ram = static_cast<double>(cluster.topology().memory);
   lab_.power_off();
   const auto cores = static_cast<double>(::sysconf(_SC_NPROCESSORS_ONLN));
-  // 16 nodes cannot be faster than one.
+  // The ideal time is that of one node for each batch of `cores` nodes, and at least that of one node.
   mode.time.values.push_back(all / (one * std::max(1.0, kNodes / cores)));
   mode.memory.values.push_back(memory / ram);
   return fmt::format(
-      "{}: one node {:.2f} s, {} nodes {:.2f} s ({:.2f}), {:.0f} MiB of the host each ({:.2f})", mode.name,
+      "{}: one node {:.2f} s, {} nodes {:.2f} s ({:.2f}), {:.0f} MiB of host memory each ({:.2f})", mode.name,
       one, kNodes, all, mode.time.values.back(), memory / (1 << 20), mode.memory.values.back());
 }
 
-std::string BenchScale::round() {
+std::string BenchScale::run_round() {
   const std::string restored = measure(restored_);
   return restored + "; " + measure(booted_);
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The `scale` benchmark of `o2lab bench`.
 #pragma once
 
 #include <string>
@@ -15,11 +16,11 @@ class BenchScale {
  public:
   explicit BenchScale(ManualLab& lab) : lab_(lab) {}
 
-  /// Makes the checkpoints, without measuring. Call it once, first.
+  /// Creates the checkpoints without measuring. Must be called once, before the first round.
   void warm_up();
   /// Runs one round. Returns the results as text.
-  std::string round();
-  std::vector<BenchFigure> figures() const {
+  std::string run_round();
+  std::vector<BenchMetric> metrics() const {
     return {restored_.time, restored_.memory, booted_.time, booted_.memory};
   }
 
@@ -27,12 +28,12 @@ class BenchScale {
   struct StartMode {
     const char* name;
     bool from_checkpoint;
-    /// 1 if each core starts one node after another; below 1 if nodes spend time waiting.
-    BenchFigure time;
-    BenchFigure memory;
+    /// This ratio is 1 if each core starts one node after another, and below 1 if nodes spend time waiting.
+    BenchMetric time;
+    BenchMetric memory;
   };
   /// Starts nodes and returns them with the seconds until all of them answered.
-  std::pair<Cluster&, double> up(int nodes, bool from_checkpoint);
+  std::pair<Cluster&, double> start_nodes(int nodes, bool from_checkpoint);
   std::string measure(StartMode& mode);
 
   ManualLab& lab_;

@@ -19,18 +19,18 @@ TEST(Median, OfOddAndEvenNumbers) {
   EXPECT_THROW(median({}), Error);
 }
 
-TEST(BenchFigure, RatiosUseTheMedianBoundsTheMaximum) {
-  BenchFigure figure{.name = "a / b", .goal = 2, .values = {1.5, 1.9, 2.6}};
-  EXPECT_TRUE(figure.ok());
-  EXPECT_EQ(figure.smallest(), 1.5);
-  EXPECT_EQ(figure.largest(), 2.6);
-  figure.bound = true;
-  EXPECT_FALSE(figure.ok());
+TEST(BenchMetric, RatioUsesTheMedianAndBoundUsesTheMaximum) {
+  BenchMetric metric{.name = "a / b", .goal = 2, .values = {1.5, 1.9, 2.6}};
+  EXPECT_TRUE(metric.ok());
+  EXPECT_EQ(metric.min_value(), 1.5);
+  EXPECT_EQ(metric.max_value(), 2.6);
+  metric.bound = true;
+  EXPECT_FALSE(metric.ok());
 }
 
-TEST(BenchFigure, GoalIsInclusive) {
-  EXPECT_TRUE((BenchFigure{.name = "a / b", .goal = 2, .values = {2}}.ok()));
-  EXPECT_FALSE((BenchFigure{.name = "a / b", .goal = 2, .values = {2.001}}.ok()));
+TEST(BenchMetric, GoalIsInclusive) {
+  EXPECT_TRUE((BenchMetric{.name = "a / b", .goal = 2, .values = {2}}.ok()));
+  EXPECT_FALSE((BenchMetric{.name = "a / b", .goal = 2, .values = {2.001}}.ok()));
 }
 
 TEST(BenchJson, HasTheDocumentedFields) {
@@ -38,10 +38,10 @@ TEST(BenchJson, HasTheDocumentedFields) {
   EXPECT_EQ(json.dump(), R"([{"name":"a / b","ratio":1.2346,"min":1.0,"max":3.0,"n":3,"goal":2.0}])");
 }
 
-TEST(BenchJson, OmitsFiguresWithoutValues) {
-  const std::vector<BenchFigure> figures{{.name = "a / b", .goal = 2, .missing = "run make lab-test"}};
-  EXPECT_EQ(bench_json(figures).dump(), "[]");
-  EXPECT_THAT(bench_table(figures), HasSubstr("run make lab-test"));
+TEST(BenchJson, OmitsMetricsWithoutValues) {
+  const std::vector<BenchMetric> metrics{{.name = "a / b", .goal = 2, .missing = "run make lab-test"}};
+  EXPECT_EQ(bench_json(metrics).dump(), "[]");
+  EXPECT_THAT(bench_table(metrics), HasSubstr("run make lab-test"));
 }
 
 TEST(BenchTable, ShowsMissedGoals) {
@@ -56,16 +56,16 @@ TEST(BenchTable, ShowsMissedGoals) {
 TEST(RunnerCpu, IsTheRatioOfTheTotals) {
   RunResult run;
   run.host = {{"runner_cpu_s", "3.00"}, {"qemu_cpu_s", "200.00"}};
-  EXPECT_THAT(runner_cpu_figure(run).values, ElementsAre(0.015));
+  EXPECT_THAT(runner_cpu_metric(run).values, ElementsAre(0.015));
 }
 
 TEST(RunnerCpu, IsMissingWithoutTotals) {
   RunResult run;
   run.host = {{"runner_cpu_s", "3.00"}};
-  EXPECT_FALSE(runner_cpu_figure(run).measured());
+  EXPECT_FALSE(runner_cpu_metric(run).measured());
 }
 
-TEST(Bounds, AreOneFigurePerCaseAndInterval) {
+TEST(Bounds, GiveOneMetricPerCaseAndInterval) {
   CaseResult one;
   one.suite = "Fencing";
   one.name = "Hung";
@@ -75,11 +75,11 @@ TEST(Bounds, AreOneFigurePerCaseAndInterval) {
   again.intervals = {make_interval("node2: reset", 9s, 3s, 8s)};
   RunResult run;
   run.cases = {one, again};
-  const std::vector<BenchFigure> figures = bound_figures(run);
-  ASSERT_THAT(figures, SizeIs(1));
-  EXPECT_EQ(figures[0].name, "Fencing.Hung: node2: reset / bound");
-  EXPECT_THAT(figures[0].values, ElementsAre(0.5, 1.125));
-  EXPECT_FALSE(figures[0].ok());
+  const std::vector<BenchMetric> metrics = bound_metrics(run);
+  ASSERT_THAT(metrics, SizeIs(1));
+  EXPECT_EQ(metrics[0].name, "Fencing.Hung: node2: reset / bound");
+  EXPECT_THAT(metrics[0].values, ElementsAre(0.5, 1.125));
+  EXPECT_FALSE(metrics[0].ok());
 }
 
 }  // namespace bench_table_test

@@ -11,9 +11,9 @@ namespace o2lab {
 
 namespace {
 
-// Needs about 13 s of CPU time under TCG; generous, as the host may be busy.
-constexpr Duration kBoot = 180s;
-constexpr Duration kAnswer = 60s;
+// The boot needs about 13 s of CPU time under TCG. The timeout is generous, because the host may be busy.
+constexpr Duration kCloudBootTimeout = 180s;
+constexpr Duration kCloudSshTimeout = 60s;
 
 }  // namespace
 
@@ -21,17 +21,17 @@ fs::path cloud_image(const fs::path& repository) {
   return repository / "build/image/cloud";
 }
 
-std::string cloud_missing(const fs::path& repository) {
+std::string cloud_image_error(const fs::path& repository) {
   const fs::path image = cloud_image(repository);
-  if (!fs::exists(image / "image.json")) return "no image cloud: run `make bench-peers`";
+  if (!fs::exists(image / "image.json")) return "the cloud image is not built: run `make bench-peers`";
   if (::access((image / "user_key").c_str(), R_OK) != 0)
-    return fmt::format("{}: not yours to read: it was made by another user", (image / "user_key").native());
+    return fmt::format("{}: not readable: another user built the image", (image / "user_key").native());
   return {};
 }
 
 std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine& machine, uint16_t port) {
   std::vector<std::string> out = plain_command(machine);
-  for (const std::string& word :
+  for (const std::string& argument :
        {std::string("-kernel"), (image / "vmlinuz").native(), std::string("-initrd"),
         (image / "initrd.img").native(), std::string("-append"),
         std::string("root=LABEL=cloud ro console=ttyS0"), std::string("-drive"),
@@ -39,7 +39,7 @@ std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine
         std::string("-device"), std::string("virtio-blk-pci,drive=root"), std::string("-netdev"),
         fmt::format("user,id=net,restrict=on,hostfwd=tcp:127.0.0.1:{}-:22", port), std::string("-device"),
         std::string("virtio-net-pci,netdev=net")})
-    out.push_back(word);
+    out.push_back(argument);
   return out;
 }
 
@@ -55,13 +55,13 @@ Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const St
                  ssh_server_started);
   // Connecting earlier would be slower: after a refused connection, QEMU's network retries only seconds
   // later.
-  qemu.wait_line(kBoot);
+  qemu.wait_line(kCloudBootTimeout);
   SshTarget target;
   target.node = "cloud";
   target.port = port.number();
   target.private_key = image / "user_key";
   target.host_public_key = read_file(image / "host_key.pub");
-  const Deadline deadline = Deadline::in(kAnswer);
+  const Deadline deadline = Deadline::in(kCloudSshTimeout);
   const auto shell = SshConnection::connect(target, deadline, stop);
   shell->run("true", deadline);
   return Clock::now() - qemu.started();

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Boots a plain Debian cloud image, as a comparison for the boot time of a lab node.
 #pragma once
 
 #include <string>
@@ -9,11 +10,11 @@
 
 namespace o2lab {
 
-/// Folder with the output of images/cloud/build.sh: a plain Debian, and the keys to log in.
+/// Returns the output directory of images/cloud/build.sh, which holds the image and its SSH keys.
 fs::path cloud_image(const fs::path& repository);
 
-/// Returns why it cannot be booted and what to do; empty if it can.
-std::string cloud_missing(const fs::path& repository);
+/// Returns why the image cannot be booted, with a remedy. Returns an empty string if it can be booted.
+std::string cloud_image_error(const fs::path& repository);
 
 /// QEMU command line for this image. Changes to the disk are discarded. The SSH server listens on
 /// 127.0.0.1:`port`, and the guest has no other network access.
@@ -22,8 +23,8 @@ std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine
 /// True if this is systemd's console line about starting the SSH server.
 bool ssh_server_started(const std::string& line);
 
-/// Boots the image and ends it. Returns the time from exec to the answer to a command over SSH. Throws an
-/// infra or timeout error with the last console line.
+/// Boots the image and then stops QEMU. Returns the time from starting QEMU until a command over SSH has
+/// completed. Throws an infra or timeout error with the last console line.
 Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const StopFd& stop);
 
 }  // namespace o2lab

@@ -28,12 +28,12 @@ TEST(SshServerStarted, RecognisesSystemdLineWithAndWithoutColours) {
   EXPECT_FALSE(ssh_server_started("[  OK  ] Started systemd-logind.service - User Login Management."));
 }
 
-TEST(CloudMissing, SaysHowToBuildIt) {
+TEST(CloudImageError, ExplainsHowToBuildTheImage) {
   const TemporaryDir dir(fs::temp_directory_path());
-  EXPECT_THAT(cloud_missing(dir.path()), HasSubstr("run `make bench-peers`"));
+  EXPECT_THAT(cloud_image_error(dir.path()), HasSubstr("run `make bench-peers`"));
   fs::create_directories(cloud_image(dir.path()));
   for (const char* file : {"image.json", "user_key"}) write_file(cloud_image(dir.path()) / file, "");
-  EXPECT_EQ(cloud_missing(dir.path()), "");
+  EXPECT_EQ(cloud_image_error(dir.path()), "");
 }
 
 }  // namespace peer_cloud_test

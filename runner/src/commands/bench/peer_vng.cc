@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <cstdlib>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/process.h"
+#include "base/strings.h"
 #include "kernel/builds.h"
 
 namespace o2lab {
@@ -18,8 +18,8 @@ namespace {
 
 constexpr const char* kStock = "stock";
 
-/// The original Debian kernel that flavour stock was extracted from; kernel-config/lib/stock.sh unpacks it
-/// together with all of its modules.
+/// Returns the original Debian kernel image from which the stock flavour was extracted.
+/// kernel-config/lib/stock.sh unpacks it together with all of its modules.
 fs::path debian_image(const std::string& release) {
   return cache_dir() / "kernel/stock" / release / "boot" / ("vmlinuz-" + release);
 }
@@ -38,8 +38,7 @@ std::string vng_hint() {
 }
 
 bool vng_can_boot(const std::string& config) {
-  std::istringstream lines(config);
-  for (std::string line; std::getline(lines, line);)
+  for (const std::string& line : split_lines(config))
     for (const char* root : {"CONFIG_9P_FS=", "CONFIG_VIRTIO_FS="})
       if (line == std::string(root) + "y" || line == std::string(root) + "m") return true;
   return false;

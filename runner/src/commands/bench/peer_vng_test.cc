@@ -17,7 +17,7 @@ using testing::HasSubstr;
 using testing::IsSupersetOf;
 using testing::Not;
 
-/// Restores the environment at the end.
+/// Sets an environment variable and restores it on destruction.
 class Environment {
  public:
   Environment(const char* name, const std::string& value) : name_(name) {
@@ -40,7 +40,7 @@ PlainMachine machine(Accel accel) {
   return {.memory = 256ULL << 20, .vcpus = 1, .accel = accel, .runtime_dir = {}};
 }
 
-/// The files of a built kernel that load_kernel() reads.
+/// Creates the files of a built kernel that load_kernel() reads.
 fs::path build_kernel(const fs::path& repository, const std::string& flavour, const std::string& config) {
   fs::path dir = repository / "build/kernel" / flavour;
   fs::create_directories(dir);
@@ -70,7 +70,7 @@ TEST(VngCanBoot, Needs9pOrVirtiofs) {
   EXPECT_FALSE(vng_can_boot(""));
 }
 
-TEST(KernelForVng, IsTheKernelOfTheBenchIfPossible) {
+TEST(KernelForVng, IsTheSelectedKernelIfPossible) {
   const TemporaryDir dir(fs::temp_directory_path());
   const fs::path build = build_kernel(dir.path(), "lab", "CONFIG_9P_FS=y\n");
   const VngKernel kernel = kernel_for_vng(dir.path(), "lab");
@@ -94,7 +94,7 @@ TEST(KernelForVng, IsDebiansKernelOtherwise) {
   EXPECT_EQ(kernel.missing, "");
 }
 
-TEST(KernelForVng, SaysHowToGetOne) {
+TEST(KernelForVng, ExplainsHowToBuildAMissingKernel) {
   const TemporaryDir dir(fs::temp_directory_path());
   build_kernel(dir.path(), "lab", "");
   EXPECT_THAT(kernel_for_vng(dir.path(), "lab").missing, HasSubstr("run `make bench-peers`"));

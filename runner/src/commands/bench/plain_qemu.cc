@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "commands/bench/plain_qemu.h"
 
-#include <sstream>
-
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -27,7 +26,7 @@ std::vector<std::string> plain_command(const PlainMachine& machine) {
 }
 
 PlainQemu::PlainQemu(std::string name, std::vector<std::string> command, const fs::path& runtime_dir,
-                     const StopFd& stop, std::function<bool(const std::string&)> wanted)
+                     const StopFd& stop, std::function<bool(const std::string&)> is_expected_line)
     : name_(std::move(name)),
       messages_(runtime_dir / (name_ + ".messages")),
       guard_(hub_.add_interrupt([&stop]() -> std::optional<Error> {
@@ -36,11 +35,11 @@ PlainQemu::PlainQemu(std::string name, std::vector<std::string> command, const f
       })) {
   LineSource::Options options;
   options.socket = runtime_dir / (name_ + ".console");
-  options.on_line = [this, wanted = std::move(wanted)](const StampedLine& line) {
+  options.on_line = [this, is_expected_line = std::move(is_expected_line)](const StampedLine& line) {
     {
       const std::lock_guard lock(mutex_);
       if (!line.text.empty()) last_ = line.text;
-      if (!reached_ && wanted(line.text)) reached_ = line.at;
+      if (!reached_ && is_expected_line(line.text)) reached_ = line.at;
     }
     hub_.notify();
   };
@@ -72,11 +71,10 @@ TimePoint PlainQemu::wait_line(Duration limit) {
   return *reached_;
 }
 
-std::string bare_cmdline(const std::string& of_node) {
-  std::istringstream words(of_node);
+std::string bare_cmdline(const std::string& node_cmdline) {
   std::string out;
-  for (std::string word; words >> word;) {
-    const auto begins = [&](const char* prefix) { return word.rfind(prefix, 0) == 0; };
+  for (const std::string& word : split_words(node_cmdline)) {
+    const auto begins = [&](const char* prefix) { return word.starts_with(prefix); };
     if (word == "ro" || begins("root=") || begins("rootfstype=") || begins("init=") || begins("o2lab."))
       continue;
     out += (out.empty() ? "" : " ") + word;
@@ -91,7 +89,7 @@ Duration boot_bare(const BareSpec& spec, const StopFd& stop) {
                                   spec.initrd.native(), std::string("-append"), spec.cmdline})
     command.push_back(word);
   PlainQemu qemu("bare", std::move(command), spec.machine.runtime_dir, stop,
-                 [](const std::string& line) { return line.find("o2lab: bare init") != std::string::npos; });
+                 [](const std::string& line) { return contains(line, "o2lab: bare init"); });
   return qemu.wait_line(60s) - qemu.started();
 }
 

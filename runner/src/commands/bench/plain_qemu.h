@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Starts QEMU directly, without libvirt, for the baselines that `o2lab bench` compares with.
 #pragma once
 
 #include <functional>
@@ -22,7 +23,7 @@ struct PlainMachine {
   uint64_t memory = 0;  ///< bytes
   int vcpus = 1;
   Accel accel = Accel::tcg;
-  fs::path runtime_dir;  ///< folder for sockets
+  fs::path runtime_dir;  ///< directory for sockets
 };
 
 /// QEMU command line for a machine without any devices; callers add what they need.
@@ -32,14 +33,14 @@ std::vector<std::string> plain_command(const PlainMachine& machine);
 /// The destructor ends the process.
 class PlainQemu {
  public:
-  /// `name`: used in messages and file names. `wanted`: called for each console line, on another thread;
-  /// returns true for the expected one. `stop` aborts waits.
+  /// `name` is used in messages and file names. `is_expected_line` is called on another thread for each
+  /// console line. `stop` aborts waits.
   PlainQemu(std::string name, std::vector<std::string> command, const fs::path& runtime_dir,
-            const StopFd& stop, std::function<bool(const std::string&)> wanted);
+            const StopFd& stop, std::function<bool(const std::string&)> is_expected_line);
 
   TimePoint started() const { return started_; }
-  /// Waits for the expected line and returns its time. Throws an infra error with the last console line if it
-  /// does not come or QEMU ends before.
+  /// Waits for the expected line and returns its time. Throws an error with the last console line if the line
+  /// does not appear within `limit`, or if QEMU exits first.
   TimePoint wait_line(Duration limit);
 
  private:
@@ -67,11 +68,11 @@ struct BareSpec {
 
 /// Returns the kernel command line of a node without root disk, init and o2lab parameters. All other
 /// parameters stay, so that they affect the baseline as well.
-std::string bare_cmdline(const std::string& of_node);
+std::string bare_cmdline(const std::string& node_cmdline);
 
-/// Boots it with plain QEMU, on the machine of domain_xml() without its devices, and ends it. Returns the
-/// time from exec to the first userspace line. Throws an infra error with the last console line if that line
-/// does not come or `stop` is raised.
+/// Boots the kernel on the machine type of domain_xml() without its devices, and then stops QEMU. Returns the
+/// time from starting QEMU to the first line from userspace. Throws an error if that line does not appear or
+/// `stop` is raised.
 Duration boot_bare(const BareSpec& spec, const StopFd& stop);
 
 }  // namespace o2lab

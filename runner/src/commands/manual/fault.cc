@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab fault, heal, faults: inject faults into a running lab by hand, as cases do.
+// `o2lab fault`, `heal` and `faults` inject, remove and list faults in a running lab. These are the same
+// faults that cases use.
 #include <fmt/format.h>
 
 #include <cmath>
@@ -20,12 +21,13 @@ namespace {
 struct FaultOptions {
   FaultRequest fault;
   std::vector<std::string> nodes;
-  int fault_number = 0;  ///< to heal; 0: all
+  int fault_number = 0;  ///< the fault to heal; 0 for all
   std::string lab;
 };
 
-/// Parses "50ms", "10 s", "2min" or "1h"; without a unit, seconds. Empty if it is invalid.
-std::optional<Duration> duration_in(const std::string& text) {
+/// Parses "50ms", "10 s", "2min" or "1h". A number without a unit is in seconds. Returns nothing for invalid
+/// text.
+std::optional<Duration> parse_fault_duration(const std::string& text) {
   char* end = nullptr;
   const double number = std::strtod(text.c_str(), &end);
   if (end == text.c_str() || !std::isfinite(number)) return {};
@@ -44,7 +46,7 @@ void add_duration(Args& args, const char* name, std::optional<Duration>& out, co
   args.add_with<std::string>(
       name,
       [name, &out](const std::string& text) {
-        out = duration_in(text);
+        out = parse_fault_duration(text);
         if (!out) fail(ErrorKind::input, "{} {}: use a time such as 50ms, 10s or 2min", name, text);
       },
       help);
@@ -56,13 +58,13 @@ std::vector<std::string> send_to_lab(const FaultOptions& options, nlohmann::json
   return ask_lab(find_lab(options.lab, repository_root()).user_key.parent_path(), request);
 }
 
-int print(const std::vector<std::string>& lines, const char* none) {
+int print_reply(const std::vector<std::string>& lines, const char* text_if_empty) {
   for (const std::string& line : lines) fmt::print("{}\n", line);
-  if (lines.empty()) fmt::print("{}\n", none);
+  if (lines.empty()) fmt::print("{}\n", text_if_empty);
   return 0;
 }
 
-std::string kinds_text() {
+std::string fault_kinds_help() {
   std::string out;
   for (const FaultKind& kind : fault_kinds()) out += fmt::format("  {:<18} {}\n", kind.name, kind.does);
   return out;
@@ -73,59 +75,68 @@ int run_fault(const FaultOptions& options) {
   FaultRequest request = options.fault;
   for (const std::string& name : options.nodes) request.nodes.push_back(find_node(lab, name).number);
   check(request);
-  return print(send_to_lab(options, {{"fault", request}}), "");
+  return print_reply(send_to_lab(options, {{"fault", request}}), "");
 }
 
 int run_heal(const FaultOptions& options) {
-  print(send_to_lab(options, {{"heal", options.fault_number}}), "no fault holds");
-  for (const auto& [node, line] : off_lines(find_lab(options.lab, repository_root()), options.lab))
+  print_reply(send_to_lab(options, {{"heal", options.fault_number}}), "no active faults");
+  for (const auto& [node, line] : node_off_messages(find_lab(options.lab, repository_root()), options.lab))
     fmt::print("{}\n", line);
   return 0;
 }
 
 int run_faults(const FaultOptions& options) {
-  return print(send_to_lab(options, {{"faults", true}}), "no fault holds");
+  return print_reply(send_to_lab(options, {{"faults", true}}), "no active faults");
 }
 
 }  // namespace
 
 int fault_command(Args& args) {
   FaultOptions options;
-  FaultRequest& own = options.fault;
-  args.add("WHAT", own.what, "See below").required();
-  args.add("NODE", options.nodes,
-           "node1, node2, …; of a link fault the node, then its peers (default: all others)");
-  add_duration(args, "--by", own.by, "How long a delay is, or by how much the clock is stepped: 50ms, -1h");
-  add_duration(args, "--jitter", own.jitter, "Give or take, at random");
-  add_duration(args, "--for", own.lasts, "End the fault after this time: 10s");
-  args.add("--percent", own.percent, "Share of frames, CPU time or lost writes, or clock speed");
-  args.add("--rate", own.rate, "Bytes a second: 64K").is_size();
-  args.add("--left", own.left_mib, "MiB of memory that the node keeps").from(1, 1 << 20);
-  args.flag("--one-way", own.one_way, "Only frames that the node sends");
-  args.flag("--reads", own.reads, "Only reads");
-  args.flag("--writes", own.writes, "Only writes, trims and zeroes");
-  args.flag("--heartbeat", own.heartbeat, "Only the heartbeat region");
-  args.flag("--data", own.data, "All but the heartbeat region");
-  args.add("--volume", own.volume, "Which shared disk, from 0").from(0, 3);
-  args.add("--cause", own.cause, "Of expect-death: quorum, disk_timeout, panic, …");
-  args.flag("--one-of", own.one_of, "Of expect-death: exactly one of the nodes dies");
-  args.add("--audit", own.audit, "Of expect-audit: fsck_clean, same_content_on_every_node, …");
-  args.add("--text", own.text, "Of expect-report and expect-audit: part of the report or finding");
-  args.flag("--no-mount", own.no_mount, "Of power-on and reset: only boot the node and set o2cb up");
+  FaultRequest& request = options.fault;
+  args.add("WHAT", request.what, "Kind of fault; see the list below").required();
+  args.add(
+      "NODE", options.nodes,
+      "node1, node2, …. For a network fault: the node, followed by its peers (default: all other nodes)");
+  add_duration(args, "--by", request.by, "Length of a delay, or size of a clock step: 50ms, -1h");
+  add_duration(args, "--jitter", request.jitter, "Random variation of the delay, in both directions");
+  add_duration(args, "--for", request.lasts, "End the fault after this time: 10s");
+  args.add("--percent", request.percent,
+           "Percentage of frames, CPU time, lost writes or clock speed, depending on the fault");
+  args.add("--rate", request.rate, "Bandwidth in bytes per second: 64K").is_size();
+  args.add("--left", request.left_mib, "MiB of memory that remain available to the node").from(1, 1 << 20);
+  args.flag("--one-way", request.one_way, "Affect only frames that the node sends");
+  args.flag("--reads", request.reads, "Affect only reads");
+  args.flag("--writes", request.writes, "Affect only writes, trims and zeroes");
+  args.flag("--heartbeat", request.heartbeat, "Affect only the heartbeat region");
+  args.flag("--data", request.data, "Affect everything except the heartbeat region");
+  args.add("--volume", request.volume, "Index of the shared disk, starting at 0").from(0, 3);
+  args.add("--cause", request.cause, "For expect-death, the expected cause: quorum, disk_timeout, panic, …");
+  args.flag("--one-of", request.one_of, "For expect-death: exactly one of the nodes dies");
+  args.add("--audit", request.audit,
+           "For expect-audit, the name of the audit: fsck_clean, same_content_on_every_node, …");
+  args.add("--text", request.text,
+           "For expect-report and expect-audit: a substring of the report or finding");
+  args.flag("--no-mount", request.no_mount,
+            "For power-on and reset: boot the node and configure o2cb, but do not mount");
   add_lab_option(args, options.lab);
-  args.footer("WHAT:\n" + kinds_text() +
-              "\nEach call prints how to take the fault back.\n\n"
-              "  o2lab fault cut node3                         from all others\n"
-              "  o2lab fault delay node1 node2 --by 200ms --one-way\n"
-              "  o2lab fault disk-hang node2 --writes --heartbeat --for 30s\n"
-              "  o2lab heal                                    all is as before");
+  args.footer("WHAT:\n" + fault_kinds_help() +
+              R"(
+Each call prints the command that removes the fault.
+
+  o2lab fault cut node3                         isolate node3 from all other nodes
+  o2lab fault delay node1 node2 --by 200ms --one-way
+  o2lab fault disk-hang node2 --writes --heartbeat --for 30s
+  o2lab heal                                    remove all faults)");
   if (!args.parse()) return 0;
   return run_fault(options);
 }
 
 int heal_command(Args& args) {
   FaultOptions options;
-  args.add("NUMBER", options.fault_number, "As `o2lab faults` lists it; default: all").from(1, 1 << 30);
+  args.add("NUMBER", options.fault_number,
+           "Number of the fault to remove, as listed by `o2lab faults`. Default: all faults")
+      .from(1, 1 << 30);
   add_lab_option(args, options.lab);
   if (!args.parse()) return 0;
   return run_heal(options);

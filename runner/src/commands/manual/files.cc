@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab cp, ssh-config: access to files of the nodes with the usual tools.
+// `o2lab cp` and `o2lab ssh-config` give access to the nodes' files through scp and other SSH tools.
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -21,7 +21,7 @@ struct FileOptions {
   std::string lab;
 };
 
-bool names_a_node(const std::string& path) {
+bool is_node_path(const std::string& path) {
   const size_t colon = path.find(':');
   return colon != std::string::npos && path.find('/') > colon;
 }
@@ -30,12 +30,12 @@ int run_cp(const FileOptions& options) {
   const std::vector<std::string>& paths = options.paths;
   if (paths.size() < 2)
     fail(ErrorKind::input, "cp: name a source and a target: {} cp steps.sh node1:/root/", typed_program());
-  if (std::none_of(paths.begin(), paths.end(), names_a_node))
+  if (std::none_of(paths.begin(), paths.end(), is_node_path))
     fail(ErrorKind::input, "cp: no path is on a node: write node1:/PATH");
   const LabRecord lab = lab_to_enter(options.lab, repository_root());
   for (const std::string& path : paths)
-    if (names_a_node(path) &&
-        say_if_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
+    if (is_node_path(path) &&
+        report_if_off(lab, find_node(lab, path.substr(0, path.find(':'))).number, options.lab))
       return kNoConnection;
   const fs::path scp = find_program("scp");
   if (scp.empty()) fail(ErrorKind::environment, "scp: not found: run `make deps`");

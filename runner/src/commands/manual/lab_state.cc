@@ -10,6 +10,7 @@
 #include "base/event_log.h"
 #include "base/installed.h"
 #include "base/side_by_side.h"
+#include "base/strings.h"
 #include "console/kernel_report.h"
 #include "ssh/ssh_connection.h"
 #include "worker/manual_faults.h"
@@ -18,9 +19,9 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kAnswerLimit = 5s;
+constexpr Duration kSshProbeTimeout = 5s;
 
-const std::set<std::string>& names_of_faults() {
+const std::set<std::string>& kernel_fault_kinds() {
   static const std::set<std::string> names = [] {
     std::set<std::string> out;
     for (int kind = 0; kind <= static_cast<int>(ReportKind::restart); ++kind)
@@ -32,41 +33,40 @@ const std::set<std::string>& names_of_faults() {
 
 /// Returns false for lines that cannot change a state. Most lines are console text and trace events; parsing
 /// all of them would take seconds.
-bool may_tell(const std::string& line) {
+bool may_change_state(const std::string& line) {
   for (const char* source : {R"("source":"lab")", R"("source":"judge")", R"("source":"case")"})
-    if (line.find(source) != std::string::npos) return true;
-  return line.find(R"("source":"console")") != std::string::npos &&
-         line.find(R"("kind":"line")") == std::string::npos;
+    if (contains(line, source)) return true;
+  return contains(line, R"("source":"console")") && !contains(line, R"("kind":"line")");
 }
 
-void take(const Event& event, NodeState& state) {
+void apply_event(const Event& event, NodeState& state) {
   const nlohmann::json& fields = event.fields;
   if (event.is(event_type::kPowerOn)) {
-    state.is = NodeState::Is::on;
-    state.why.clear();
+    state.status = NodeState::Status::on;
+    state.reason.clear();
     state.cause.clear();
   } else if (event.is(event_type::kNodeGone)) {
-    state.is = NodeState::Is::off;
-    if (state.why.empty()) state.why = fields.value("last_line", "");
+    state.status = NodeState::Status::off;
+    if (state.reason.empty()) state.reason = fields.value("last_line", "");
   } else if (event.is(event_type::kDeath)) {
     state.cause = fields.value("cause", "");
-    state.why = fmt::format("{}: {}", state.cause, fields.value("detail", ""));
-  } else if (event.source == event_source::kConsole && names_of_faults().count(event.kind) != 0) {
+    state.reason = fmt::format("{}: {}", state.cause, fields.value("detail", ""));
+  } else if (event.source == event_source::kConsole && kernel_fault_kinds().count(event.kind) != 0) {
     state.reports.push_back(fields.value("title", event.kind));
   }
 }
 
 }  // namespace
 
-const char* name_of(NodeState::Is is) {
-  return is == NodeState::Is::on ? "on" : is == NodeState::Is::off ? "off" : "silent";
+const char* name_of(NodeState::Status status) {
+  return status == NodeState::Status::on ? "on" : status == NodeState::Status::off ? "off" : "silent";
 }
 
-std::map<int, NodeState> told_states(const fs::path& events) {
+std::map<int, NodeState> node_states_from_events(const fs::path& events) {
   std::map<int, NodeState> out;
   std::ifstream in(events);
   for (std::string line; std::getline(in, line);) {
-    if (!may_tell(line)) continue;
+    if (!may_change_state(line)) continue;
     const auto parsed = nlohmann::json::parse(line, nullptr, false);
     if (!parsed.is_object()) continue;
     const Event event{{},
@@ -74,66 +74,68 @@ std::map<int, NodeState> told_states(const fs::path& events) {
                       parsed.value("source", ""),
                       parsed.value("kind", ""),
                       parsed.value("fields", nlohmann::json::object())};
-    // Earlier events belong to other nodes: those that made the checkpoint, or those of the last case.
+    // Earlier events belong to previous nodes, which either created the checkpoint or ran the previous case.
     if (event.is(event_type::kCheckpointMade) || event.is(event_type::kNoCheckpoint) ||
         event.is(event_type::kCaseStarted))
       out.clear();
-    if (event.node > 0) take(event, out[event.node]);
+    if (event.node > 0) apply_event(event, out[event.node]);
   }
   return out;
 }
 
 std::map<int, NodeState> node_states(const LabRecord& lab) {
-  std::map<int, NodeState> out = told_states(lab.events);
+  std::map<int, NodeState> out = node_states_from_events(lab.events);
   for (const auto& node : lab.nodes) out[node.number];
   if (!lab.by_hand && !lab.kept) return out;
   side_by_side(lab.nodes.size(), [&](size_t index) {
     NodeState& state = out.at(lab.nodes[index].number);
-    if (state.is != NodeState::Is::on) return;
+    if (state.status != NodeState::Status::on) return;
     const StopFd never;
-    const Deadline deadline = Deadline::in(kAnswerLimit);
+    const Deadline deadline = Deadline::in(kSshProbeTimeout);
     try {
       SshConnection::connect(ssh_target(lab, lab.nodes[index]), deadline, never)->run("true", deadline);
     } catch (const Error& error) {
-      state.is = NodeState::Is::silent;
-      state.why = error.kind() == ErrorKind::timeout ? fmt::format("no answer within {}", human(kAnswerLimit))
-                                                     : error.what();
+      state.status = NodeState::Status::silent;
+      state.reason = error.kind() == ErrorKind::timeout
+                         ? fmt::format("no answer within {}", human(kSshProbeTimeout))
+                         : error.what();
     }
   });
   return out;
 }
 
-std::string way_back(const LabRecord& lab, int node, const std::string& given) {
+std::string power_on_command(const LabRecord& lab, int node, const std::string& lab_option) {
   if (!lab.by_hand && !lab.kept) return "";
-  return Caller{typed_program(), given}.command(fmt::format("fault power-on node{}", node));
+  return Caller{typed_program(), lab_option}.command(fmt::format("fault power-on node{}", node));
 }
 
-std::map<int, std::string> off_lines(const LabRecord& lab, const std::string& given) {
+std::map<int, std::string> node_off_messages(const LabRecord& lab, const std::string& lab_option) {
   std::map<int, std::string> out;
-  for (const auto& [node, state] : told_states(lab.events)) {
-    if (state.is != NodeState::Is::off) continue;
-    const std::string back = way_back(lab, node, given);
+  for (const auto& [node, state] : node_states_from_events(lab.events)) {
+    if (state.status != NodeState::Status::off) continue;
+    const std::string command = power_on_command(lab, node, lab_option);
     out[node] = fmt::format("node{} is off{}{}", node, state.cause.empty() ? "" : " (" + state.cause + ")",
-                            back.empty() ? "" : ": " + back);
+                            command.empty() ? "" : ": " + command);
   }
   return out;
 }
 
-bool say_if_off(const LabRecord& lab, int node, const std::string& given) {
-  const std::map<int, std::string> off = off_lines(lab, given);
+bool report_if_off(const LabRecord& lab, int node, const std::string& lab_option) {
+  const std::map<int, std::string> off = node_off_messages(lab, lab_option);
   const auto found = off.find(node);
   if (found != off.end()) fmt::print(stderr, "o2lab: {}\n", found->second);
   return found != off.end();
 }
 
-std::vector<std::string> report_lines(const std::map<int, NodeState>& states) {
-  constexpr size_t kShown = 5;
+std::vector<std::string> kernel_report_lines(const std::map<int, NodeState>& states) {
+  constexpr size_t kMaxReportsPerNode = 5;
   std::vector<std::string> out;
   for (const auto& [node, state] : states) {
     const size_t count = state.reports.size();
-    for (size_t i = 0; i < std::min(count, kShown); ++i)
+    for (size_t i = 0; i < std::min(count, kMaxReportsPerNode); ++i)
       out.push_back(fmt::format("node{} reported: {}", node, state.reports[i]));
-    if (count > kShown) out.push_back(fmt::format("node{} reported: and {} more", node, count - kShown));
+    if (count > kMaxReportsPerNode)
+      out.push_back(fmt::format("node{} reported: and {} more", node, count - kMaxReportsPerNode));
   }
   return out;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab status`, `shell`, `exec` and `down` operate on labs that are already running.
 #include <fmt/format.h>
 #include <signal.h>
 #include <termios.h>
@@ -27,8 +28,9 @@ struct LabOptions : ExecOptions {
   bool json = false;
 };
 
-/// ssh catches SIGTERM, but cannot act on it while the terminal keeps stopping it as a background process.
-/// So wait for the terminal before ssh starts, while SIGTERM still ends this process.
+/// Waits until this process is in the terminal's foreground. ssh catches SIGTERM, but cannot act on it while
+/// the terminal keeps stopping ssh as a background process. Waiting before ssh starts means that SIGTERM
+/// still works.
 void wait_for_terminal() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   if (foreground < 0 || foreground == ::getpgrp()) return;
@@ -36,19 +38,19 @@ void wait_for_terminal() {
   ::tcdrain(STDIN_FILENO);  // raises SIGTTOU until this process is in the foreground
 }
 
-std::string ssh_line(const LabRecord& lab, int node) {
+std::string ssh_login_command(const LabRecord& lab, int node) {
   return shell_line({"ssh", "-F", ssh_config(lab).native(), fmt::format("node{}", node)});
 }
 
 /// Returns the command to log in to the node, or why that is not possible.
-std::string text_of(const LabRecord& lab, int node, const NodeState& state) {
-  switch (state.is) {
-    case NodeState::Is::on:
-      return ssh_line(lab, node);
-    case NodeState::Is::off:
-      return "off: " + state.why;
-    case NodeState::Is::silent:
-      return "does not answer SSH: " + state.why;
+std::string node_status_text(const LabRecord& lab, int node, const NodeState& state) {
+  switch (state.status) {
+    case NodeState::Status::on:
+      return ssh_login_command(lab, node);
+    case NodeState::Status::off:
+      return "off: " + state.reason;
+    case NodeState::Status::silent:
+      return "does not answer SSH: " + state.reason;
   }
   return {};
 }
@@ -61,27 +63,28 @@ static int run_status(const LabOptions& options) {
   const std::vector<LabRecord> labs = running_labs();
   for (const LabRecord& lab :
        options.lab.empty() ? labs : std::vector{find_lab(options.lab, repository_root())}) {
-    const std::string named = labs.size() > 1 || !is_of(lab, repository_root()) ? lab.id : "";
+    const std::string lab_option = labs.size() > 1 || !is_of(lab, repository_root()) ? lab.id : "";
     const std::map<int, NodeState> states = node_states(lab);
     nlohmann::ordered_json nodes = nlohmann::ordered_json::array();
     text += fmt::format("{}  {}  since {}  pid {}\n  {}\n", lab.id, lab.what, lab.started, lab.pid,
                         lab.run_dir.native());
     text += setup_of_lab(lab);
     if (!is_of(lab, repository_root()))
-      text += fmt::format("  of the checkout {}\n", lab.repository.native());
+      text += fmt::format("  started from the checkout {}\n", lab.repository.native());
     for (const auto& node : lab.nodes) {
       const NodeState& state = states.at(node.number);
       nodes.push_back({{"name", fmt::format("node{}", node.number)},
                        {"ssh_port", node.ssh_port},
-                       {"ssh", ssh_line(lab, node.number)},
-                       {"state", name_of(state.is)},
-                       {"why", state.why},
+                       {"ssh", ssh_login_command(lab, node.number)},
+                       {"state", name_of(state.status)},
+                       {"why", state.reason},
                        {"reports", state.reports}});
-      text += fmt::format("  node{}  {}\n", node.number, text_of(lab, node.number, state));
-      const std::string back = way_back(lab, node.number, named);
-      if (state.is == NodeState::Is::off && !back.empty()) text += fmt::format("         back: {}\n", back);
+      text += fmt::format("  node{}  {}\n", node.number, node_status_text(lab, node.number, state));
+      const std::string restart_command = power_on_command(lab, node.number, lab_option);
+      if (state.status == NodeState::Status::off && !restart_command.empty())
+        text += fmt::format("         to restart: {}\n", restart_command);
     }
-    for (const std::string& line : report_lines(states)) text += fmt::format("  {}\n", line);
+    for (const std::string& line : kernel_report_lines(states)) text += fmt::format("  {}\n", line);
     out.push_back({{"id", lab.id},
                    {"what", lab.what},
                    {"kernel", lab.kernel},
@@ -98,7 +101,7 @@ static int run_status(const LabOptions& options) {
 static int run_shell(const LabOptions& options) {
   const LabRecord lab = lab_to_enter(options.lab, repository_root());
   const auto node = find_node(lab, options.node);
-  if (say_if_off(lab, node.number, options.lab)) return kNoConnection;
+  if (report_if_off(lab, node.number, options.lab)) return kNoConnection;
   const fs::path ssh = find_program("ssh");
   if (ssh.empty()) fail(ErrorKind::environment, "ssh: not found: run `make deps`");
   const fs::path config = ssh_config(lab);
@@ -111,40 +114,41 @@ static int run_shell(const LabOptions& options) {
 
 static int run_exec(const LabOptions& options) {
   const LabRecord lab = lab_to_enter(options.lab, repository_root());
-  NodeCommand wanted;
-  wanted.command = remote_command(options.command);
-  wanted.limit = options.limit;
-  wanted.input = !options.no_input;
+  NodeCommand request;
+  request.command = remote_command(options.command);
+  request.limit = options.limit;
+  request.input = !options.no_input;
   const SignalStop signals;
   const StopFd gone;
   std::optional<EverySecond> watch;
-  // Not for a script, which sends many commands while its timeline grows.
+  // The event log is not read in the lab of a running script case, because the script sends many commands
+  // while the log grows.
   std::map<int, std::string> off;
-  if (lab.by_hand || lab.kept) off = off_lines(lab, options.lab);
+  if (lab.by_hand || lab.kept) off = node_off_messages(lab, options.lab);
   std::map<int, int> codes;
   for (const auto& node : options.node == "all" ? lab.nodes : std::vector{find_node(lab, options.node)}) {
     if (off.count(node.number) == 0) {
-      wanted.nodes.push_back(ssh_target(lab, node));
+      request.nodes.push_back(ssh_target(lab, node));
     } else {
       fmt::print(stderr, "o2lab: {}\n", off.at(node.number));
       codes[node.number] = kNoConnection;
     }
   }
-  wanted.prefixed = options.node == "all" && lab.nodes.size() > 1;
-  if (options.node != "all" && !wanted.nodes.empty()) {
+  request.prefixed = options.node == "all" && lab.nodes.size() > 1;
+  if (options.node != "all" && !request.nodes.empty()) {
     // TCP alone would notice only after minutes that the node has stopped.
-    watch.emplace([&gone, events = lab.events, node = wanted.nodes.front().number] {
-      const std::map<int, NodeState> states = told_states(events);
+    watch.emplace([&gone, events = lab.events, node = request.nodes.front().number] {
+      const std::map<int, NodeState> states = node_states_from_events(events);
       const auto state = states.find(node);
-      if (state != states.end() && state->second.is == NodeState::Is::off) gone.raise();
+      if (state != states.end() && state->second.status == NodeState::Status::off) gone.raise();
     });
   }
-  if (!wanted.nodes.empty()) codes.merge(exec_on_nodes(wanted, gone));
+  if (!request.nodes.empty()) codes.merge(exec_on_nodes(request, gone));
   int highest = 0;
   std::string lines;
   for (const auto& [node, code] : codes) {
     if (code == kNoConnection && off.count(node) == 0 && (lab.by_hand || lab.kept))
-      say_if_off(lab, node, options.lab);
+      report_if_off(lab, node, options.lab);
     highest = std::max(highest, code);
     lines += fmt::format("node{} {}\n", node, code);
   }
@@ -155,8 +159,8 @@ static int run_exec(const LabOptions& options) {
 static int run_down(const LabOptions& options) {
   const LabRecord lab = find_lab(options.lab, repository_root());
   if (!lab.by_hand)
-    fail(ErrorKind::input, "lab {} belongs to a run ({}): end that with Ctrl-C", lab.id, lab.what);
-  const std::vector<std::string> reports = report_lines(told_states(lab.events));
+    fail(ErrorKind::input, "lab {} belongs to a run ({}): stop that run with Ctrl-C", lab.id, lab.what);
+  const std::vector<std::string> reports = kernel_report_lines(node_states_from_events(lab.events));
   ::kill(lab.pid, SIGTERM);
   WaitHub hub;
   hub.wait(fmt::format("lab {} to end", lab.id), Deadline::in(60s), [&] {
@@ -186,21 +190,21 @@ int exec_command(Args& args) {
            "Write the exit code of each node to this file, as lines such as `node2 1`");
   add_lab_option(args, options.lab);
   args.footer(
-      "Stdin goes to CMD, and what it prints comes at once. With all, nodes run it side by side, each gets the\n"
-      "same stdin, and each line begins with its node.\n"
-      "\n"
-      "Exit: that of CMD, with all the highest; 255 when a node cannot be reached or is gone, or a signal ended\n"
-      "CMD; 124 after --timeout.\n"
-      "\n"
-      "  o2lab exec node1 -- 'cat >/root/test.sh' <test.sh\n"
-      "  o2lab exec all --timeout 60 -- sh /root/test.sh");
+      R"(Stdin is forwarded to CMD, and its output is not buffered. With `all`, the nodes run CMD in parallel, each
+node gets the same stdin, and each output line is prefixed with the node's name.
+
+Exit code: that of CMD (with `all`, the highest); 255 if a node is unreachable or dies, or if a signal killed
+CMD; 124 if --timeout expired.
+
+  o2lab exec node1 -- 'cat >/root/test.sh' <test.sh
+  o2lab exec all --timeout 60 -- sh /root/test.sh)");
   if (!args.parse()) return 0;
   return run_exec(options);
 }
 
 int status_command(Args& args) {
   LabOptions options;
-  args.flag("--json", options.json, "Machine-readable");
+  args.flag("--json", options.json, "Print JSON");
   args.add("--lab", options.lab, "Show only the lab with this ID");
   if (!args.parse()) return 0;
   return run_status(options);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab up` starts a lab for interactive use. The lab runs in a background process until `o2lab down`, or
+// for the duration of one command.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
@@ -40,8 +42,8 @@ struct UpOptions : ExecOptions {
   std::vector<std::string> stacks, file_systems;  ///< --stack, --fs
   std::string ready = "mounted";
   std::string mode = "disk";
-  std::string format;  ///< further options of mkfs
-  int nodes = 0;       ///< 0: all of the topology
+  std::string format;  ///< additional mkfs options
+  int nodes = 0;       ///< 0 for all nodes of the topology
 };
 
 /// Returns the cluster that the user asked for.
@@ -52,10 +54,11 @@ CaseSpec spec_of(const UpOptions& options) {
   spec.name = options.run.topology;
   spec.topology = options.run.topology;
   if (options.nodes > topology.nodes)
-    fail(ErrorKind::input, "--nodes {}: topology {} has {}", options.nodes, topology.name, topology.nodes);
+    fail(ErrorKind::input, "--nodes {}: topology {} has only {} nodes", options.nodes, topology.name,
+         topology.nodes);
   spec.nodes = options.nodes > 0 ? options.nodes : topology.nodes;
-  if (const std::string wrong = format_error(options.format); !wrong.empty())
-    fail(ErrorKind::input, "--format \"{}\": {}", options.format, wrong);
+  if (const std::string error = format_error(options.format); !error.empty())
+    fail(ErrorKind::input, "--format \"{}\": {}", options.format, error);
   spec.format = options.format;
   spec.volumes = topology.volumes;
   spec.fence_method = topology.fence_method;
@@ -64,7 +67,7 @@ CaseSpec spec_of(const UpOptions& options) {
   const bool user = options.mode == "user" || has_pacemaker(spec.ready);
   spec.heartbeat_mode = user ? HeartbeatMode::user : HeartbeatMode::disk;
   if (options.stacks.size() > 1 || options.file_systems.size() > 1)
-    fail(ErrorKind::input, "--stack, --fs: a lab has one of each");
+    fail(ErrorKind::input, "--stack, --fs: `o2lab up` accepts only one stack and one file system");
   const std::string file_system =
       options.file_systems.empty() ? topology.file_system : options.file_systems[0];
   const std::string stack = !options.stacks.empty()    ? options.stacks[0]
@@ -81,11 +84,12 @@ CaseSpec spec_of(const UpOptions& options) {
 }
 
 UpOptions with_topology(UpOptions options) {
-  const bool of_stack =
+  const bool needs_stack_image =
       (!options.stacks.empty() && std::string_view(stack_named(options.stacks[0]).image) == "stack") ||
       (!options.file_systems.empty() && options.file_systems[0] != "ocfs2");
   if (options.run.topology.empty()) options.run.topology = "three-node";
-  if (of_stack && has_topology("stack-" + options.run.topology)) options.run.topology.insert(0, "stack-");
+  if (needs_stack_image && has_topology("stack-" + options.run.topology))
+    options.run.topology.insert(0, "stack-");
   return options;
 }
 
@@ -95,85 +99,86 @@ void build_for_lab(const RunOptions& run, const CaseSpec& spec, const StopFd& st
     ensure_kernel_built(run.repository, kernel, stop, stderr);
 }
 
-/// Answer of the lab process to the process that the user started, in a line that begins with kReplyMarker.
-/// All other lines are for the user: stderr of the lab while it comes up.
+/// The background lab process reports the result of its startup through a pipe, in a line that begins with
+/// this marker. All other lines in the pipe are its stderr, which is shown to the user.
 constexpr char kReplyMarker = '\1';
-struct Answer {
+struct StartupReply {
   int code = 0;
   std::string text;
 };
 
-/// Replaces line breaks in an answer, which must be a single line.
-constexpr char kLineEnd = '\2';
+/// Stands for a newline within a reply, because a reply must be a single line.
+constexpr char kEscapedNewline = '\2';
 
-void tell(int fd, const Answer& answer) {
-  std::string line = fmt::format("{}{} {}", kReplyMarker, answer.code, answer.text);
-  std::replace(line.begin(), line.end(), '\n', kLineEnd);
+void send_reply(int fd, const StartupReply& reply) {
+  std::string line = fmt::format("{}{} {}", kReplyMarker, reply.code, reply.text);
+  std::replace(line.begin(), line.end(), '\n', kEscapedNewline);
   line += '\n';
   [[maybe_unused]] const auto n = ::write(fd, line.data(), line.size());
 }
 
-/// Waits for the answer, not for the end of the pipe, which the lab's supervisor keeps open as long as it
-/// lives. Forwards Ctrl-C, because the lab has its own session, which the terminal does not reach.
-Answer hear(int fd, pid_t lab, const StopFd& stop, const std::string& topology) {
-  const TimePoint begun = Clock::now();
+/// Waits for the reply line. Waiting for EOF would not work, because the lab's supervisor keeps the pipe
+/// open. Forwards Ctrl-C to the lab process, which has its own session and gets no signals from the terminal.
+StartupReply wait_for_reply(int fd, pid_t lab, const StopFd& stop, const std::string& topology) {
+  const TimePoint start = Clock::now();
   ActivityLine line;
   std::string text;
-  bool told_to_stop = false;
-  std::optional<Answer> answer;
-  while (!answer) {
-    pollfd ready[2] = {{fd, POLLIN, 0}, {told_to_stop ? -1 : stop.get(), POLLIN, 0}};
+  bool stop_sent = false;
+  std::optional<StartupReply> reply;
+  while (!reply) {
+    pollfd ready[2] = {{fd, POLLIN, 0}, {stop_sent ? -1 : stop.get(), POLLIN, 0}};
     const int count = ::poll(ready, 2, 1000);
     if (count == 0)
-      line.show(fmt::format("{} comes up: {:.0f} s", topology, to_seconds(Clock::now() - begun)));
+      line.show(fmt::format("starting {}: {:.0f} s", topology, to_seconds(Clock::now() - start)));
     if (count <= 0) continue;
     if (ready[1].revents != 0) {
-      told_to_stop = true;
+      stop_sent = true;
       ::kill(lab, SIGTERM);
     }
     if (ready[0].revents == 0) continue;
     char buffer[4096];
     const ssize_t n = ::read(fd, buffer, sizeof buffer);
-    if (n <= 0) answer = {3, "the lab ended before it was up"};
+    if (n <= 0) reply = {3, "the lab process exited during startup"};
     text.append(buffer, static_cast<size_t>(std::max<ssize_t>(n, 0)));
-    for (size_t end = text.find('\n'); end != std::string::npos && !answer; end = text.find('\n')) {
-      std::string said = text.substr(0, end);
+    for (size_t end = text.find('\n'); end != std::string::npos && !reply; end = text.find('\n')) {
+      std::string received = text.substr(0, end);
       text.erase(0, end + 1);
-      const size_t blank = said.find(' ');
+      const size_t space = received.find(' ');
       line.clear();
-      std::replace(said.begin(), said.end(), kLineEnd, '\n');
-      if (said.starts_with(kReplyMarker) && blank != std::string::npos)
-        answer = {std::atoi(said.c_str() + 1), said.substr(blank + 1)};
-      else if (!told_to_stop)
-        fmt::print(stderr, "{}\n", said);
+      std::replace(received.begin(), received.end(), kEscapedNewline, '\n');
+      if (received.starts_with(kReplyMarker) && space != std::string::npos)
+        reply = {std::atoi(received.c_str() + 1), received.substr(space + 1)};
+      else if (!stop_sent)
+        fmt::print(stderr, "{}\n", received);
     }
   }
-  if (told_to_stop) return {kInterrupted, "interrupted: the lab is ended"};
-  return *answer;
+  if (stop_sent) return {kInterrupted, "interrupted: the lab has been stopped"};
+  return *reply;
 }
 
-/// Main function of the lab process: brings the lab up, publishes it, and keeps it until SIGTERM. Closes
-/// `answer` once the answer is sent.
-int hold_lab(const UpOptions& options, UniqueFd answer) {
-  ::dup2(answer.get(), STDERR_FILENO);
+/// Main function of the background lab process: starts the lab, makes it available to other commands, and
+/// keeps it running until SIGTERM. Closes `reply` once the reply is sent.
+int lab_process_main(const UpOptions& options, UniqueFd reply) {
+  ::dup2(reply.get(), STDERR_FILENO);
   try {
     const SignalStop signals;
     ManualLab lab(options.run, signals.stop());
     const CaseSpec spec = spec_of(options);
     Cluster& cluster = lab.restore(spec);
     lab.open_to_requests(spec);
-    tell(answer.get(), {0, fmt::format("{} {}", lab.context().id(), lab.context().run_dir().native())});
+    send_reply(reply.get(), {0, fmt::format("{} {}", lab.context().id(), lab.context().run_dir().native())});
     ::dup2(STDIN_FILENO, STDERR_FILENO);  // /dev/null
-    answer.reset();
-    // Do not wait on the hub: whatever a node does now, even a fence or an oops, is for the user to look at.
-    // flush_reports() is needed, as a kernel report ends only when no more lines come.
+    reply.reset();
+    // This loop does not use the WaitHub, which would end the lab at a fence or an oops that the user wants
+    // to inspect. flush_reports() is needed because a kernel report is complete only when no more lines
+    // arrive.
     pollfd stopped{signals.stop().get(), POLLIN, 0};
     while (::poll(&stopped, 1, 1000) <= 0)
       for (Node* node : cluster.running_nodes()) node->flush_reports();
     return 0;
   } catch (const Error& error) {
-    if (!answer) return exit_code(error.kind());  // already answered
-    tell(answer.get(), {exit_code(error.kind()), error.what()});
+    if (!reply) return exit_code(error.kind());  // the reply was already sent
+    send_reply(reply.get(), {exit_code(error.kind()), error.what()});
     return exit_code(error.kind());
   }
 }
@@ -184,7 +189,7 @@ static int run_up(const UpOptions& given) {
   const UpOptions options = with_topology(given);
   const CaseSpec spec = spec_of(options);  // report input errors before anything starts
   build_for_lab(options.run, spec, SignalStop().stop());
-  for (const std::string& ended : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", ended);
+  for (const std::string& leftover : sweep_leftovers()) fmt::print(stderr, "o2lab: {}\n", leftover);
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) fail_errno("pipe");
   UniqueFd reading(ends[0]);
@@ -197,18 +202,18 @@ static int run_up(const UpOptions& given) {
     ::setsid();
     const UniqueFd null(::open("/dev/null", O_RDWR));
     for (int fd = 0; fd <= 2; ++fd) ::dup2(null.get(), fd);
-    std::_Exit(run_under_supervisor([&] { return hold_lab(options, std::move(writing)); }));
+    std::_Exit(run_under_supervisor([&] { return lab_process_main(options, std::move(writing)); }));
   }
   writing.reset();
   const SignalStop signals;
-  const Answer answer = hear(reading.get(), child, signals.stop(), options.run.topology);
-  if (answer.code != 0) {
+  const StartupReply reply = wait_for_reply(reading.get(), child, signals.stop(), options.run.topology);
+  if (reply.code != 0) {
     ::waitpid(child, nullptr, 0);
-    fmt::print(stderr, "o2lab: {}\n", answer.text);
-    return answer.code;
+    fmt::print(stderr, "o2lab: {}\n", reply.text);
+    return reply.code;
   }
-  const std::string id = answer.text.substr(0, answer.text.find(' '));
-  fmt::print("o2lab: lab {} is up\n", answer.text);
+  const std::string id = reply.text.substr(0, reply.text.find(' '));
+  fmt::print("o2lab: lab {} is up\n", reply.text);
   const std::vector<LabRecord> labs = running_labs();
   if (const auto lab = std::ranges::find(labs, id, &LabRecord::id); lab != labs.end())
     fmt::print("{}", setup_of_lab(*lab));
@@ -234,11 +239,11 @@ static int run_up_once(const UpOptions& given, const StopFd& stop) {
     Cluster& cluster = lab.restore(spec);
     const LabRecord record = find_lab(lab.context().id(), options.run.repository);
     fmt::print(stderr, "o2lab: kernel {}, {}\n", one_line(record.kernel, 1000), record.cluster);
-    const NodeCommand wanted{{ssh_target(record, record.nodes.front())},
-                             remote_command(options.command),
-                             options.limit,
-                             !options.no_input};
-    const int code = exec_on_nodes(wanted, cluster.node(1).gone()).begin()->second;
+    const NodeCommand request{{ssh_target(record, record.nodes.front())},
+                              remote_command(options.command),
+                              options.limit,
+                              !options.no_input};
+    const int code = exec_on_nodes(request, cluster.node(1).gone()).begin()->second;
     return stop.raised() ? kInterrupted : code;
   } catch (const Error&) {
     if (stop.raised()) return kInterrupted;
@@ -248,24 +253,26 @@ static int run_up_once(const UpOptions& given, const StopFd& stop) {
 
 int up_command(Args& args) {
   UpOptions options;
-  args.add("TOPOLOGY", options.run.topology, "Topology file of lab/ or a path").shows_default("three-node");
+  args.add("TOPOLOGY", options.run.topology, "Name of a topology in lab/, or a path")
+      .shows_default("three-node");
   args.add(
       "CMD", options.command,
-      "Command for node1; the lab ends with it, and `o2lab up` with its exit status: o2lab up one-node --ready booted -- uname -r");
+      "Run this command on node1, then stop the lab and exit with the command's status: o2lab up one-node --ready booted -- uname -r");
   args.add(
           "--ready", options.ready,
-          "How far: booted, configured (or o2cb), heartbeat, mounted; on topologies stack-* also pacemaker, or managed (it has mounted the volume)")
+          "State to bring the nodes to: booted, configured (or o2cb), heartbeat or mounted. The stack-* topologies also have pacemaker, and managed (Pacemaker has mounted the volume)")
       .one_of({"booted", "configured", "o2cb", "heartbeat", "mounted", "pacemaker", "managed"})
       .shows_default();
-  args.add("--mode", options.mode, "Where membership comes from: disk (heartbeat) or user (links)")
+  args.add("--mode", options.mode,
+           "Source of cluster membership: disk (disk heartbeat) or user (configfs links set from user space)")
       .one_of({"disk", "user"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
-  args.flag("--fresh", options.run.fresh, "Boot the nodes instead of letting them go on from a checkpoint");
+  args.flag("--fresh", options.run.fresh, "Boot the nodes instead of restoring them from a checkpoint");
   args.add("--kernel", options.run.flavour, kKernelHelp).shows_default();
   add_host_options(args, options.run);
-  args.add("--nodes", options.nodes, "Fewer nodes than the topology has").from(1, 16);
-  args.add("--format", options.format, "Further options of mkfs: '-b 1024 -C 65536 --fs-features=usrquota'");
+  args.add("--nodes", options.nodes, "Start only this many of the topology's nodes").from(1, 16);
+  args.add("--format", options.format, "Additional mkfs options: '-b 1024 -C 65536 --fs-features=usrquota'");
   add_exec_options(args, options);
   if (!args.parse()) return 0;
   settle(options.run, args.line());

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <array>
-#include <sstream>
 #include <tuple>
 
+#include "base/strings.h"
 #include "suite/test_result.h"
 
 namespace o2lab {
@@ -18,26 +18,25 @@ bool run_shows(const CaseResult* result, const std::optional<FindingId>& id) {
          std::ranges::any_of(failures_of(*result), [&](const Finding& one) { return id_of(one) == id; });
 }
 
-/// True if the findings are of one check, and their texts differ in at most two words.
+/// Returns true if the findings come from the same check, and their texts differ in at most two words.
 bool is_variant_of(const FindingId& one, const FindingId& other) {
   if (one.kind != other.kind || one.place != other.place) return false;
-  std::istringstream a(one.what), b(other.what);
+  const std::vector<std::string> words = split_words(one.what), other_words = split_words(other.what);
+  if (words.size() != other_words.size()) return false;
   int different = 0;
-  for (std::string word, other_word; a >> word; different += word == other_word ? 0 : 1)
-    if (!(b >> other_word)) return false;
-  std::string rest;
-  return !(b >> rest) && different <= 2;
+  for (size_t i = 0; i < words.size(); ++i) different += words[i] == other_words[i] ? 0 : 1;
+  return different <= 2;
 }
 
-/// Compares the runs of one case, or of one test of its suite.
+/// Compares the runs of one case, or of one test in an external suite, with and without the patches.
 class TestComparison {
  public:
   TestComparison(const std::string& name, const std::vector<PatchRun>& runs);
 
-  std::optional<Difference> worse() const;
-  std::optional<Difference> better() const;
+  std::optional<Difference> regression() const;
+  std::optional<Difference> improvement() const;
   const std::vector<FindingTally>& tallies() const { return tallies_; }
-  /// False if the other side has no verdict on this test.
+  /// Returns false if either side has no verdict on this test.
   bool is_comparable() const { return failures().all[0].ran > 0 && failures().all[1].ran > 0; }
 
  private:
@@ -45,7 +44,7 @@ class TestComparison {
 
   const FindingTally& failures() const { return tallies_.front(); }
   bool base_always_fails() const { return failures().all[kWithoutPatch].share() == 1; }
-  State open_state() const;
+  State undecided_state() const;
   std::optional<State> state_with_patch(const FindingTally& tally) const;
   bool text_varies(const FindingTally& tally) const;
   bool base_may_hide(const FindingId& audit_finding) const;
@@ -53,7 +52,7 @@ class TestComparison {
   const FindingTally& tally_to_quote(size_t side) const;
   Difference describe(size_t side, const FindingTally& lead, State state) const;
 
-  std::array<std::vector<const CaseResult*>, 2> results_;  ///< by side, the paired runs first
+  std::array<std::vector<const CaseResult*>, 2> results_;  ///< indexed by side; paired runs come first
   std::array<const CaseResult*, 2> first_runs_{};
   std::vector<FindingTally> tallies_;
   bool repeated_ = false, given_up_ = false;
@@ -72,8 +71,8 @@ TestComparison::TestComparison(const std::string& name, const std::vector<PatchR
       absent.verdict = has_verdict_on(run.results, name) ? Verdict::pass : Verdict::error;
       comparison.add(run.side, run.pair, absent);
     }
-    std::vector<const CaseResult*>& of_side = results_.at(run.side);
-    if (result != nullptr) of_side.insert(run.pair ? of_side.begin() : of_side.end(), result);
+    std::vector<const CaseResult*>& side_results = results_.at(run.side);
+    if (result != nullptr) side_results.insert(run.pair ? side_results.begin() : side_results.end(), result);
     if (!run.pair) first_runs_.at(run.side) = result;
     repeated_ = repeated_ || run.pair;
     if (run.pair && !has_verdict_on(run.results, name)) ++lost_runs_;
@@ -82,12 +81,12 @@ TestComparison::TestComparison(const std::string& name, const std::vector<PatchR
   given_up_ = comparison.given_up();
 }
 
-Difference::State TestComparison::open_state() const {
+Difference::State TestComparison::undecided_state() const {
   return repeated_ ? State::unsure : State::unrepeated;
 }
 
-/// True if the base fails the same check with another text in each run, such as a random file name. One more
-/// such text with the patches then means nothing.
+/// Returns true if the base fails the same check with a different text in each run, such as a random file
+/// name. Yet another text with the patches is then no evidence of a regression.
 bool TestComparison::text_varies(const FindingTally& tally) const {
   const auto seen_once = [](const FindingTally& one, size_t side) {
     return one.id && one.only_on(side) && one.all.at(side).failed == 1;
@@ -106,7 +105,7 @@ bool TestComparison::text_varies(const FindingTally& tally) const {
   return std::ranges::count_if(results_[kWithoutPatch], has_unique_text) >= kMinRuns;
 }
 
-/// True if the base fails this audit with another text, or fails too early to run it.
+/// Returns true if the base fails this audit with a different text, or fails too early to run the audit.
 bool TestComparison::base_may_hide(const FindingId& audit_finding) const {
   return std::ranges::all_of(results_[kWithoutPatch], [&](const CaseResult* result) {
     if (!result->has_verdict()) return true;
@@ -135,26 +134,28 @@ bool TestComparison::base_may_not_reach(const FindingTally& tally) const {
   return one_is_gone;
 }
 
-/// Empty if the tally shows nothing against the patches.
+/// Returns the state of a possible regression, or nothing if the tally is no evidence against the patches.
 std::optional<Difference::State> TestComparison::state_with_patch(const FindingTally& tally) const {
   if (tally.surely_more_on(kWithPatch)) return base_may_not_reach(tally) ? State::not_reached : State::sure;
   if (tally.all[kWithPatch].failed == 0) {
     if (!tally.only_on(kWithPatch)) return std::nullopt;
-    // A busy host causes single timeouts, and the attempt is retried for that reason.
+    // A single timeout may be caused by a busy host, which is why such an attempt is retried.
     const bool suspicious =
         tally.example.kind == FindingKind::kernel_report || tally.discarded[kWithPatch] > 1;
-    return suspicious ? open_state() : State::chance;
+    return suspicious ? undecided_state() : State::chance;
   }
   if (tally.surely_more_on(kWithoutPatch)) return std::nullopt;
   if (std::ranges::all_of(first_runs_, [&](const CaseResult* run) { return run_shows(run, tally.id); })) {
-    // The base may have failed by chance, so a case runs one more pair. That would take too long for a suite.
+    // The base may have failed by chance, so a case runs one more pair. An external suite would take too long
+    // for that.
     const bool confirmed = base_always_fails() && tally.paired[0].ran > 0 && tally.paired[1].ran > 0;
     if (tally.id || confirmed || first_runs_[kWithPatch]->suite == kSuiteOfUser) return std::nullopt;
   }
-  return tally.matched[kWithPatch] || text_varies(tally) ? State::chance : open_state();
+  return tally.matched[kWithPatch] || text_varies(tally) ? State::chance : undecided_state();
 }
 
-/// Prefers the repetitions, because the first run with the patches has probes, which can cause a failure.
+/// Prefers findings from the repetitions, because the first run with the patches has kprobes, which can
+/// themselves cause a failure.
 const FindingTally& TestComparison::tally_to_quote(size_t side) const {
   return *std::ranges::max_element(tallies_, {}, [&](const FindingTally& one) {
     return std::tuple(one.id && one.all.at(side).failed > 0, one.paired.at(side).failed > 0,
@@ -185,34 +186,35 @@ Difference TestComparison::describe(size_t side, const FindingTally& lead, State
   return out;
 }
 
-std::optional<Difference> TestComparison::worse() const {
-  constexpr std::array kByWeight{State::chance, State::not_reached, State::unrepeated, State::unsure,
-                                 State::sure};
+std::optional<Difference> TestComparison::regression() const {
+  constexpr std::array kStatesByPriority{State::chance, State::not_reached, State::unrepeated, State::unsure,
+                                         State::sure};
   const FindingTally* lead = nullptr;
   std::tuple<std::ptrdiff_t, bool, bool, int64_t> lead_rank;
   bool came_again = false;
   for (const FindingTally& tally : tallies_) {
     const std::optional<State> state = state_with_patch(tally);
     if (!state) continue;
-    // If the base always fails, the overall rate says less than any finding.
+    // If the base always fails, the overall failure rate is less informative than any single finding.
     const bool in_repetitions = (tally.id || !base_always_fails()) &&
                                 (tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1);
-    came_again = came_again || (in_repetitions && state == open_state());
-    // The most frequent of the undecided findings will be decided first.
-    const int64_t frequency = state == open_state() ? tally.all[kWithPatch].failed : 0;
-    const std::tuple rank(std::ranges::find(kByWeight, *state) - kByWeight.begin(), in_repetitions,
-                          tally.id.has_value(), frequency);
+    came_again = came_again || (in_repetitions && state == undecided_state());
+    // The most frequent undecided finding needs the fewest repetitions, so it ranks highest.
+    const int64_t frequency = state == undecided_state() ? tally.all[kWithPatch].failed : 0;
+    const std::tuple rank(std::ranges::find(kStatesByPriority, *state) - kStatesByPriority.begin(),
+                          in_repetitions, tally.id.has_value(), frequency);
     if (lead != nullptr && rank <= lead_rank) continue;
     lead = &tally;
     lead_rank = rank;
   }
   if (lead == nullptr) return std::nullopt;
-  Difference out = describe(kWithPatch, *lead, kByWeight.at(static_cast<size_t>(std::get<0>(lead_rank))));
+  Difference out =
+      describe(kWithPatch, *lead, kStatesByPriority.at(static_cast<size_t>(std::get<0>(lead_rank))));
   out.came_again = came_again;
   return out;
 }
 
-std::optional<Difference> TestComparison::better() const {
+std::optional<Difference> TestComparison::improvement() const {
   const FindingTally& tally = failures();
   // A test that no longer runs is not fixed.
   const CaseResult* with = first_runs_[kWithPatch];
@@ -221,7 +223,7 @@ std::optional<Difference> TestComparison::better() const {
   if (with->verdict != Verdict::pass || !run_shows(first_runs_[kWithoutPatch], std::nullopt))
     return std::nullopt;
   const bool by_chance = tally.matched[kWithoutPatch] || tally.differs;
-  Difference out = describe(kWithoutPatch, tally, by_chance ? State::chance : open_state());
+  Difference out = describe(kWithoutPatch, tally, by_chance ? State::chance : undecided_state());
   out.came_again = tally.paired[kWithoutPatch].failed > 0;
   return out;
 }
@@ -251,7 +253,7 @@ CaseDifferences differences_in(const std::string& test, const std::vector<PatchR
       for (const size_t side : {kWithoutPatch, kWithPatch})
         if (tally.id && tally.only_on(side)) out.one_sided.push_back({name, side, tally});
     if (!comparison.is_comparable()) continue;
-    for (const std::optional<Difference>& found : {comparison.worse(), comparison.better()})
+    for (const std::optional<Difference>& found : {comparison.regression(), comparison.improvement()})
       if (found) out.differences.emplace_back(*found).test = test;
   }
   return out;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Decides from the runs of one case so far how it differs with and without the patches.
+// Compares the runs of one case with and without the patches, and classifies each difference. A "side" is one
+// of these two kernels, and the "base" is the kernel without the patches.
 #pragma once
 
 #include <algorithm>
@@ -12,47 +13,49 @@
 
 namespace o2lab {
 
-/// The result of a case, followed by those of its tests if it runs a suite.
+/// The result of a case. If the case runs an external suite, the results of the suite's tests follow.
 using TrialResults = std::vector<CaseResult>;
 
 inline constexpr size_t kWithoutPatch = 0, kWithPatch = 1;
+/// The confidence at which a difference is attributed to the patches.
 inline constexpr double kSureOfPatch = 0.95;
 
 /// One run of a case on one of the two sides.
 struct PatchRun {
   size_t side = kWithoutPatch;
-  std::optional<int64_t> pair;  ///< from 0; empty for the first run of a side
+  std::optional<int64_t> pair;  ///< index of the pair of repetitions; empty for the first run
   TrialResults results;
 };
 
-/// A case or test that ended differently with and without the patches.
+/// A case or test whose results differ with and without the patches.
 struct Difference {
   enum class State {
     sure,
-    unsure,  ///< the repetitions gave no answer
+    unsure,  ///< the repetitions did not reach the required confidence
     unrepeated,
     chance,  ///< the other side fails in the same way about as often
     /// The failure is more frequent with the patches, but the base always fails too, in a way that may hide
     /// it.
     not_reached,
   };
-  bool worse = true;             ///< it failed with the patches; otherwise without
-  bool fails_otherwise = false;  ///< the other side always failed too, in another way
+  bool worse = true;             ///< true if it failed with the patches, false if without
+  bool fails_otherwise = false;  ///< the other side always failed too, but differently
   State state = State::unrepeated;
   std::string test;               ///< the case to run
   CaseResult failure;             ///< a run of the case or of one of its tests that shows `finding`
-  FindingTally tally;             ///< of the finding that decides the state, or of all failures
-  Finding finding;                ///< the one to quote
+  FindingTally tally;             ///< counts of the deciding finding, or of all failures
+  Finding finding;                ///< the finding that the summary quotes
   std::string base_failure;       ///< how the base fails, if it does
   std::set<FindingId> exclusive;  ///< the findings that only the failing side showed
   std::set<FindingId> shared;     ///< the findings that both sides showed
-  bool confirming = false;  ///< both first runs failed; one pair is to confirm that the base always does
-  bool came_again = false;  ///< a repetition showed a finding that is still in question
-  bool given_up = false;    ///< too many repetitions in a row had no verdict
-  unsigned lost_runs = 0;   ///< repetitions without a verdict
-  std::vector<std::string> alike;  ///< others that differed by the same findings, and were not repeated
-  int64_t pairs_needed = 0;        ///< if unsure: about so many pairs in all would decide it
-  bool cut_short = false;          ///< if unsure: the run ended before the limit of pairs was reached
+  /// Both first runs failed, and one pair of repetitions must confirm that the base always fails.
+  bool confirming = false;
+  bool came_again = false;         ///< a repetition showed a finding that is still undecided
+  bool given_up = false;           ///< too many repetitions in a row had no verdict
+  unsigned lost_runs = 0;          ///< repetitions without a verdict
+  std::vector<std::string> alike;  ///< other cases with the same findings, which were not repeated
+  int64_t pairs_needed = 0;        ///< if inconclusive: estimated total of pairs to decide
+  bool cut_short = false;          ///< if inconclusive: the run ended before the pair limit
 
   size_t side() const { return worse ? kWithPatch : kWithoutPatch; }
   int64_t pairs_done() const { return std::min(tally.paired[0].ran, tally.paired[1].ran); }
@@ -67,16 +70,16 @@ struct OneSidedFinding {
 };
 
 struct CaseDifferences {
-  std::vector<Difference> differences;  ///< for each test at most one in each direction
+  std::vector<Difference> differences;  ///< at most one regression and one fix for each test
   std::vector<OneSidedFinding> one_sided;
 };
 
 CaseDifferences differences_in(const std::string& test, const std::vector<PatchRun>& runs);
 
-/// The result of the test with this full name; null if there is none.
+/// Returns the result of the test with this full name, or null.
 const CaseResult* result_named(const TrialResults& results, const std::string& name);
 
-/// False if the lab failed, or if the suite itself failed before it came to this test.
+/// Returns false after an infrastructure error, or if the suite itself failed before it reached this test.
 bool has_verdict_on(const TrialResults& results, const std::string& name);
 
 }  // namespace o2lab

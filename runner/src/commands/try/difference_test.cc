@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What `o2lab try` answers when the findings differ in more than pass and fail.
+// Tests the summary of `o2lab try` when the two sides differ in their findings, not only in pass or fail.
 #include "commands/try/difference.h"
 
 #include <gmock/gmock.h>
@@ -17,19 +17,19 @@ using testing::Not;
 using testing::StartsWith;
 using Step = PatchTrial::Step;
 
-/// Plays the case A.a, beside a case that always passes.
-Played play_results(const std::function<CaseResult(const PatchTrial&)>& world, uint64_t seed = 0) {
+/// Simulates the case A.a together with a case that always passes.
+Played simulate_results(const std::function<CaseResult(const PatchTrial&)>& outcome_of, uint64_t seed = 0) {
   return {{{.seed = seed}, {"A.a", "B.b"}},
           [&](const PatchTrial& trial) {
-            return TrialResults{trial.test == "A.a" ? world(trial) : recorded("B.b")};
+            return TrialResults{trial.test == "A.a" ? outcome_of(trial) : recorded("B.b")};
           },
           1};
 }
 
-Played play(const std::function<void(const PatchTrial&, CaseRecord&)>& world, uint64_t seed = 0) {
-  return play_results(
+Played simulate(const std::function<void(const PatchTrial&, CaseRecord&)>& outcome_of, uint64_t seed = 0) {
+  return simulate_results(
       [&](const PatchTrial& trial) {
-        return recorded("A.a", [&](CaseRecord& record) { world(trial, record); });
+        return recorded("A.a", [&](CaseRecord& record) { outcome_of(trial, record); });
       },
       seed);
 }
@@ -42,53 +42,53 @@ std::string text_of(const PatchAnswer& answer) {
   return text;
 }
 
-void expect_reported(const Played& played, int code, const std::string& finding) {
-  EXPECT_EQ(exit_code(played.verdict()), code) << answer_text(played.answer);
-  EXPECT_THAT(text_of(played.answer), HasSubstr(finding));
-  EXPECT_THAT(answer_json(played.answer).at("seen_only_with").dump(), HasSubstr(finding));
+void expect_reported(const Played& simulation, int code, const std::string& finding) {
+  EXPECT_EQ(exit_code(simulation.verdict()), code) << answer_text(simulation.answer);
+  EXPECT_THAT(text_of(simulation.answer), HasSubstr(finding));
+  EXPECT_THAT(answer_json(simulation.answer).at("seen_only_with").dump(), HasSubstr(finding));
 }
 
-TEST(Difference, AFindingOfTheBaseHidesNoFurtherOne) {
-  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, BaseFindingDoesNotHideANewFinding) {
+  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
     record_warning(record);
     if (trial.patches == 0) return;
     record_kasan(record);
     record_audit(record, "acknowledged_writes_present", "record 9 is lost");
   });
-  expect_reported(played, 1, "KASAN");
-  expect_reported(played, 1, "record 9 is lost");
+  expect_reported(simulation, 1, "KASAN");
+  expect_reported(simulation, 1, "record 9 is lost");
 }
 
-TEST(Difference, AFailureInTheRepetitionsOfAnApparentFixBreaks) {
-  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, FailureWhileRepeatingAnApparentFixIsARegression) {
+  expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
                     if (trial.step == Step::look && trial.patches == 0) record_timeout(record);
                     if (trial.step == Step::repeat && trial.patches > 0) record_kasan(record);
                   }),
                   1, "KASAN");
 }
 
-TEST(Difference, AReversedDifferenceBreaks) {
-  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, DifferenceThatReversesInRepetitionsIsARegression) {
+  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
     if ((trial.step == Step::look) == (trial.patches == 0)) record_timeout(record);
   });
-  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
 }
 
 TEST(Difference, AFixWithOneKernelReportIsInconclusive) {
-  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
     if (trial.patches == 0) record_timeout(record);
     if (trial.patches > 0 && trial.repetition == 2) record_kasan(record);
   });
-  expect_reported(played, 4, "KASAN");
-  EXPECT_THAT(text_of(played.answer), HasSubstr("fixed: A.a"));
+  expect_reported(simulation, 4, "KASAN");
+  EXPECT_THAT(text_of(simulation.answer), HasSubstr("fixed: A.a"));
 }
 
-TEST(Difference, NoTryThatSawANewKernelReportIsGreen) {
+TEST(Difference, NewKernelReportNeverExitsWithZero) {
   std::mt19937 random(1);
   int saw_it = 0;
   for (uint64_t seed = 0; seed < 40; ++seed) {
     bool seen = false;
-    const Played played = play(
+    const Played simulation = simulate(
         [&](const PatchTrial& trial, CaseRecord& record) {
           if (trial.patches > 0 && random() % 10 < 3) {
             record_kasan(record);
@@ -100,14 +100,14 @@ TEST(Difference, NoTryThatSawANewKernelReportIsGreen) {
         seed);
     if (!seen) continue;
     ++saw_it;
-    EXPECT_NE(exit_code(played.verdict()), 0);
-    EXPECT_THAT(text_of(played.answer), HasSubstr("KASAN"));
+    EXPECT_NE(exit_code(simulation.verdict()), 0);
+    EXPECT_THAT(text_of(simulation.answer), HasSubstr("KASAN"));
   }
   EXPECT_GE(saw_it, 10);
 }
 
-TEST(Difference, AnotherResultOfTheSameLineIsReported) {
-  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, DifferentErrorOnTheSameScriptLineIsReported) {
+  expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
                     record_script_failure(record, 7, trial.patches > 0 ? "Input/output error" : "got: 1");
                   }),
                   4, "Input/output error");
@@ -115,7 +115,7 @@ TEST(Difference, AnotherResultOfTheSameLineIsReported) {
 
 TEST(Difference, APartialFixIsNotBlamedForALaterFailure) {
   const auto fails_at = [](int with_patch) {
-    return play([&](const PatchTrial& trial, CaseRecord& record) {
+    return simulate([&](const PatchTrial& trial, CaseRecord& record) {
       record_script_failure(record, trial.patches > 0 ? with_patch : 3, "wrong");
     });
   };
@@ -123,44 +123,44 @@ TEST(Difference, APartialFixIsNotBlamedForALaterFailure) {
   EXPECT_EQ(fails_at(2).verdict(), PatchVerdict::breaks) << "the base gets past that line";
 }
 
-TEST(Difference, AnAuditBreaksUnlessTheBaseNeverRunsIt) {
+TEST(Difference, AuditFailureIsARegressionUnlessTheBaseSkipsTheAudit) {
   for (const auto outcome : {AuditResult::Outcome::skip, AuditResult::Outcome::pass}) {
-    const Played played = play([&](const PatchTrial& trial, CaseRecord& record) {
+    const Played simulation = simulate([&](const PatchTrial& trial, CaseRecord& record) {
       if (trial.patches > 0) return record_audit(record, "deleted_files_gone", "inode 9 keeps its space");
       record_timeout(record);
       record.audit({.name = "deleted_files_gone", .outcome = outcome, .looked_at = "", .findings = {}});
     });
-    expect_reported(played, outcome == AuditResult::Outcome::skip ? 4 : 1, "keeps its space");
+    expect_reported(simulation, outcome == AuditResult::Outcome::skip ? 4 : 1, "keeps its space");
   }
 }
 
 TEST(Difference, ATextThatVariesOnBothSidesIsChance) {
   char name = 'g';
-  const Played played = play([&](const PatchTrial&, CaseRecord& record) {
+  const Played simulation = simulate([&](const PatchTrial&, CaseRecord& record) {
     record_script_failure(record, 7, std::string(5, name++));
   });
-  EXPECT_EQ(played.verdict(), PatchVerdict::no_difference);
-  EXPECT_THAT(text_of(played.answer), HasSubstr("Seen only with the patch"));
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::no_difference);
+  EXPECT_THAT(text_of(simulation.answer), HasSubstr("Seen only with the patch"));
 }
 
-TEST(Difference, AnotherWaitWithAVaryingTextIsNoChance) {
+TEST(Difference, DifferentTimeoutWithAVaryingTextIsNotChance) {
   char name = 'a';
-  const Played played = play([&](const PatchTrial& trial, CaseRecord& record) {
+  const Played simulation = simulate([&](const PatchTrial& trial, CaseRecord& record) {
     record.fail(
         FailureClass::timeout,
         (trial.patches > 0 ? "waited for umount of dir_" : "waited for file_") + std::string(1, name++));
   });
-  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::cannot_tell);
 }
 
-TEST(Difference, SeveralFindingsOfOneRunAreNoVaryingText) {
-  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, SeveralFindingsInOneRunDoNotCountAsAVaryingText) {
+  expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
                     record_audit(
                         record, "fsck_clean",
                         trial.patches > 0 ? "[DUP_CLUSTERS_CLONE] a\n" : "[A_A] a\n[B_B] b\n[C_C] c\n");
                   }),
                   1, "DUP_CLUSTERS_CLONE");
-  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+  expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
                     if (trial.patches > 0) return record.fail(FailureClass::kernel, "stale record");
                     for (const char* text : {"stale a", "stale b", "stale c"})
                       record.fail(FailureClass::kernel, text);
@@ -169,14 +169,14 @@ TEST(Difference, SeveralFindingsOfOneRunAreNoVaryingText) {
 }
 
 TEST(Difference, AFixOfARacyFailureIsNotBlamedForTheNextOne) {
-  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
     record_script_failure(record, trial.patches > 0 || trial.repetition % 4 == 3 ? 7 : 3, "wrong");
   });
-  EXPECT_THAT(text_of(played.answer), StartsWith("Inconclusive: A.a fails later"));
+  EXPECT_THAT(text_of(simulation.answer), StartsWith("Inconclusive: A.a fails later"));
 }
 
-TEST(Difference, AnotherTextOfAnAuditThatTheBaseFailsIsInconclusive) {
-  expect_reported(play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, NewTextFromAnAuditThatAlsoFailsOnTheBaseIsInconclusive) {
+  expect_reported(simulate([](const PatchTrial& trial, CaseRecord& record) {
                     record_audit(
                         record, "fsck_clean",
                         trial.patches > 0 ? "fsck.gfs2 -n: bad leaf" : "fsck.gfs2 -y: bad leaf\nbad link");
@@ -186,7 +186,7 @@ TEST(Difference, AnotherTextOfAnAuditThatTheBaseFailsIsInconclusive) {
 
 TEST(Difference, ARetriedAttemptIsReported) {
   const auto retried = [](const Recording& what) {
-    return play_results([&](const PatchTrial& trial) {
+    return simulate_results([&](const PatchTrial& trial) {
       return trial.patches > 0 && trial.step == Step::look ? passed_after("A.a", what) : recorded("A.a");
     });
   };
@@ -194,8 +194,8 @@ TEST(Difference, ARetriedAttemptIsReported) {
   expect_reported(retried(record_timeout), 0, "to mount");
 }
 
-TEST(Difference, ARetriedAttemptOfTheBaseOffsetsNoFailure) {
-  expect_reported(play_results([](const PatchTrial& trial) {
+TEST(Difference, RetriedAttemptOnTheBaseDoesNotExcuseAFailure) {
+  expect_reported(simulate_results([](const PatchTrial& trial) {
                     return trial.patches > 0 ? recorded("A.a", record_hung_task)
                                              : passed_after("A.a", record_hung_task);
                   }),
@@ -203,7 +203,7 @@ TEST(Difference, ARetriedAttemptOfTheBaseOffsetsNoFailure) {
 }
 
 TEST(Difference, AFindingIsReportedThoughTheBaseHasNoVerdict) {
-  expect_reported(play_results([](const PatchTrial& trial) {
+  expect_reported(simulate_results([](const PatchTrial& trial) {
                     CaseResult result = recorded("A.a", trial.patches > 0 ? record_kasan : record_timeout);
                     if (trial.patches == 0) result.verdict = Verdict::error;
                     return result;
@@ -212,26 +212,26 @@ TEST(Difference, AFindingIsReportedThoughTheBaseHasNoVerdict) {
 }
 
 TEST(Difference, IfNoCasePassesItIsInconclusive) {
-  const Played played({{}, {"A.a"}}, [](const PatchTrial&) {
+  const Played simulation({{}, {"A.a"}}, [](const PatchTrial&) {
     return TrialResults{
         recorded("A.a", [](CaseRecord& record) { record_script_failure(record, 2, "nod1: not found"); })};
   });
-  EXPECT_THAT(text_of(played.answer),
+  EXPECT_THAT(text_of(simulation.answer),
               StartsWith("Inconclusive: no case passed, with the patch or without. A.a: nod1: not found"));
-  EXPECT_EQ(exit_code(played.verdict()), 4);
+  EXPECT_EQ(exit_code(simulation.verdict()), 4);
 }
 
-TEST(Difference, TheFailureOfTheRepetitionsIsQuotedNotThatOfTheProbes) {
-  const Played played = play([](const PatchTrial& trial, CaseRecord& record) {
+TEST(Difference, QuotesTheRepetitionsRatherThanTheRunWithKprobes) {
+  const Played simulation = simulate([](const PatchTrial& trial, CaseRecord& record) {
     if (trial.patches > 0 && trial.step == Step::look)
       record_report(record, ReportKind::oops, "page fault in insn_get_modrm");
     if (trial.patches > 0 && trial.step == Step::repeat) record_script_failure(record, 1, "modprobe failed");
   });
-  EXPECT_THAT(text_of(played.answer), StartsWith("It breaks A.a: modprobe failed"));
+  EXPECT_THAT(text_of(simulation.answer), StartsWith("It breaks A.a: modprobe failed"));
 }
 
-TEST(Difference, ACaseWithAFurtherFindingIsRepeatedItself) {
-  const Played played(
+TEST(Difference, CaseWithAnAdditionalFindingGetsItsOwnRepetitions) {
+  const Played simulation(
       {{.keep_going = true}, {"A.a", "B.b"}},
       [](const PatchTrial& trial) {
         return TrialResults{recorded(trial.test, [&](CaseRecord& record) {
@@ -240,10 +240,10 @@ TEST(Difference, ACaseWithAFurtherFindingIsRepeatedItself) {
         })};
       },
       1);
-  EXPECT_EQ(played.found.differences.size(), 2U);
+  EXPECT_EQ(simulation.found.differences.size(), 2U);
 }
 
-TEST(PatchProgress, NamesSidePairAndTimeAndAnInterruptedRunHasTheRealRemainder) {
+TEST(PatchProgress, ShowsSidePairAndRemainingTime) {
   PatchTrials trials({}, {"A.a"});
   PatchProgress progress(trials, 1, {{"A.a", "", 30s}}, 1);
   std::vector<std::string> lines;

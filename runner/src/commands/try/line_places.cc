@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Where the code of a line is, by the line tables of the modules.
+// Finds the code addresses of source lines in the DWARF line tables of kernel modules.
 #include <dwarf.h>
 #include <elfutils/libdwfl.h>
 
@@ -18,13 +18,13 @@ int no_debug_file(Dwfl_Module*, void**, const char*, Dwarf_Addr, const char*, co
   return -1;
 }
 
-const Dwfl_Callbacks kModuleFile = {dwfl_build_id_find_elf, no_debug_file, dwfl_offline_section_address,
-                                    nullptr};
+const Dwfl_Callbacks kDwflCallbacks = {dwfl_build_id_find_elf, no_debug_file, dwfl_offline_section_address,
+                                       nullptr};
 
 class ModuleLines {
  public:
   explicit ModuleLines(const fs::path& path)
-      : dwfl_(dwfl_begin(&kModuleFile), &dwfl_end), name_(path.stem()) {
+      : dwfl_(dwfl_begin(&kDwflCallbacks), &dwfl_end), name_(path.stem()) {
     std::replace(name_.begin(), name_.end(), '-', '_');
     module_ = dwfl_report_offline(dwfl_.get(), "", path.c_str(), -1);
     if (module_ == nullptr || dwfl_report_end(dwfl_.get(), nullptr, nullptr) != 0)
@@ -35,7 +35,7 @@ class ModuleLines {
       const char* name = dwfl_module_getsym_info(module_, i, &symbol, &address, nullptr, nullptr, nullptr);
       if (name == nullptr || GELF_ST_TYPE(symbol.st_info) != STT_FUNC || symbol.st_size == 0) continue;
       functions_[address] = {name, symbol.st_size};
-      ++of_name_[name];
+      ++functions_per_name_[name];
     }
   }
 
@@ -54,7 +54,7 @@ class ModuleLines {
         const char* source = dwfl_lineinfo(row, &address, &number, nullptr, nullptr, nullptr);
         if (source == nullptr || !begins_statement(row)) continue;
         const auto [path, is_new] = paths.try_emplace(source);
-        if (is_new) path->second = among(files, dwfl_line_comp_dir(row), source);
+        if (is_new) path->second = matching_file(files, dwfl_line_comp_dir(row), source);
         const FileLine line{path->second, number};
         if (lines.contains(line)) out[line].insert(place_at(address));
       }
@@ -76,10 +76,12 @@ class ModuleLines {
     return begins && !ends_code;
   }
 
-  /// Each version of kbuild names a source relative to another folder.
-  static std::string among(const std::set<std::string>& files, const char* folder, const char* source) {
+  /// Returns the entry of `files` that is a suffix of the source's path, or an empty string. Each version of
+  /// kbuild records source paths relative to a different directory.
+  static std::string matching_file(const std::set<std::string>& files, const char* compile_dir,
+                                   const char* source) {
     const std::string path =
-        "/" + (fs::path(folder == nullptr ? "" : folder) / source).lexically_normal().native();
+        "/" + (fs::path(compile_dir == nullptr ? "" : compile_dir) / source).lexically_normal().native();
     const auto found = std::find_if(files.begin(), files.end(),
                                     [&](const std::string& file) { return path.ends_with("/" + file); });
     return found == files.end() ? "" : *found;
@@ -99,7 +101,7 @@ class ModuleLines {
     auto at = functions_.upper_bound(address);
     if (at == functions_.begin()) return {};
     const auto& [begin, function] = *--at;
-    if (address - begin >= function.size || of_name_.at(function.name) > 1) return {};
+    if (address - begin >= function.size || functions_per_name_.at(function.name) > 1) return {};
     return fmt::format("{}:{}+{}", name_, function.name, address - begin);
   }
 
@@ -107,7 +109,7 @@ class ModuleLines {
   std::string name_;
   Dwfl_Module* module_ = nullptr;
   std::map<Dwarf_Addr, Function> functions_;
-  std::map<std::string, int> of_name_;
+  std::map<std::string, int> functions_per_name_;
 };
 
 }  // namespace

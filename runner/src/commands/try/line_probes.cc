@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/sha256.h"
+#include "base/strings.h"
 #include "base/temporary_dir.h"
 #include "base/valid_text.h"
 #include "cluster/line_probe_files.h"
@@ -16,10 +17,14 @@ namespace o2lab {
 
 namespace {
 
-// A hit goes to the host at once, as the node may die before the case ends; but only the first one, or a busy
-// line would flood the trace. A trigger that disables its own event also drops that first hit, so a second
-// probe at the same place has the trigger. Of two probes the newer one runs first.
-// Only a loaded module tells at once whether it takes a probe; probes come back when it is loaded again.
+// The script that sets the kprobes on a node.
+//
+// A hit is sent to the host immediately, because the node may die before the case ends. Only the first hit is
+// sent, because a hot line would flood the trace. A trigger that disables its own event would also drop that
+// first hit, so the trigger is on a second probe at the same address. The newer of two probes runs first.
+//
+// The kernel validates a probe only while its module is loaded, so the script loads the modules temporarily.
+// The probes are re-armed when a module is loaded again.
 constexpr const char* kSetProbes = R"(cd /sys/kernel/tracing || exit 0
 if [ ! -e /run/o2line ]; then
   modprobe -a {modules}
@@ -56,20 +61,21 @@ LineProbes::LineProbes(std::vector<ChangedLine> lines, LinePlaces places)
   for (const ChangedLine& one : lines_)
     if (const auto inlined = places_.find({one.file, one.head}); inlined != places_.end())
       places_[{one.file, one.entry}].insert(inlined->second.begin(), inlined->second.end());
-  // Entries first, as one that is missed tells of a whole function. A line that was inlined everywhere must
-  // not take the probes of all others.
-  std::vector<const std::set<std::string>*> of_lines;
+  // Function entries get probes first, because an entry without a hit proves that the whole function did not
+  // run. Lines with few addresses come first, so that a heavily inlined line does not use up all probes.
+  std::vector<const std::set<std::string>*> place_sets;
   for (const bool entries : {true, false})
     for (const ChangedLine& one : lines_)
       if (const auto at = places_.find(entries ? FileLine{one.file, one.entry} : probed_line(one));
           at != places_.end())
-        of_lines.push_back(&at->second);
-  std::stable_sort(of_lines.begin(), of_lines.end(), [](auto* a, auto* b) { return a->size() < b->size(); });
-  for (const std::set<std::string>* of_line : of_lines)
-    for (const std::string& place : *of_line)
-      if (!place.empty() && numbers_.size() < kMostProbes) numbers_.emplace(place, 0);
+        place_sets.push_back(&at->second);
+  std::stable_sort(place_sets.begin(), place_sets.end(),
+                   [](auto* a, auto* b) { return a->size() < b->size(); });
+  for (const std::set<std::string>* place_set : place_sets)
+    for (const std::string& place : *place_set)
+      if (!place.empty() && probe_numbers_.size() < kMostProbes) probe_numbers_.emplace(place, 0);
   size_t next = 0;
-  for (auto& [place, number] : numbers_) number = next++;
+  for (auto& [place, number] : probe_numbers_) number = next++;
 }
 
 FileLine LineProbes::probed_line(const ChangedLine& line) const {
@@ -78,9 +84,9 @@ FileLine LineProbes::probed_line(const ChangedLine& line) const {
 
 std::string LineProbes::script() const {
   std::set<std::string> modules;
-  // Each function is named once.
+  // Offsets are grouped by function, so that the script names each function only once.
   std::string places, last;
-  for (const auto& [place, number] : numbers_) {
+  for (const auto& [place, number] : probe_numbers_) {
     modules.insert(place.substr(0, place.find(':')));
     const size_t offset = place.find('+') + 1;
     if (place.substr(0, offset) != last)
@@ -98,46 +104,46 @@ fs::path LineProbes::add_to_kernel(const fs::path& kernel_dir) const {
   fs::path out = kernel_dir.native() + suffix;
   if (fs::exists(out / "build.json")) return out;
   const TemporaryDir scratch(kernel_dir.parent_path() / "input");
-  const fs::path part = scratch.path() / "kernel";
-  fs::copy(kernel_dir, part, fs::copy_options::recursive | fs::copy_options::create_hard_links);
-  write_file(part / kLineProbeScript, text);
-  // Checkpoints go by the hash.
-  nlohmann::json info = nlohmann::json::parse(read_file(part / "build.json"));
+  const fs::path copy_dir = scratch.path() / "kernel";
+  fs::copy(kernel_dir, copy_dir, fs::copy_options::recursive | fs::copy_options::create_hard_links);
+  write_file(copy_dir / kLineProbeScript, text);
+  // Checkpoints are keyed by this hash, so the kernel with probes needs its own.
+  nlohmann::json info = nlohmann::json::parse(read_file(copy_dir / "build.json"));
   info["hash"] = info.value("hash", "") + suffix;
-  write_file(part / "build.json", json_text(info, 2) + "\n");
-  std::error_code made_meanwhile;
-  fs::rename(part, out, made_meanwhile);
+  write_file(copy_dir / "build.json", json_text(info, 2) + "\n");
+  std::error_code created_concurrently;
+  fs::rename(copy_dir, out, created_concurrently);
   return out;
 }
 
 void LineProbes::add(const std::string& test, const std::string& log) {
-  std::istringstream in(log);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split_lines(log)) {
     std::istringstream words(line);
     std::string word;
     size_t number = 0;
     if (!(words >> word >> number)) continue;
-    if (word == "set") set_.insert(number);
+    if (word == "set") installed_.insert(number);
     if (word == "refused") refused_.insert(number);
     if (word == "hit") hits_[number].insert(test);
   }
 }
 
 void LineProbes::add_case_dir(const std::string& test, const fs::path& dir) {
-  std::error_code never_began;
-  for (const fs::directory_entry& entry : fs::directory_iterator(dir, never_began))
+  std::error_code ignored;
+  for (const fs::directory_entry& entry : fs::directory_iterator(dir, ignored))
     if (entry.path().extension() == kLineProbeLog) add(test, read_file(entry.path()));
 }
 
-bool LineProbes::collect(const FileLine& line, std::set<std::string>& cases) const {
+bool LineProbes::collect_hits(const FileLine& line, std::set<std::string>& cases) const {
   const auto places = places_.find(line);
   if (places == places_.end()) return false;
   bool all = true;
   for (const std::string& place : places->second) {
-    const auto number = numbers_.find(place);
-    if (number == numbers_.end() || !set_.contains(number->second) || refused_.contains(number->second))
+    const auto number = probe_numbers_.find(place);
+    if (number == probe_numbers_.end() || !installed_.contains(number->second) ||
+        refused_.contains(number->second))
       all = false;
-    if (number == numbers_.end() || !hits_.contains(number->second)) continue;
+    if (number == probe_numbers_.end() || !hits_.contains(number->second)) continue;
     const std::set<std::string>& hit = hits_.at(number->second);
     cases.insert(hit.begin(), hit.end());
   }
@@ -151,14 +157,14 @@ std::vector<LineRun> LineProbes::runs() const {
     LineRun& run = out.emplace_back();
     std::set<std::string> cases;
     run.where = line;
-    run.measured = collect(probed_line(line), cases);
+    run.measured = collect_hits(probed_line(line), cases);
     run.cases.assign(cases.begin(), cases.end());
     if (line.entry > 0) callers[{line.file, line.entry}].merge(cases);
   }
   for (LineRun& run : out) {
     const FileLine entry{run.where.file, run.where.entry};
     std::set<std::string>& cases = callers[entry];
-    run.never_called = collect(entry, cases) && cases.empty();
+    run.never_called = collect_hits(entry, cases) && cases.empty();
     run.measured = run.measured || run.never_called;
     run.callers.assign(cases.begin(), cases.end());
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Uses kprobes to measure which cases execute the lines that a patch changes.
 #pragma once
 
 #include <map>
@@ -12,55 +13,56 @@
 namespace o2lab {
 
 using FileLine = std::pair<std::string, int>;
-/// For each line the places where its statement begins, as a kprobe names them: "ocfs2:ocfs2_mknod+291". An
-/// empty name stands for a place that cannot have a probe of its own.
+/// For each source line, the addresses ("places") at which its statement begins, in kprobe syntax:
+/// "ocfs2:ocfs2_mknod+291". An empty string stands for an address that cannot be probed.
 using LinePlaces = std::map<FileLine, std::set<std::string>>;
 
-/// Looks these lines up in the line tables of all modules below `modules`. Those without code are left out.
+/// Looks up the lines in the line tables of all modules below `modules`. Lines without code are omitted.
 LinePlaces places_of(const fs::path& modules, const std::set<FileLine>& lines);
 
-/// What the probes say of a changed line.
+/// The coverage of one changed line.
 struct LineRun {
   ChangedLine where;
-  bool measured = false;             ///< all its places had a probe, so that no hit means that it did not run
-  std::vector<std::string> cases;    ///< that ran it
-  std::vector<std::string> callers;  ///< cases that ran anything with a probe in its function
-  bool never_called = false;         ///< the entry of its function had a probe, and there is no caller
+  bool measured = false;             ///< all its addresses were probed: no hit means not executed
+  std::vector<std::string> cases;    ///< cases that executed the line
+  std::vector<std::string> callers;  ///< cases that hit any probe in the line's function
+  bool never_called = false;         ///< the function's entry was probed, and no case reached it
   bool missed() const { return measured && cases.empty(); }
 };
 
-/// Measures which case runs which changed line, by a kprobe at each.
+/// Measures which case executes which changed line, with a kprobe on each line.
 class LineProbes {
  public:
-  /// Without KVM each costs 0.1 to 0.3 s at a boot, and again when a case loads the module, under its
-  /// deadline.
+  /// Without KVM, each probe takes 0.1 to 0.3 s at boot. It takes that time again when a case loads the
+  /// module, which counts against the case's timeout.
   static constexpr size_t kMostProbes = 64;
 
-  /// The lines to look up for these changes.
+  /// Returns the source lines whose addresses are needed to probe these changes.
   static std::set<FileLine> wanted(const std::vector<ChangedLine>& lines);
   LineProbes(std::vector<ChangedLine> lines, LinePlaces places);
 
-  bool empty() const { return numbers_.empty(); }
-  /// What a node runs when it has booted or was restored: see kLineProbeScript.
+  bool empty() const { return probe_numbers_.empty(); }
+  /// Returns the script that a node runs after it has booted or been restored; see kLineProbeScript.
   std::string script() const;
-  /// Makes a kernel that is `kernel_dir` with these probes, beside it; returns its folder.
+  /// Creates a copy of the kernel build `kernel_dir` that includes the probe script. Returns the directory of
+  /// the copy, which is next to the original.
   fs::path add_to_kernel(const fs::path& kernel_dir) const;
 
-  /// Adds what a node of this case has noted.
+  /// Adds the probe log of one node in the case `test`.
   void add(const std::string& test, const std::string& log);
-  /// The same for all nodes, from the folder of the case.
+  /// Adds the probe logs of all nodes from the case's directory.
   void add_case_dir(const std::string& test, const fs::path& dir);
   std::vector<LineRun> runs() const;
 
  private:
-  /// Returns whether all places of the line had a probe.
-  bool collect(const FileLine& line, std::set<std::string>& cases) const;
+  /// Adds the cases that hit the line to `cases`. Returns true if all addresses of the line were probed.
+  bool collect_hits(const FileLine& line, std::set<std::string>& cases) const;
   FileLine probed_line(const ChangedLine& line) const;
 
   std::vector<ChangedLine> lines_;
   LinePlaces places_;
-  std::map<std::string, size_t> numbers_;  ///< of the places that get a probe
-  std::set<size_t> set_, refused_;
+  std::map<std::string, size_t> probe_numbers_;  ///< maps each probed address to its probe number
+  std::set<size_t> installed_, refused_;
   std::map<size_t, std::set<std::string>> hits_;
 };
 

@@ -46,7 +46,7 @@ TEST(ChangedLines, OnlyCodeCounts) {
             (std::vector<ChangedLine>{{"fs/x/a.c", 1, 1, "", 0}, {"fs/x/a.c", 10, 9, "twice", 5, 3}}));
 }
 
-TEST(ChangedLines, WhatIsRemovedStandsBetweenItsNeighbours) {
+TEST(ChangedLines, RemovedLinesMapToTheirNeighbours) {
   EXPECT_EQ(numbers("@@ -14 +13,0 @@\n-\t*p = 1;\n"), (std::vector{13, 15}));
   EXPECT_EQ(numbers("@@ -11 +10,0 @@\n-\t\tput(a);\n"), std::vector{10});
   EXPECT_EQ(numbers("@@ -14,2 +13,0 @@\n-\t/* only\n-\t * words */\n"), std::vector<int>{});
@@ -112,7 +112,7 @@ TEST(LineProbes, ALineIsMissedOnlyIfAllItsProbesWereSet) {
   EXPECT_FALSE(probes.runs().at(2).never_called);
 }
 
-TEST(LineProbes, AFunctionIsCalledWhereItIsInlinedToo) {
+TEST(LineProbes, InlinedCopyCountsAsACall) {
   LineProbes probes(changed("@@ -9 +9 @@\n"),
                     {{{"fs/x/a.c", 3}, {"x:caller+8"}}, {{"fs/x/a.c", 5}, {"x:twice+0"}}});
   probes.add("A.a", "set 0\nset 1\n");
@@ -135,7 +135,7 @@ TEST(PatchMemory, CasesThatRanTheFunctionComeFirst) {
             (std::vector<std::string>{"Of.Function", "Of.File", "Heart.Named", "Far.Short", "Far.Long"}));
 }
 
-TEST(PatchMemory, OnlyAPassIsKept) {
+TEST(PatchMemory, CachesOnlyPasses) {
   const TemporaryDir dir(fs::temp_directory_path());
   const PatchMemory memory(dir.path());
   CaseResult result;

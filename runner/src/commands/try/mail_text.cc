@@ -17,7 +17,7 @@ size_t bytes_of_columns(std::string_view text, size_t columns) {
   return at;
 }
 
-std::string on_one_line(const std::string& text) {
+std::string as_single_line(const std::string& text) {
   std::string out = xml_chars(text);
   for (char& c : out)
     if (c == '\n' || c == '\t' || c == '\r') c = ' ';
@@ -46,23 +46,23 @@ void MailText::add_line(std::string line) {
 }
 
 bool MailText::add_last_line(const std::string& indent, const std::string& rest, bool must_end) {
-  const size_t room = columns_ - indent.size();
-  const bool fits = bytes_of_columns(rest, room) == rest.size();
+  const size_t width = columns_ - indent.size();
+  const bool fits = bytes_of_columns(rest, width) == rest.size();
   if (fits || must_end)
-    add_line(indent + (fits ? rest : rest.substr(0, bytes_of_columns(rest, room - 3)) + "..."));
+    add_line(indent + (fits ? rest : rest.substr(0, bytes_of_columns(rest, width - 3)) + "..."));
   return fits || must_end;
 }
 
-void MailText::command(const std::string& text, const std::string& indent, size_t most_lines) {
-  std::string rest = on_one_line(text), before = indent;
-  for (size_t line = 1; !rest.empty() && !add_last_line(before, rest, line >= most_lines); ++line) {
+void MailText::command(const std::string& text, const std::string& indent, size_t max_lines) {
+  std::string rest = as_single_line(text), before = indent;
+  for (size_t line = 1; !rest.empty() && !add_last_line(before, rest, line >= max_lines); ++line) {
     const size_t fits = bytes_of_columns(rest, columns_ - before.size() - 2);
-    size_t blank = rest.rfind(' ', fits);
-    while (blank != std::string::npos && blank > 0 && ends_in_single_quotes(rest.substr(0, blank)))
-      blank = rest.rfind(' ', blank - 1);
-    if (blank != std::string::npos && blank > 0) {
-      add_line(before + trimmed(rest.substr(0, blank)) + " \\");
-      rest = trimmed(rest.substr(blank));
+    size_t space = rest.rfind(' ', fits);
+    while (space != std::string::npos && space > 0 && ends_in_single_quotes(rest.substr(0, space)))
+      space = rest.rfind(' ', space - 1);
+    if (space != std::string::npos && space > 0) {
+      add_line(before + trimmed(rest.substr(0, space)) + " \\");
+      rest = trimmed(rest.substr(space));
       before = indent + "  ";
       continue;
     }
@@ -77,9 +77,9 @@ void MailText::command(const std::string& text, const std::string& indent, size_
   }
 }
 
-void MailText::wrap(const std::string& text, const std::string& indent, size_t most_lines) {
-  std::string rest = on_one_line(text);
-  for (size_t line = 1; !rest.empty() && !add_last_line(indent, rest, line >= most_lines); ++line) {
+void MailText::wrap(const std::string& text, const std::string& indent, size_t max_lines) {
+  std::string rest = as_single_line(text);
+  for (size_t line = 1; !rest.empty() && !add_last_line(indent, rest, line >= max_lines); ++line) {
     const size_t fits = bytes_of_columns(rest, columns_ - indent.size());
     const size_t end = std::min(rest.rfind(' ', fits), fits);
     add_line(indent + trimmed(rest.substr(0, end)));

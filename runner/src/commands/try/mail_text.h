@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Wraps text and shell commands for a plain-text mail.
 #pragma once
 
 #include <string>
@@ -6,24 +7,26 @@
 
 namespace o2lab {
 
-/// Lines for a mail. Whatever it is given, they are UTF-8 without control characters, and none is too long.
+/// Collects the lines of a mail. For any input, the lines are valid UTF-8 without control characters, and no
+/// line is longer than `columns`.
 class MailText {
  public:
   explicit MailText(size_t columns) : columns_(columns) {}
 
-  /// Breaks the text at blanks; what needs more than `most_lines` ends in "...".
-  void say(const std::string& text, size_t most_lines = 4) { wrap(text, "", most_lines); }
-  void quote(const std::string& text, size_t most_lines = 3) { wrap(text, "  ", most_lines); }
-  /// Breaks it by backslashes, so that it can be pasted into a shell.
-  void command(const std::string& text, const std::string& indent, size_t most_lines = 3);
-  /// An empty line, if more follows.
+  /// Adds text, wrapped at spaces. Text that needs more than `max_lines` is truncated with "...".
+  void paragraph(const std::string& text, size_t max_lines = 4) { wrap(text, "", max_lines); }
+  void quote(const std::string& text, size_t max_lines = 3) { wrap(text, "  ", max_lines); }
+  /// Adds a command, wrapped with backslashes so that it can be pasted into a shell.
+  void command(const std::string& text, const std::string& indent, size_t max_lines = 3);
+  /// Adds an empty line before the next text, if there is any.
   void gap() { gap_ = !lines_.empty(); }
   const std::vector<std::string>& lines() const { return lines_; }
 
  private:
-  void wrap(const std::string& text, const std::string& indent, size_t most_lines);
+  void wrap(const std::string& text, const std::string& indent, size_t max_lines);
   void add_line(std::string line);
-  /// Adds `rest` if it fits into one line, or its beginning if the text must end. Returns whether it did.
+  /// Adds `rest` if it fits into one line, or a truncated `rest` if `must_end` is set. Returns true if a line
+  /// was added.
   bool add_last_line(const std::string& indent, const std::string& rest, bool must_end);
 
   const size_t columns_;

@@ -14,7 +14,7 @@ struct PatchVerdictRow {
   const char* name;
   int code;
 };
-/// In the order of PatchVerdict.
+/// The JSON name and exit code of each verdict, in the order of PatchVerdict.
 constexpr std::array<PatchVerdictRow, 13> kPatchVerdicts{{{"no_difference", 0},
                                                           {"not_run", 0},
                                                           {"mends", 0},
@@ -77,7 +77,6 @@ PatchVerdict verdict_on(const PatchAnswer& answer) {
 
 PatchVerdict verdict_on_parts(const PatchAnswer& answer) {
   using enum PatchVerdict;
-  using State = Difference::State;
   const std::string& fit = answer.fit.outcome;
   if (fit == "fails") return does_not_apply;
   if (fit == "in_already") return in_already;
@@ -87,19 +86,20 @@ PatchVerdict verdict_on_parts(const PatchAnswer& answer) {
   if (!answer.compile_error.empty()) return does_not_compile;
   if (answer.same_kernel) return same_kernel;
   const PatchFindings& found = answer.findings;
-  const auto has = [&](bool worse, State state) {
+  const auto has = [&](bool worse, Difference::State state) {
     return std::ranges::any_of(
         found.differences, [&](const Difference& one) { return one.worse == worse && one.state == state; });
   };
   const auto is_given_up = [](const Difference& one) { return one.is_open() && one.given_up; };
-  if (has(true, State::sure)) return breaks;
+  if (has(true, Difference::State::sure)) return breaks;
   if (!answer.stopped.empty() || std::ranges::count(found.unjudged, Verdict::error, &CaseResult::verdict) > 0)
     return host_failed;
-  if (has(true, State::unsure) || has(true, State::unrepeated) || has(true, State::not_reached) ||
-      answer.interrupted || found.none_passed || std::ranges::any_of(found.differences, is_given_up) ||
-      !found.unjudged.empty() || found.compared.empty() || found.not_run > 0)
+  if (has(true, Difference::State::unsure) || has(true, Difference::State::unrepeated) ||
+      has(true, Difference::State::not_reached) || answer.interrupted || found.none_passed ||
+      std::ranges::any_of(found.differences, is_given_up) || !found.unjudged.empty() ||
+      found.compared.empty() || found.not_run > 0)
     return cannot_tell;
-  if (has(false, State::sure)) return mends;
+  if (has(false, Difference::State::sure)) return mends;
   if (!found.unreached.empty()) return cannot_tell;
   const bool any_ran =
       std::ranges::any_of(answer.lines, [](const LineRun& run) { return !run.cases.empty(); });
@@ -108,7 +108,7 @@ PatchVerdict verdict_on_parts(const PatchAnswer& answer) {
 
 size_t count_cases_left_out(const PatchAnswer& answer) {
   size_t out = 0;
-  for (const auto& [why, count] : answer.cases_left_out) out += count;
+  for (const auto& [reason, count] : answer.cases_left_out) out += count;
   return out;
 }
 

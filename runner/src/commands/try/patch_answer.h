@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The result of `o2lab try`: its data, its verdict, and its output as text or JSON.
 #pragma once
 
 #include <map>
@@ -12,26 +13,28 @@
 
 namespace o2lab {
 
-/// All that `o2lab try` has found out about a posting.
+/// Everything that `o2lab try` has found out about a posted patch or series.
 struct PatchAnswer {
   Posting posting;
-  std::string base;              ///< as the user named it; once it is built, with the flavour that runs
-  std::string version;           ///< of Linux; empty if no kernel was built
+  std::string base;              ///< as the user named it; includes the flavour once it is built
+  std::string version;           ///< Linux version; empty if no kernel was built
   std::string base_description;  ///< "Debian 6.12.122, unpatched"; empty if no kernel was built
   PatchFit fit;
-  std::string held_back;  ///< a file of the build that it changes, which --watch does not run unattended
+  /// A build file that the patch changes. --watch refuses such a patch, because the file would run on the
+  /// host.
+  std::string held_back;
   std::string compile_error;
-  bool same_kernel = false;  ///< vmlinux and modules are those of the base
+  bool same_kernel = false;  ///< vmlinux and the modules are identical to those of the base
   std::vector<std::string> warnings;
   PatchFindings findings;
-  std::map<std::string, size_t> cases_left_out;  ///< how many the base cannot run, by the reason
-  size_t further_cases = 0;  ///< that --selection all adds on the stack that the patch is about
+  std::map<std::string, size_t> cases_left_out;  ///< number of cases that the base cannot run, by reason
+  size_t further_cases = 0;  ///< number of cases that --selection all would add for the affected stack
   std::vector<LineRun> lines;
-  std::vector<std::string> way;  ///< commands that show the first difference
-  std::string stopped;           ///< why the host could not go on; empty if it could
+  std::vector<std::string> way;  ///< commands that reproduce the first difference
+  std::string stopped;           ///< the host error that ended the run early, if any
   bool interrupted = false;
-  std::string repeat;  ///< command
-  int labs = 1;        ///< cases at a time
+  std::string repeat;  ///< the command that repeats this run
+  int labs = 1;        ///< number of cases that run in parallel
   unsigned cpus = 1;
 };
 
@@ -58,19 +61,19 @@ PatchVerdict verdict_on(const PatchAnswer& answer);
 /// The verdict on the patches that were tried, even if other parts of their series are missing.
 PatchVerdict verdict_on_parts(const PatchAnswer& answer);
 const char* name_of(PatchVerdict verdict);
-/// 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4
-/// inconclusive.
+/// Returns 0 for no difference or a fix, 1 for a regression, 2 if the patch does not apply or compile, 3 for
+/// a host error, and 4 if the result is inconclusive.
 int exit_code(PatchVerdict verdict);
 size_t count_cases_left_out(const PatchAnswer& answer);
-/// How long the pairs that an unsure difference needs would take on this host. If the run was cut short, only
-/// those that are left count.
+/// Estimates how long this host needs for the pairs that would decide an inconclusive difference. If the run
+/// ended early, only the remaining pairs count.
 double hours_to_tell(const Difference& difference, int labs);
 
-/// Plain text for a mail, the verdict first.
+/// Returns the summary as plain text for a mail, with the verdict first.
 std::string answer_text(const PatchAnswer& answer);
 inline constexpr size_t kAnswerLines = 25;
 inline constexpr size_t kAnswerColumns = 72;
-/// The same and what the text has no room for.
+/// Returns the summary as JSON, including the details that the text omits.
 nlohmann::json answer_json(const PatchAnswer& answer);
 
 }  // namespace o2lab

@@ -13,7 +13,7 @@
 
 namespace o2lab::patch_answer_test {
 
-PatchAnswer tried() {
+PatchAnswer sample_answer() {
   PatchAnswer out;
   out.posting.title = "ocfs2: free the rest";
   out.posting.titles = {out.posting.title};
@@ -27,7 +27,7 @@ PatchAnswer tried() {
   return out;
 }
 
-Difference differs(Difference::State state, int64_t failed) {
+Difference sample_difference(Difference::State state, int64_t failed) {
   Difference out;
   out.state = state;
   out.failure.suite = "Space";
@@ -58,13 +58,13 @@ void expect_answer(const PatchAnswer& answer, int code, const std::string& text)
 }
 
 TEST(PatchAnswer, Breaks) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.posting.titles = {"ocfs2: tidy up", "ocfs2: free the rest"};
   answer.posting.version = 3;
   answer.posting.older_versions = {1, 2};
   answer.fit.offset = 2;
   answer.fit.made_for = "localalloc.c (5df34561c551)";
-  answer.findings.differences = {differs(Difference::State::sure, 5)};
+  answer.findings.differences = {sample_difference(Difference::State::sure, 5)};
   answer.findings.first_blamed = answer.findings.last_blamed = 2;
   answer.findings.not_run = 40;
   answer.way = {"node1 'dd if=/dev/zero of=/mnt/f bs=1M count=10; umount /mnt'"};
@@ -74,15 +74,15 @@ It breaks Space.Umount:
   OCFS2: ERROR (device sda): ocfs2_block_group_clear_bits: Group
   descriptor # 32 has bit count 32256 but claims 33222 are freed.
 
-Patch 2 of 2, "ocfs2: free the rest", brings it.
-Repeated, it failed 5 of 5 times with the series, 0 of 5 without. To see
-it, on 1 node:
+Patch 2 of 2, "ocfs2: free the rest", causes the failure.
+Repeated, it failed 5 of 5 times with the series, 0 of 5 without. To
+reproduce on 1 node:
 
   node1 'dd if=/dev/zero of=/mnt/f bs=1M count=10; umount /mnt'
 
 Series of 2: ocfs2: free the rest
-This is v3; v1, v2 left out. It applies 2 lines off. It was made for
-another localalloc.c (5df34561c551).
+This is v3; v1, v2 left out. It applies at an offset of 2 lines. It was
+written for another version of localalloc.c (5df34561c551).
 Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes;
 40 more not run.
 To repeat: o2lab try rest.mbx
@@ -90,12 +90,12 @@ To repeat: o2lab try rest.mbx
 }
 
 TEST(PatchAnswer, NoCaseRanIt) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.lines = {line(313, {}), line(318, {})};
   answer.lines[1].never_called = true;
   expect_answer(answer, 0, R"(
 No case ran a line that the patch changes. So this shows only that it
-compiles, and that 2 cases end as without it.
+compiles, and that 2 cases end the same without it.
 
   fs/ocfs2/move_extents.c:313-318  ocfs2_defrag_extent(), never called
 
@@ -107,19 +107,19 @@ To repeat: o2lab try rest.mbx
 }
 
 TEST(PatchAnswer, NoDifference) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.lines = {line(1, {}), line(2, {"A.a"}), line(3, {}), line(4, {})};
   answer.lines[3].measured = false;
   answer.warnings = {"fs/ocfs2/move_extents.c:4:6: warning: unused variable 'i'"};
   expect_answer(answer, 0, R"(
 No difference in 2 cases.
 
-Cases ran 1 of 4 changed lines of code. Probes cannot tell of 1. No case
-ran:
+Cases ran 1 of 4 changed lines of code. 1 could not be probed. Not
+executed:
   fs/ocfs2/move_extents.c:1  ocfs2_defrag_extent()
   fs/ocfs2/move_extents.c:3  ocfs2_defrag_extent()
 
-New from the compiler:
+New compiler warnings:
   fs/ocfs2/move_extents.c:4:6: warning: unused variable 'i'
 
 Patch: ocfs2: free the rest
@@ -130,13 +130,13 @@ To repeat: o2lab try rest.mbx
   EXPECT_TRUE(answer_json(answer).at("lines").at(3).at("ran").is_null());
 }
 
-TEST(PatchAnswer, CodeThatProbesCannotSeeIsInTheFirstLine) {
-  PatchAnswer answer = tried();
+TEST(PatchAnswer, MentionsUnprobedCodeInTheFirstLine) {
+  PatchAnswer answer = sample_answer();
   answer.lines = {line(1, {})};
   answer.lines[0].measured = false;
   expect_answer(answer, 0, R"(
 No difference in 2 cases. It is unknown whether a case ran the change:
-macros, types, init code and vmlinux take no probes.
+macros, types, init code and vmlinux cannot be probed.
 
 Patch: ocfs2: free the rest
 It applies exactly.
@@ -146,7 +146,7 @@ To repeat: o2lab try rest.mbx
 }
 
 TEST(PatchAnswer, TheBaseDoesNotCompileIt) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.findings = {};
   answer.same_kernel = true;
   EXPECT_TRUE(answer_text(answer).starts_with("No case ran it: the base does not compile this change"));
@@ -155,7 +155,7 @@ TEST(PatchAnswer, TheBaseDoesNotCompileIt) {
 }
 
 TEST(PatchAnswer, CountsWhatWasLeftOut) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.lines = {line(1, {"A.a"})};
   answer.cases_left_out = {{"needs the kernel debug", 2}, {"needs the stack image", 5}};
   answer.fit.left_out = {"MAINTAINERS"};
@@ -169,7 +169,7 @@ Patch: ocfs2: free the rest
 It applies exactly.
 Base: Debian 6.12.122, unpatched (stock@none); 2 cases on 1 to 3 nodes.
 Left out: 7 cases that the base cannot run, 1 file outside the build.
---selection all has 31 further cases about this stack.
+--selection all adds 31 more cases for this stack.
 To repeat: o2lab try rest.mbx
 )");
   const nlohmann::json json = answer_json(answer);
@@ -179,8 +179,8 @@ To repeat: o2lab try rest.mbx
 }
 
 TEST(PatchAnswer, Inconclusive) {
-  PatchAnswer answer = tried();
-  answer.findings.differences = {differs(Difference::State::unsure, 0)};
+  PatchAnswer answer = sample_answer();
+  answer.findings.differences = {sample_difference(Difference::State::unsure, 0)};
   answer.findings.differences[0].pairs_needed = 40;
   const std::string text = answer_text(answer);
   EXPECT_TRUE(
@@ -191,12 +191,12 @@ TEST(PatchAnswer, Inconclusive) {
 }
 
 TEST(PatchAnswer, ASeriesWithMissingPartsIsInconclusive) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.posting.missing = "2 of 2";
   EXPECT_TRUE(answer_text(answer).starts_with(
       "Inconclusive: the series lacks part 2 of 2. For the other parts:\n\nNo difference"));
   EXPECT_EQ(answer_json(answer).at("exit"), 4);
-  answer.findings.differences = {differs(Difference::State::sure, 5)};
+  answer.findings.differences = {sample_difference(Difference::State::sure, 5)};
   EXPECT_EQ(answer_json(answer).at("exit"), 4);
   answer.compile_error = "a.c:1: error";
   EXPECT_EQ(answer_json(answer).at("exit"), 2);
@@ -204,7 +204,7 @@ TEST(PatchAnswer, ASeriesWithMissingPartsIsInconclusive) {
 }
 
 TEST(PatchAnswer, DoesNotApply) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.version.clear();
   answer.base_description.clear();
   answer.findings = {};
@@ -218,7 +218,7 @@ It does not apply, and no part is tried without the others. Patch 1 of
 
   it is in this source already
 
-Name the kernel that it was made for by --base.
+Use --base to name the kernel that it was written for.
 
 Series of 2: ocfs2: free the rest
 Base: stock@none.
@@ -227,18 +227,18 @@ To repeat: o2lab try rest.mbx
 }
 
 TEST(PatchAnswer, ReportsWhatWasLeftOutOfTheInput) {
-  PatchAnswer answer = tried();
+  PatchAnswer answer = sample_answer();
   answer.posting.remarks = {"Left out: the backport for 6.12.y."};
   answer.posting.left_out = {{"[PATCH 6.12.y] ocfs2: free the rest", "id@example.org", "backport"}};
   EXPECT_NE(answer_text(answer).find("\nLeft out: the backport for 6.12.y.\n"), std::string::npos);
   EXPECT_EQ(answer_json(answer).at("posting").at("left_out").at(0).at("reason"), "backport");
 }
 
-TEST(PatchAnswer, NothingMakesItTooLong) {
+TEST(PatchAnswer, StaysWithinLineAndColumnLimits) {
   std::string wide = "\x1b[31m\xff\r";
   for (int i = 0; i < 300; ++i) wide += i % 50 == 0 ? " " : "ä";
   for (const auto state : {Difference::State::sure, Difference::State::unsure, Difference::State::chance}) {
-    PatchAnswer answer = tried();
+    PatchAnswer answer = sample_answer();
     answer.posting.title = answer.posting.missing = answer.fit.made_for = answer.base = wide;
     answer.posting.titles = answer.posting.remarks = answer.warnings = std::vector<std::string>(30, wide);
     answer.way = answer.fit.left_out = {wide, wide, wide};
@@ -248,7 +248,7 @@ TEST(PatchAnswer, NothingMakesItTooLong) {
     for (int i = 0; i < 30; ++i)
       answer.findings.one_sided.push_back(
           {wide, kWithPatch, {FindingId{FindingKind::check, "", std::to_string(i)}, {wide}}});
-    answer.findings.differences.assign(30, differs(state, 5));
+    answer.findings.differences.assign(30, sample_difference(state, 5));
     answer.findings.differences[0].failure.name = answer.findings.differences[0].finding.seen = wide;
     answer.findings.first_blamed = answer.findings.last_blamed = 30;
     for (int i = 0; i < 100; ++i)
@@ -264,7 +264,7 @@ TEST(PatchAnswer, NothingMakesItTooLong) {
   }
 }
 
-TEST(MailText, ABrokenCommandMeansTheSame) {
+TEST(MailText, WrappedCommandRunsTheSame) {
   MailText text(20);
   const std::string word(30, 'x');
   text.command("echo one two three four " + word + " end", "  ", 9);
@@ -273,7 +273,7 @@ TEST(MailText, ABrokenCommandMeansTheSame) {
       "one two three four " + word + " end\n");
 }
 
-TEST(MailText, AQuotedWordIsBrokenOutsideItsQuotes) {
+TEST(MailText, QuotedArgumentIsWrappedOutsideItsQuotes) {
   const std::vector<std::string> words{"[PATCH v2] ocfs2: it's a  \\fix.eml", "two words", "$HOME"};
   for (size_t columns = 12; columns < 72; ++columns) {
     MailText text(columns);

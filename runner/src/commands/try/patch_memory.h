@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The cache that `o2lab try` keeps between patches.
 #pragma once
 
 #include <optional>
@@ -10,26 +11,29 @@
 
 namespace o2lab {
 
-/// What `o2lab try` keeps from one patch for the next. A file that cannot be read counts as none.
+/// Caches results of the base kernel, and which cases execute which functions. An unreadable cache file is
+/// treated as absent.
 class PatchMemory {
  public:
   explicit PatchMemory(fs::path dir) : dir_(std::move(dir)) {}
 
-  /// `key`: all that the result depends on: kernel, image, case. Only a pass is kept, until the case fails: a
-  /// cached failure would hide that a later patch breaks the case in the same way.
+  /// Returns the cached result of a case without the patches. `key` must cover everything that the result
+  /// depends on: kernel, image and case. Only passes are cached, and a failure removes the entry. A cached
+  /// failure would hide that a later patch breaks the case in the same way.
   std::optional<TrialResults> without_patch(const std::string& key) const;
   void keep_without_patch(const std::string& key, const TrialResults& results) const;
 
-  /// Notes which cases ran the functions of these lines.
+  /// Records which cases executed the functions of these lines.
   void keep_callers(const std::vector<LineRun>& runs) const;
 
   struct Candidate {
     std::string name;
-    std::string about;  ///< what the case guards
+    std::string about;  ///< the Guards() description of the case
     Duration takes{};
   };
-  /// Sorts the cases: those that ran a changed function for an earlier patch, then a changed file, then those
-  /// that mention a changed file; among equals the shortest first.
+  /// Sorts the cases by relevance. First come cases that executed a changed function for an earlier patch,
+  /// then cases that executed a changed file, then cases whose name or description mentions a changed file.
+  /// Among equally relevant cases, the shortest comes first.
   std::vector<std::string> right_cases_first(std::vector<Candidate> cases,
                                              const std::vector<ChangedLine>& lines) const;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The lines by which `o2lab try` reports its progress.
+// Formats the progress messages of `o2lab try`.
 #pragma once
 
 #include <map>
@@ -14,14 +14,14 @@ namespace o2lab {
 
 class PatchProgress {
  public:
-  /// `cases` have the expected durations; `labs` cases run at a time.
+  /// `cases` gives the expected durations. `labs` is the number of cases that run in parallel.
   PatchProgress(const PatchTrials& trials, size_t patches, const std::vector<PatchMemory::Candidate>& cases,
                 int labs);
 
-  /// The side and the pair of a trial: "with the patch, pair 2 of 5".
+  /// Returns the side and the pair of a trial: "with the patch, pair 2 of 5".
   std::string label(const PatchTrial& trial) const;
-  /// To be called when PatchTrials has taken the result. Returns a line with the verdict and the time left,
-  /// and one for each failure that has become a preliminary result.
+  /// Returns a line with the verdict and the time left, and a line for each failure that has become a
+  /// preliminary result. PatchTrials must already have received the result.
   std::string lines_after(const PatchTrial& trial, const CaseResult& result);
 
  private:
@@ -30,7 +30,7 @@ class PatchProgress {
   const PatchTrials& trials_;
   const size_t patches_;
   const int labs_;
-  std::map<std::string, Duration> durations_;  ///< of the last trial of each case, or as expected
+  std::map<std::string, Duration> durations_;  ///< last or expected duration of each case
   std::set<std::pair<std::string, FindingId>> announced_;
 };
 

@@ -9,23 +9,25 @@ namespace o2lab {
 
 namespace {
 
-/// The number of pairs after which the difference is sure, if its rates stay as they are.
+/// Returns the number of pairs after which the difference reaches kPatchConfidence, if the failure rates stay
+/// the same.
 int64_t pairs_to_decide(const Difference& difference) {
-  const FailureRate& here = difference.tally.all.at(difference.side());
-  const FailureRate& there = difference.tally.all.at(1 - difference.side());
-  const double rate = std::max(here.share() - there.share(), 1 / static_cast<double>(here.ran + 1));
+  const FailureRate& failing_side = difference.tally.all.at(difference.side());
+  const FailureRate& other_side = difference.tally.all.at(1 - difference.side());
+  const double rate =
+      std::max(failing_side.share() - other_side.share(), 1 / static_cast<double>(failing_side.ran + 1));
   RatesDiffer evidence;
   int64_t pairs = 0;
-  for (double due = 0; evidence.confidence() < kSureOfPatch && pairs < 100000; ++pairs) {
-    due += rate;
-    const bool fails = due >= 1;
+  for (double expected_failures = 0; evidence.confidence() < kSureOfPatch && pairs < 100000; ++pairs) {
+    expected_failures += rate;
+    const bool fails = expected_failures >= 1;
     evidence.add_pair(false, fails);
-    if (fails) due -= 1;
+    if (fails) expected_failures -= 1;
   }
   return pairs;
 }
 
-/// A suite counts by its tests, if it has any.
+/// For an external suite with tests, only the tests count, not the result of the suite itself.
 bool any_passed(const TrialResults& results) {
   return std::any_of(results.begin() + (results.size() > 1 ? 1 : 0), results.end(),
                      [](const CaseResult& one) { return one.verdict == Verdict::pass; });
@@ -53,7 +55,7 @@ const PatchTrials::Case& PatchTrials::case_of(const std::string& test) const {
 
 void PatchTrials::know_without(const std::string& test, const TrialResults& results) {
   Case& one = case_of(test);
-  one.begun[kWithoutPatch] = one.cached = true;
+  one.started[kWithoutPatch] = one.cached = true;
   one.runs.push_back({kWithoutPatch, std::nullopt, results});
 }
 
@@ -70,9 +72,10 @@ const Difference* PatchTrials::representative(const Difference& difference) cons
           !std::ranges::includes(other.exclusive, difference.exclusive) ||
           (other.tally.id && !difference.exclusive.contains(*other.tally.id)))
         continue;
-      const bool goes_on = other.is_open() && !other.given_up && other.pairs_done() < pair_limit(other) &&
-                           (running_ > 0 || one.repeats < 2 * pair_limit(other));
-      if (other.state == Difference::State::sure || goes_on) return &other;
+      const bool is_being_repeated = other.is_open() && !other.given_up &&
+                                     other.pairs_done() < pair_limit(other) &&
+                                     (running_ > 0 || one.repeats < 2 * pair_limit(other));
+      if (other.state == Difference::State::sure || is_being_repeated) return &other;
     }
   return nullptr;
 }
@@ -96,28 +99,28 @@ std::optional<PatchTrial> PatchTrials::choose_repeat(bool worse) const {
   return std::nullopt;
 }
 
-std::optional<PatchTrial> PatchTrials::choose_look() const {
+std::optional<PatchTrial> PatchTrials::choose_first_run() const {
   for (const Case& one : cases_)
-    if (!one.begun[kWithPatch]) return PatchTrial{one.name, PatchTrial::Step::look, options_.patches, 0};
+    if (!one.started[kWithPatch]) return PatchTrial{one.name, PatchTrial::Step::look, options_.patches, 0};
   return std::nullopt;
 }
 
 std::optional<PatchTrial> PatchTrials::choose_search() const {
-  if (!search_ || !broken_ || searches_ >= 4 * options_.most_pairs) return std::nullopt;
+  if (!search_ || !regression_ || searches_ >= 4 * options_.most_pairs) return std::nullopt;
   const std::optional<size_t> step = search_->next();
   if (!step) return std::nullopt;
-  return PatchTrial{broken_->test, PatchTrial::Step::search, *step, options_.most_pairs + 1 + searches_};
+  return PatchTrial{regression_->test, PatchTrial::Step::search, *step, options_.most_pairs + 1 + searches_};
 }
 
 std::optional<PatchTrial> PatchTrials::choose() const {
-  // A run without its other side would be lost.
-  const auto half = std::ranges::find_if(
-      cases_, [](const Case& one) { return one.begun[kWithPatch] && !one.begun[kWithoutPatch]; });
-  if (half != cases_.end()) return PatchTrial{half->name, PatchTrial::Step::look, 0, 0};
+  // A case that has started with the patches must also run without them, or its result would be useless.
+  const auto unpaired = std::ranges::find_if(
+      cases_, [](const Case& one) { return one.started[kWithPatch] && !one.started[kWithoutPatch]; });
+  if (unpaired != cases_.end()) return PatchTrial{unpaired->name, PatchTrial::Step::look, 0, 0};
   if (auto trial = choose_search()) return trial;
-  if (broken_ && !options_.keep_going) return std::nullopt;
+  if (regression_ && !options_.keep_going) return std::nullopt;
   if (auto trial = choose_repeat(true)) return trial;
-  if (auto trial = choose_look()) return trial;
+  if (auto trial = choose_first_run()) return trial;
   return choose_repeat(false);
 }
 
@@ -126,7 +129,7 @@ std::optional<PatchTrial> PatchTrials::next(const std::function<bool(const std::
   if (!trial || (fits && !fits(trial->test))) return std::nullopt;
   Case& one = case_of(trial->test);
   if (trial->step == PatchTrial::Step::look)
-    one.begun.at(trial->patches == 0 ? kWithoutPatch : kWithPatch) = true;
+    one.started.at(trial->patches == 0 ? kWithoutPatch : kWithPatch) = true;
   if (trial->step == PatchTrial::Step::repeat) ++one.repeats;
   if (trial->step == PatchTrial::Step::search) ++searches_;
   ++running_;
@@ -138,39 +141,40 @@ void PatchTrials::cannot_build(const PatchTrial& trial) {
   if (search_) search_->cannot_tell(trial.patches);
 }
 
-void PatchTrials::take(const PatchTrial& trial, const TrialResults& as_run) {
+void PatchTrials::take(const PatchTrial& trial, const TrialResults& results) {
   --running_;
-  PatchRun run{trial.patches == 0 ? kWithoutPatch : kWithPatch, std::nullopt, without_count_of_tests(as_run)};
+  PatchRun run{trial.patches == 0 ? kWithoutPatch : kWithPatch, std::nullopt,
+               without_count_of_tests(results)};
   if (trial.step == PatchTrial::Step::search) {
-    take_search(trial, run.results);
+    add_search_result(trial, run.results);
     return search_runs_.push_back(std::move(run));
   }
   if (trial.step == PatchTrial::Step::repeat) run.pair = trial.repetition - 1;
   Case& one = case_of(trial.test);
   one.runs.push_back(std::move(run));
   one.found = differences_in(one.name, one.runs);
-  begin_search_if_sure(one);
+  start_bisect_if_confirmed(one);
 }
 
-void PatchTrials::take_search(const PatchTrial& trial, const TrialResults& results) {
-  if (!search_ || !broken_ || !has_verdict_on(results, broken_->failure.full_name())) return;
-  const CaseResult* result = result_named(results, broken_->failure.full_name());
+void PatchTrials::add_search_result(const PatchTrial& trial, const TrialResults& results) {
+  if (!search_ || !regression_ || !has_verdict_on(results, regression_->failure.full_name())) return;
+  const CaseResult* result = result_named(results, regression_->failure.full_name());
   std::set<FindingId> ids;
   if (result != nullptr)
     for (const Finding& finding : failures_of(*result)) ids.insert(id_of(finding));
-  const std::optional<FindingId>& sought = broken_->tally.id;
+  const std::optional<FindingId>& sought = regression_->tally.id;
   if (sought ? ids.contains(*sought) : !ids.empty()) return search_->add_trial(trial.patches, true);
-  // Any other failure may have ended the case before the one that is sought.
-  if (std::ranges::includes(broken_->shared, ids) || broken_->fails_otherwise)
+  // An unrelated failure may have ended the case before the failure being bisected could occur.
+  if (std::ranges::includes(regression_->shared, ids) || regression_->fails_otherwise)
     search_->add_trial(trial.patches, false);
 }
 
-void PatchTrials::begin_search_if_sure(const Case& one) {
+void PatchTrials::start_bisect_if_confirmed(const Case& one) {
   const auto sure = std::ranges::find_if(one.found.differences, [](const Difference& difference) {
     return difference.worse && difference.state == Difference::State::sure;
   });
-  if (broken_ || sure == one.found.differences.end()) return;
-  broken_ = *sure;
+  if (regression_ || sure == one.found.differences.end()) return;
+  regression_ = *sure;
   if (options_.patches == 1) return;
   const std::array<FailureRate, 2>& rates = sure->tally.paired;
   search_.emplace(NoisyBisect::Options{.last = options_.patches,
@@ -192,7 +196,7 @@ std::vector<Difference> PatchTrials::preliminary(const std::string& test) const 
 unsigned PatchTrials::planned_pairs(const std::string& test) const {
   const Case& one = case_of(test);
   int64_t pairs = (one.repeats + 1) / 2;
-  if (broken_ && !options_.keep_going) return static_cast<unsigned>(pairs);
+  if (regression_ && !options_.keep_going) return static_cast<unsigned>(pairs);
   for (const Difference& difference : one.found.differences)
     if (needs_pairs(difference))
       pairs = std::max({pairs, difference.pairs_done() + 1,
@@ -203,7 +207,7 @@ unsigned PatchTrials::planned_pairs(const std::string& test) const {
 std::map<std::string, unsigned> PatchTrials::trials_left() const {
   std::map<std::string, unsigned> out;
   for (const Case& one : cases_) {
-    if (!one.begun[kWithPatch] && broken_ && !options_.keep_going) continue;
+    if (!one.started[kWithPatch] && regression_ && !options_.keep_going) continue;
     out[one.name] = 2 + 2 * planned_pairs(one.name) - static_cast<unsigned>(one.runs.size());
   }
   return out;
@@ -221,7 +225,7 @@ void PatchTrials::add_case(const Case& one, PatchFindings& out) const {
   if (without.verdict == Verdict::skip && with.verdict == Verdict::skip) return;
   if (!without.has_verdict() || !with.has_verdict())
     return out.unjudged.push_back(with.has_verdict() ? without : with);
-  // A suite that skips what the patch has broken must not pass for it.
+  // If the suite skips a test that the patch has broken, the patch must not appear to pass.
   for (const CaseResult& test : *before) {
     const CaseResult* again = result_named(*after, test.full_name());
     if (test.verdict != Verdict::pass || (again != nullptr && again->has_verdict())) continue;
@@ -252,7 +256,7 @@ void PatchTrials::add_differences(PatchFindings& out) const {
         listed.push_back(&difference);
     }
   std::stable_partition(listed.begin(), listed.end(), [this](const Difference* one) {
-    return broken_ && one->worse && one->failure.full_name() == broken_->failure.full_name();
+    return regression_ && one->worse && one->failure.full_name() == regression_->failure.full_name();
   });
   for (const Difference* difference : listed) {
     Difference& found = out.differences.emplace_back(*difference);
@@ -265,7 +269,7 @@ void PatchTrials::add_differences(PatchFindings& out) const {
   }
 }
 
-/// Adds the findings that only a part of the series showed.
+/// Adds the findings that appeared only in bisection trials, with a prefix of the series applied.
 void PatchTrials::add_findings_of_search(const Case& one, PatchFindings& out) const {
   std::vector<PatchRun> runs = one.runs;
   runs.insert(runs.end(), search_runs_.begin(), search_runs_.end());
@@ -281,11 +285,11 @@ PatchFindings PatchTrials::findings() const {
   bool passed = false;
   for (const Case& one : cases_) {
     add_case(one, out);
-    // A cached pass says nothing about this run.
+    // A cached pass does not prove that cases can pass in this run.
     passed = passed || std::any_of(one.runs.begin() + (one.cached ? 1 : 0), one.runs.end(),
                                    [](const PatchRun& run) { return any_passed(run.results); });
     out.one_sided.insert(out.one_sided.end(), one.found.one_sided.begin(), one.found.one_sided.end());
-    if (broken_ && broken_->test == one.name) add_findings_of_search(one, out);
+    if (regression_ && regression_->test == one.name) add_findings_of_search(one, out);
   }
   out.none_passed = !passed;
   add_differences(out);

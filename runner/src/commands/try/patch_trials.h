@@ -14,12 +14,12 @@
 
 namespace o2lab {
 
-/// One run of a case on the base with the first `patches` patches.
+/// One run of a case on the base kernel with the first `patches` patches applied.
 struct PatchTrial {
   enum class Step {
-    look,    ///< each case once without and once with the patches
-    repeat,  ///< in pairs, a case that differed
-    search,  ///< for the patch that brings a failure
+    look,    ///< run each case once with and once without the patches
+    repeat,  ///< repeat a case whose results differed, in pairs
+    search,  ///< bisect the series for the patch that causes a failure
   };
   std::string test;
   Step step = Step::look;
@@ -27,19 +27,20 @@ struct PatchTrial {
   unsigned repetition = 0;  ///< the same for both trials of a pair
 };
 
+/// The combined results of all trials.
 struct PatchFindings {
   std::vector<Difference> differences;
   std::vector<OneSidedFinding> one_sided;
   std::vector<std::string> compared;    ///< cases with a verdict on both sides
-  std::vector<std::string> fail_alike;  ///< those of them that failed on both
-  std::vector<CaseResult> unjudged;     ///< the lab failed, or the case was skipped on one side only
-  std::vector<std::string> unreached;   ///< tests that fail with the patches; without, the suite ends before
-  size_t not_run = 0;                   ///< cases that were left when the answer was known
+  std::vector<std::string> fail_alike;  ///< compared cases that failed on both sides
+  std::vector<CaseResult> unjudged;     ///< infrastructure errors, and cases skipped on one side only
+  std::vector<std::string> unreached;   ///< tests that fail with the patches and are not reached without
+  size_t not_run = 0;                   ///< cases that had not run when the result was decided
   bool none_passed = false;             ///< no case or test passed on either side
-  std::string first_failure;            ///< with the patches; empty if there is none
+  std::string first_failure;            ///< first failure with the patches; empty if there is none
   int least_nodes = 0, most_nodes = 0;
-  /// The first sure failure comes with a patch from `first_blamed` to `last_blamed`, counted from 1; 0:
-  /// unknown.
+  /// The range of patches that contains the cause of the first confirmed regression. Patches are numbered
+  /// from 1; 0 means unknown.
   size_t first_blamed = 0, last_blamed = 0;
 };
 
@@ -48,66 +49,65 @@ class PatchTrials {
  public:
   struct Options {
     size_t patches = 1;
-    /// Repetitions of a case end after so many pairs; after a quarter of them if the failure never came
-    /// again.
+    /// The maximum number of pairs for one case. If the failure never recurs, the limit is a quarter of this.
     unsigned most_pairs = 20;
-    bool keep_going = false;  ///< run all cases even when one surely breaks
+    bool keep_going = false;  ///< run all cases even after a confirmed regression
     uint64_t seed = 0;
   };
-  /// `cases`: in the order in which they are to run.
+  /// The cases run in the order of `cases`.
   PatchTrials(const Options& options, const std::vector<std::string>& cases);
 
-  /// Takes the place of the first run of this case without the patches.
+  /// Uses a cached result instead of the first run of this case without the patches.
   void know_without(const std::string& test, const TrialResults& results);
-  /// None: nothing to run until more results are in, or nothing at all. `fits`: whether the host has room for
-  /// this case now.
+  /// Returns the next trial. Returns nothing if more results are needed first, or if all trials are done.
+  /// `fits` returns whether the host has the resources for a case now.
   std::optional<PatchTrial> next(const std::function<bool(const std::string&)>& fits = {});
-  void take(const PatchTrial& trial, const TrialResults& as_run);
-  /// Takes back a trial of the search whose kernel does not compile.
+  void take(const PatchTrial& trial, const TrialResults& results);
+  /// Withdraws a bisection trial whose kernel does not compile.
   void cannot_build(const PatchTrial& trial);
   bool answered() const { return running_ == 0 && !choose(); }
   PatchFindings findings() const;
 
-  /// The failures of this case that came in every run with the patches and in none without, but are not sure
-  /// yet.
+  /// Returns the failures of this case that occurred in every run with the patches and in none without, but
+  /// are not yet confirmed.
   std::vector<Difference> preliminary(const std::string& test) const;
-  /// The number of pairs that this case will probably take in all, if its failure rates stay as they are.
+  /// Estimates the total number of pairs for this case, if its failure rates stay the same.
   unsigned planned_pairs(const std::string& test) const;
-  /// For each case, the number of its trials that have not ended and will probably run.
+  /// Estimates the number of unfinished trials for each case.
   std::map<std::string, unsigned> trials_left() const;
 
  private:
   struct Case {
     std::string name;
-    std::array<bool, 2> begun{};  ///< the first run, by side
-    bool cached = false;          ///< the first run without the patches is from the cache
+    std::array<bool, 2> started{};  ///< whether the first run has started, by side
+    bool cached = false;            ///< the first run without the patches is from the cache
     std::vector<PatchRun> runs = {};
-    unsigned repeats = 0;  ///< trials begun; two make a pair
+    unsigned repeats = 0;  ///< repetitions started; two make a pair
     CaseDifferences found = {};
-    /// Null if it has not ended.
+    /// Returns null if that run has not finished.
     const TrialResults* first_run(size_t side) const;
   };
 
   Case& case_of(const std::string& test);
   const Case& case_of(const std::string& test) const;
   unsigned pair_limit(const Difference& difference) const;
-  /// Of several cases with the same findings only one is repeated. Returns the difference of that case, if it
-  /// is sure or still being repeated; null if `difference` needs repetitions of its own.
+  /// Only one of several cases with the same findings is repeated. Returns the difference of that case if it
+  /// is confirmed or still being repeated. Returns null if `difference` needs its own repetitions.
   const Difference* representative(const Difference& difference) const;
   bool needs_pairs(const Difference& difference) const;
   std::optional<PatchTrial> choose() const;
   std::optional<PatchTrial> choose_repeat(bool worse) const;
-  std::optional<PatchTrial> choose_look() const;
+  std::optional<PatchTrial> choose_first_run() const;
   std::optional<PatchTrial> choose_search() const;
-  void begin_search_if_sure(const Case& one);
-  void take_search(const PatchTrial& trial, const TrialResults& results);
+  void start_bisect_if_confirmed(const Case& one);
+  void add_search_result(const PatchTrial& trial, const TrialResults& results);
   void add_case(const Case& one, PatchFindings& out) const;
   void add_findings_of_search(const Case& one, PatchFindings& out) const;
   void add_differences(PatchFindings& out) const;
 
   const Options options_;
   std::vector<Case> cases_;
-  std::optional<Difference> broken_;  ///< the first that surely breaks
+  std::optional<Difference> regression_;  ///< the first confirmed regression
   std::optional<NoisyBisect> search_;
   std::vector<PatchRun> search_runs_;
   unsigned searches_ = 0;

@@ -10,8 +10,8 @@
 
 namespace o2lab::patch_trials_test {
 
-/// `failure`: empty for a pass.
-CaseResult ended(const std::string& test, const std::string& failure) {
+/// Returns a result of `test` that fails with the text `failure`, or passes if that is empty.
+CaseResult make_result(const std::string& test, const std::string& failure) {
   CaseResult out;
   out.suite = test.substr(0, test.find('.'));
   out.name = test.substr(test.find('.') + 1);
@@ -23,19 +23,19 @@ CaseResult ended(const std::string& test, const std::string& failure) {
 }
 
 Played::World failing(const std::function<std::string(const PatchTrial&)>& how) {
-  return [how](const PatchTrial& trial) { return TrialResults{ended(trial.test, how(trial))}; };
+  return [how](const PatchTrial& trial) { return TrialResults{make_result(trial.test, how(trial))}; };
 }
 
 const std::vector<std::string> kCases{"A.a", "B.b", "C.c"};
 
-TEST(PatchTrials, APassRunsOnceOnEachSideAFailureTwiceAndWhatIsKnownNotAtAll) {
+TEST(PatchTrials, RunsPassesOnceFailuresTwiceAndSkipsCachedRuns) {
   PatchTrials plan({}, kCases);
-  plan.know_without("A.a", {ended("A.a", "")});
-  const Played played(plan,
-                      failing([](const PatchTrial& trial) { return trial.test == "B.b" ? "old" : ""; }));
-  EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 4}, {"C.c", 2}}));
-  EXPECT_EQ(played.found.fail_alike, std::vector<std::string>{"B.b"});
-  EXPECT_EQ(played.verdict(), PatchVerdict::no_difference);
+  plan.know_without("A.a", {make_result("A.a", "")});
+  const Played simulation(plan,
+                          failing([](const PatchTrial& trial) { return trial.test == "B.b" ? "old" : ""; }));
+  EXPECT_EQ(simulation.runs, (std::map<std::string, int>{{"A.a", 1}, {"B.b", 4}, {"C.c", 2}}));
+  EXPECT_EQ(simulation.found.fail_alike, std::vector<std::string>{"B.b"});
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::no_difference);
 }
 
 TEST(PatchTrials, ATrialThatDoesNotFitWaits) {
@@ -47,61 +47,61 @@ TEST(PatchTrials, ATrialThatDoesNotFitWaits) {
   EXPECT_EQ(held.patches, 0U);
 }
 
-TEST(PatchTrials, ASureFailureEndsTheRun) {
-  const Played played({{}, kCases},
-                      failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
-  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
-  EXPECT_EQ(played.runs, (std::map<std::string, int>{{"A.a", 12}}));
-  EXPECT_EQ(played.found.differences.at(0).tally.paired[kWithPatch].failed, 5);
-  EXPECT_EQ(played.found.not_run, 2U);
+TEST(PatchTrials, ConfirmedRegressionEndsTheRun) {
+  const Played simulation({{}, kCases},
+                          failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
+  EXPECT_EQ(simulation.runs, (std::map<std::string, int>{{"A.a", 12}}));
+  EXPECT_EQ(simulation.found.differences.at(0).tally.paired[kWithPatch].failed, 5);
+  EXPECT_EQ(simulation.found.not_run, 2U);
 }
 
-TEST(PatchTrials, OfCasesThatFailAlikeOneIsRepeated) {
-  const Played played({{.keep_going = true}, kCases},
-                      failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
-  ASSERT_EQ(played.found.differences.size(), 1U);
-  EXPECT_EQ(played.found.differences[0].alike, (std::vector<std::string>{"B.b", "C.c"}));
-  EXPECT_EQ(played.runs.at("C.c"), 2);
+TEST(PatchTrials, RepeatsOnlyOneOfSeveralCasesWithTheSameFailure) {
+  const Played simulation({{.keep_going = true}, kCases},
+                          failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : ""; }), 1);
+  ASSERT_EQ(simulation.found.differences.size(), 1U);
+  EXPECT_EQ(simulation.found.differences[0].alike, (std::vector<std::string>{"B.b", "C.c"}));
+  EXPECT_EQ(simulation.runs.at("C.c"), 2);
 }
 
-TEST(PatchTrials, AFailureByChanceHidesNoRealOneThatLooksTheSame) {
+TEST(PatchTrials, FlakyFailureDoesNotHideAnIdenticalRegression) {
   for (const size_t labs : {1U, 2U, 8U}) {
-    const Played played(
+    const Played simulation(
         {{}, kCases}, failing([](const PatchTrial& trial) {
           return trial.patches > 0 && (trial.test == "C.c" || trial.step == PatchTrial::Step::look) ? "new"
                                                                                                     : "";
         }),
         labs);
-    EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
-    EXPECT_EQ(played.found.differences.at(0).test, "C.c");
+    EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
+    EXPECT_EQ(simulation.found.differences.at(0).test, "C.c");
   }
 }
 
-TEST(PatchTrials, AFailureOfTheBaseHidesNoOtherOne) {
-  const Played played({{}, {"A.a"}},
-                      failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : "old"; }));
-  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
-  EXPECT_EQ(played.found.differences.at(0).state, Difference::State::not_reached);
-  EXPECT_TRUE(played.found.differences.at(0).fails_otherwise);
+TEST(PatchTrials, BaseFailureDoesNotHideADifferentFailure) {
+  const Played simulation({{}, {"A.a"}},
+                          failing([](const PatchTrial& trial) { return trial.patches > 0 ? "new" : "old"; }));
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(simulation.found.differences.at(0).state, Difference::State::not_reached);
+  EXPECT_TRUE(simulation.found.differences.at(0).fails_otherwise);
 }
 
-TEST(PatchTrials, AFailureThatDoesNotComeAgainIsNoVerdict) {
-  const Played played({{}, {"A.a"}}, failing([](const PatchTrial& trial) {
-                        return trial.patches > 0 && trial.step == PatchTrial::Step::look ? "once" : "";
-                      }));
-  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
-  EXPECT_EQ(played.runs.at("A.a"), 12);
-  EXPECT_GE(played.found.differences.at(0).pairs_needed, 40);
+TEST(PatchTrials, FailureThatDoesNotRecurIsInconclusive) {
+  const Played simulation({{}, {"A.a"}}, failing([](const PatchTrial& trial) {
+                            return trial.patches > 0 && trial.step == PatchTrial::Step::look ? "once" : "";
+                          }));
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(simulation.runs.at("A.a"), 12);
+  EXPECT_GE(simulation.found.differences.at(0).pairs_needed, 40);
 }
 
-TEST(PatchTrials, AKeptPassThatNoLongerHoldsBlamesNoPatch) {
+TEST(PatchTrials, StaleCachedPassDoesNotBlameThePatch) {
   PatchTrials plan({}, {"A.a"});
-  plan.know_without("A.a", {ended("A.a", "")});
+  plan.know_without("A.a", {make_result("A.a", "")});
   EXPECT_EQ(Played(plan, failing([](const PatchTrial&) { return "now"; }), 1).verdict(),
             PatchVerdict::cannot_tell);
 }
 
-TEST(PatchTrials, MendedAndUnjudgedCases) {
+TEST(PatchTrials, ReportsFixesAndInfrastructureErrors) {
   EXPECT_EQ(
       Played({{}, kCases}, failing([](const PatchTrial& trial) { return trial.patches == 0 ? "old" : ""; }))
           .verdict(),
@@ -114,126 +114,132 @@ TEST(PatchTrials, MendedAndUnjudgedCases) {
 }
 
 TEST(PatchTrials, TestsOfASuiteAreComparedOneByOne) {
-  const Played played({{}, {"Suite.s"}}, [](const PatchTrial& trial) {
-    return TrialResults{ended("Suite.s", "exit 1"), ended("Suite.s/old", "wrong"),
-                        ended("Suite.s/new", trial.patches > 0 ? "wrong" : "")};
+  const Played simulation({{}, {"Suite.s"}}, [](const PatchTrial& trial) {
+    return TrialResults{make_result("Suite.s", "exit 1"), make_result("Suite.s/old", "wrong"),
+                        make_result("Suite.s/new", trial.patches > 0 ? "wrong" : "")};
   });
-  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
-  ASSERT_EQ(played.found.differences.size(), 1U);
-  EXPECT_EQ(played.found.differences[0].failure.name, "s/new");
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
+  ASSERT_EQ(simulation.found.differences.size(), 1U);
+  EXPECT_EQ(simulation.found.differences[0].failure.name, "s/new");
 }
 
-/// A suite whose tests end so; `own`: what else fails it.
-TrialResults suite_of(const std::map<std::string, std::string>& tests, const std::string& own = "") {
-  TrialResults out{ended("Suite.s", own)};
-  if (!own.empty()) out[0].messages[0].kind = FindingKind::audit;
+/// Returns the results of a suite. `tests` maps each test to its failure, and `suite_failure` fails the suite
+/// itself.
+TrialResults suite_of(const std::map<std::string, std::string>& tests,
+                      const std::string& suite_failure = "") {
+  TrialResults out{make_result("Suite.s", suite_failure)};
+  if (!suite_failure.empty()) out[0].messages[0].kind = FindingKind::audit;
   std::vector<std::string> failed;
   for (const auto& [name, failure] : tests) {
-    out.push_back(ended("Suite.s/" + name, failure));
+    out.push_back(make_result("Suite.s/" + name, failure));
     if (!failure.empty()) failed.push_back(name);
   }
   if (failed.empty()) return out;
-  out[0] = ended("Suite.s", fmt::format("{} of {} tests failed: {}", failed.size(), tests.size(),
-                                        fmt::join(failed, ", ")));
-  if (!own.empty()) out[0].messages.push_back({.text = own, .kind = FindingKind::audit});
+  out[0] = make_result("Suite.s", fmt::format("{} of {} tests failed: {}", failed.size(), tests.size(),
+                                              fmt::join(failed, ", ")));
+  if (!suite_failure.empty()) out[0].messages.push_back({.text = suite_failure, .kind = FindingKind::audit});
   return out;
 }
 
-Played suite_played(const TrialResults& without, const TrialResults& with) {
+Played simulate_suite(const TrialResults& without, const TrialResults& with) {
   return {{{}, {"Suite.s"}}, [&](const PatchTrial& trial) { return trial.patches > 0 ? with : without; }};
 }
 
-TEST(PatchTrials, TheCountOfFailedTestsIsNoFailureOfItsOwn) {
+TEST(PatchTrials, FailedTestCountIsNotASeparateFailure) {
   const TrialResults two = suite_of({{"a", "short read"}, {"b", "old"}}),
                      one = suite_of({{"a", ""}, {"b", "old"}});
-  EXPECT_TRUE(answer_text(suite_played(two, one).answer).starts_with("It fixes Suite.s/a. Without"));
+  EXPECT_TRUE(answer_text(simulate_suite(two, one).answer).starts_with("It fixes Suite.s/a. Without"));
   EXPECT_TRUE(
-      answer_text(suite_played(one, two).answer).starts_with("It breaks Suite.s/a:\n\n  short read\n"));
-  EXPECT_EQ(suite_played(one, one).found.fail_alike, std::vector<std::string>{"Suite.s"});
+      answer_text(simulate_suite(one, two).answer).starts_with("It breaks Suite.s/a:\n\n  short read\n"));
+  EXPECT_EQ(simulate_suite(one, one).found.fail_alike, std::vector<std::string>{"Suite.s"});
 }
 
-TEST(PatchTrials, AFailingTestHidesNoFailureOfTheSuiteItself) {
-  const Played played = suite_played(suite_of({{"a", "old"}}), suite_of({{"a", "old"}}, "fsck finds damage"));
-  EXPECT_TRUE(answer_text(played.answer).starts_with("It breaks Suite.s:\n\n  fsck finds damage\n"));
+TEST(PatchTrials, FailingTestDoesNotHideAFailureOfTheSuite) {
+  const Played simulation =
+      simulate_suite(suite_of({{"a", "old"}}), suite_of({{"a", "old"}}, "fsck finds damage"));
+  EXPECT_TRUE(answer_text(simulation.answer).starts_with("It breaks Suite.s:\n\n  fsck finds damage\n"));
 }
 
 TEST(PatchTrials, ATestThatTheBaseNeverReachesIsNotBroken) {
   const TrialResults oops = suite_of({{"a", ""}}, "oops");
-  const Played played = suite_played(oops, suite_of({{"a", ""}, {"b", "old"}}));
-  EXPECT_EQ(played.verdict(), PatchVerdict::mends);
-  EXPECT_NE(answer_text(played.answer).find("failed, not reached without: Suite.s/b"), std::string::npos);
-  EXPECT_EQ(suite_played(oops, suite_of({{"a", ""}, {"b", "old"}}, "oops")).verdict(),
+  const Played simulation = simulate_suite(oops, suite_of({{"a", ""}, {"b", "old"}}));
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::mends);
+  EXPECT_NE(answer_text(simulation.answer).find("failed, never reached on the base: Suite.s/b"),
+            std::string::npos);
+  EXPECT_EQ(simulate_suite(oops, suite_of({{"a", ""}, {"b", "old"}}, "oops")).verdict(),
             PatchVerdict::cannot_tell);
-  EXPECT_EQ(suite_played(suite_of({{"a", ""}}), suite_of({{"a", ""}, {"b", "new"}})).verdict(),
+  EXPECT_EQ(simulate_suite(suite_of({{"a", ""}}), suite_of({{"a", ""}, {"b", "new"}})).verdict(),
             PatchVerdict::breaks);
 }
 
-TEST(PatchTrials, FindsThePatchOfASeries) {
+TEST(PatchTrials, FindsTheCulpritInASeries) {
   for (size_t culprit = 1; culprit <= 5; ++culprit) {
-    const auto world =
+    const auto outcomes =
         failing([&](const PatchTrial& trial) { return trial.patches >= culprit ? "new" : ""; });
-    const Played played({{.patches = 5}, kCases}, world);
-    EXPECT_EQ(std::pair(played.found.first_blamed, played.found.last_blamed), std::pair(culprit, culprit));
+    const Played simulation({{.patches = 5}, kCases}, outcomes);
+    EXPECT_EQ(std::pair(simulation.found.first_blamed, simulation.found.last_blamed),
+              std::pair(culprit, culprit));
     if (culprit != 3) continue;
-    const Played with_gap({{.patches = 5}, kCases}, world, 2, 3);
+    const Played with_gap({{.patches = 5}, kCases}, outcomes, 2, 3);
     EXPECT_EQ(std::pair(with_gap.found.first_blamed, with_gap.found.last_blamed),
               std::pair(size_t{3}, size_t{4}));
   }
 }
 
-TEST(PatchTrials, AnotherFailureOfTheBaseExplainsNoRareCrash) {
-  const Played played({{}, {"A.a"}}, failing([](const PatchTrial& trial) {
-                        if (trial.patches == 0) return trial.repetition == 1 ? "flake" : "";
-                        return trial.step == PatchTrial::Step::look ? "crash" : "";
-                      }),
-                      1);
-  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+TEST(PatchTrials, UnrelatedBaseFailureDoesNotExcuseARareCrash) {
+  const Played simulation({{}, {"A.a"}}, failing([](const PatchTrial& trial) {
+                            if (trial.patches == 0) return trial.repetition == 1 ? "flake" : "";
+                            return trial.step == PatchTrial::Step::look ? "crash" : "";
+                          }),
+                          1);
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::cannot_tell);
 }
 
-TEST(PatchTrials, AnotherFailureWithinTheSeriesBlamesNoPatch) {
+TEST(PatchTrials, UnrelatedFailureDoesNotMisleadTheBisection) {
   std::set<size_t> flaked;
-  const Played played({{.patches = 5}, {"A.a"}}, failing([&](const PatchTrial& trial) {
-                        if (trial.patches >= 4) return "crash";
-                        return trial.patches > 0 && flaked.insert(trial.patches).second ? "flake" : "";
-                      }),
-                      1);
+  const Played simulation({{.patches = 5}, {"A.a"}}, failing([&](const PatchTrial& trial) {
+                            if (trial.patches >= 4) return "crash";
+                            return trial.patches > 0 && flaked.insert(trial.patches).second ? "flake" : "";
+                          }),
+                          1);
   EXPECT_FALSE(flaked.empty());
-  EXPECT_EQ(std::pair(played.found.first_blamed, played.found.last_blamed), std::pair(size_t{4}, size_t{4}));
+  EXPECT_EQ(std::pair(simulation.found.first_blamed, simulation.found.last_blamed),
+            std::pair(size_t{4}, size_t{4}));
 }
 
-TEST(PatchTrials, ATestThatTheSuiteNoLongerRunsIsNoPass) {
-  const Played played({{}, {"Suite.s"}}, [](const PatchTrial& trial) {
-    TrialResults out{ended("Suite.s", ""), ended("Suite.s/clone", "")};
+TEST(PatchTrials, TestMissingFromTheSuiteDoesNotPass) {
+  const Played simulation({{}, {"Suite.s"}}, [](const PatchTrial& trial) {
+    TrialResults out{make_result("Suite.s", ""), make_result("Suite.s/clone", "")};
     if (trial.patches > 0) out.pop_back();
     return out;
   });
-  ASSERT_EQ(played.found.unjudged.size(), 1U);
-  EXPECT_EQ(played.found.unjudged[0].name, "s/clone");
-  EXPECT_NE(exit_code(played.verdict()), 0);
+  ASSERT_EQ(simulation.found.unjudged.size(), 1U);
+  EXPECT_EQ(simulation.found.unjudged[0].name, "s/clone");
+  EXPECT_NE(exit_code(simulation.verdict()), 0);
 }
 
 TEST(PatchTrials, ASuiteThatSkipsAllItsTestsIsInconclusive) {
   TrialResults skipped = suite_of({{"a", ""}});
   skipped[1].verdict = Verdict::skip;
-  EXPECT_EQ(suite_played(skipped, skipped).verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(simulate_suite(skipped, skipped).verdict(), PatchVerdict::cannot_tell);
 }
 
 TEST(PatchTrials, ErrorsInTheRepetitionsOfAnApparentFixAreInconclusive) {
-  const Played played(
+  const Played simulation(
       {{}, {"A.a"}}, failing([](const PatchTrial& trial) {
         return trial.patches == 0 ? "old" : trial.step == PatchTrial::Step::look ? "" : "error";
       }));
-  EXPECT_EQ(played.verdict(), PatchVerdict::cannot_tell);
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::cannot_tell);
 }
 
-TEST(PatchTrials, OneFailureOfTheBaseHidesNoPatchThatAlwaysFailsAlike) {
-  const Played played({{}, kCases}, failing([](const PatchTrial& trial) {
-                        return trial.patches > 0 || trial.step == PatchTrial::Step::look ? "same" : "";
-                      }));
-  EXPECT_EQ(played.verdict(), PatchVerdict::breaks);
+TEST(PatchTrials, SingleBaseFailureDoesNotHideAConsistentRegression) {
+  const Played simulation({{}, kCases}, failing([](const PatchTrial& trial) {
+                            return trial.patches > 0 || trial.step == PatchTrial::Step::look ? "same" : "";
+                          }));
+  EXPECT_EQ(simulation.verdict(), PatchVerdict::breaks);
 }
 
-TEST(PatchTrials, AnErrorOfTheLabConfirmsNoFailureOfTheBase) {
+TEST(PatchTrials, InfrastructureErrorDoesNotConfirmABaseFailure) {
   const auto verdict_after_errors = [](unsigned errors) {
     return Played({{}, kCases}, failing([&](const PatchTrial& trial) {
                     if (trial.test != "A.a") return "";
@@ -250,9 +256,9 @@ TEST(PatchTrials, AFlakyCaseSeldomBlamesAPatch) {
   std::mt19937 random(1);
   int blamed = 0;
   for (uint64_t seed = 0; seed < 200; ++seed) {
-    const Played played({{.seed = seed}, {"A.a"}},
-                        failing([&](const PatchTrial&) { return random() % 3 == 0 ? "flake" : ""; }));
-    if (played.verdict() == PatchVerdict::breaks) ++blamed;
+    const Played simulation({{.seed = seed}, {"A.a"}},
+                            failing([&](const PatchTrial&) { return random() % 3 == 0 ? "flake" : ""; }));
+    if (simulation.verdict() == PatchVerdict::breaks) ++blamed;
   }
   EXPECT_LE(blamed, 4);
 }

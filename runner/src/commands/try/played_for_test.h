@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Plays made-up results to the decisions of `o2lab try`.
+// Test helper that feeds simulated results to the decision logic of `o2lab try`.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -8,29 +8,30 @@
 
 namespace o2lab {
 
-/// Works a plan off with `labs` trials at a time, the newest ending first.
+/// Runs all trials of a plan, `labs` at a time, with results from `outcome_of`. Trials finish out of order. A
+/// kernel with `not_compiling` patches fails to build.
 struct Played {
   using World = std::function<TrialResults(const PatchTrial&)>;
-  Played(PatchTrials plan_to_play, const World& world, size_t labs = 2, size_t not_compiling = 99) {
+  Played(PatchTrials trials, const World& outcome_of, size_t labs = 2, size_t not_compiling = 99) {
     std::vector<PatchTrial> running;
-    for (size_t turn = 0; !plan_to_play.answered(); ++turn) {
+    for (size_t turn = 0; !trials.answered(); ++turn) {
       while (running.size() < labs) {
-        const std::optional<PatchTrial> trial = plan_to_play.next();
+        const std::optional<PatchTrial> trial = trials.next();
         if (!trial) break;
         if (trial->patches == not_compiling)
-          plan_to_play.cannot_build(*trial);
+          trials.cannot_build(*trial);
         else
           running.push_back(*trial);
       }
       if (running.empty()) break;
       const auto at = turn % 3 == 0 ? running.begin() : running.end() - 1;
       ++runs[at->test];
-      plan_to_play.take(*at, world(*at));
+      trials.take(*at, outcome_of(*at));
       running.erase(at);
     }
-    EXPECT_TRUE(plan_to_play.answered());
+    EXPECT_TRUE(trials.answered());
     answer.posting.titles = {"a patch"};
-    answer.findings = found = plan_to_play.findings();
+    answer.findings = found = trials.findings();
   }
   PatchVerdict verdict() const { return verdict_on(answer); }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab try: what a posted patch breaks or mends.
+// `o2lab try` tests a posted patch and reports which cases it breaks or fixes.
 #include <fmt/format.h>
 #include <poll.h>
 
@@ -31,8 +31,8 @@ struct TryArguments : RunArguments {
   PatchTrials::Options trials;
 };
 
-/// Returns why a case says nothing on this base; empty if it does.
-std::string unfit_for_base(const RunOptions& run, const CaseSpec& spec) {
+/// Returns why a case cannot give a meaningful result on this base kernel, or an empty string if it can.
+std::string base_skip_reason(const RunOptions& run, const CaseSpec& spec) {
   const std::string flavour = load_kernel(run.repository, run.flavour).info.value("flavour", "");
   if (flavour_in(spec, flavour) != flavour) return fmt::format("needs the kernel {}", spec.flavour);
   CaseSpec as_run = spec;
@@ -41,16 +41,18 @@ std::string unfit_for_base(const RunOptions& run, const CaseSpec& spec) {
   return why.empty() ? why_skipped(run, as_run) : why;
 }
 
-/// The usual cases run none of fs/dlm, fs/gfs2 and OCFS2's glue to fs/dlm.
+/// Returns true if only cases on the dlm stack execute this file. The default cases do not cover fs/dlm,
+/// fs/gfs2 or OCFS2's glue to fs/dlm.
 bool needs_dlm(const std::string& path) {
   return path.starts_with("fs/dlm/") || path.starts_with("fs/gfs2/") || path == "fs/ocfs2/stack_user.c";
 }
 
-/// Empty if the usual cases will do.
+/// Returns the stack and file systems that cover these paths. The result is empty if the default cases
+/// suffice.
 StackChoice stack_for_paths(const std::vector<std::string>& paths) {
-  const auto changes = [&](const char* folder) {
+  const auto changes = [&](const char* directory) {
     return std::ranges::any_of(
-        paths, [&](const std::string& path) { return needs_dlm(path) && path.starts_with(folder); });
+        paths, [&](const std::string& path) { return needs_dlm(path) && path.starts_with(directory); });
   };
   if (std::ranges::none_of(paths, needs_dlm)) return {};
   StackChoice choice{{"dlm"}, {}};
@@ -59,8 +61,8 @@ StackChoice stack_for_paths(const std::vector<std::string>& paths) {
   return choice;
 }
 
-CasesToTry cases_to_try(const TryArguments& own, const RunArguments& options,
-                        const std::vector<std::string>& usual, const RunOptions& run,
+CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& options,
+                        const std::vector<std::string>& default_cases, const RunOptions& run,
                         const std::vector<std::string>& paths) {
   const bool by_paths = options.patterns.empty();
   const StackChoice stack =
@@ -68,26 +70,29 @@ CasesToTry cases_to_try(const TryArguments& own, const RunArguments& options,
   std::vector<std::string> names;
   if (by_paths) names = choose_stacks(stack, {}, options.selection != "lab-test");
   if (!by_paths || !std::ranges::all_of(paths, needs_dlm))
-    for (const std::string& name : usual)
+    for (const std::string& name : default_cases)
       if (std::ranges::count(names, name) == 0) names.push_back(name);
   CasesToTry out;
-  // First, as it registers cases, which moves the others.
+  // This must come before pointers to cases are taken: choose_stacks() registers cases, which invalidates
+  // them.
   if (options.selection == "lab-test")
     for (const std::string& name : choose_stacks(stack, {}, true))
-      if (std::ranges::count(names, name) == 0 && unfit_for_base(run, find_case(name)->spec).empty())
+      if (std::ranges::count(names, name) == 0 && base_skip_reason(run, find_case(name)->spec).empty())
         ++out.further;
   for (const std::string& name : names) {
     const RegisteredCase* one = find_case(name);
-    if (const std::string why = unfit_for_base(run, one->spec); why.empty())
+    if (const std::string why = base_skip_reason(run, one->spec); why.empty())
       out.cases.push_back(one);
     else
       ++out.left_out[why];
   }
-  // One mail must not end a watch.
+  // With --watch this is an input error, because a single mail must not end the watch.
   if (out.cases.empty())
-    fail(own.watch.empty() ? ErrorKind::environment : ErrorKind::input, "no case can run on {}{}", own.base,
-         out.left_out.empty() ? "" : ": one " + out.left_out.begin()->first);
-  for (const auto& [why, count] : out.left_out) fmt::print(stderr, "o2lab: left out ({}): {}\n", count, why);
+    fail(arguments.watch.empty() ? ErrorKind::environment : ErrorKind::input, "no case can run on {}{}",
+         arguments.base,
+         out.left_out.empty() ? "" : ": for example, one case " + out.left_out.begin()->first);
+  for (const auto& [why, count] : out.left_out)
+    fmt::print(stderr, "o2lab: skipping {} case(s): {}\n", count, why);
   return out;
 }
 
@@ -106,7 +111,7 @@ std::vector<std::string> options_to_repeat(const TryArguments& options) {
   return out;
 }
 
-std::string answer_as_asked(const PatchAnswer& answer, bool json) {
+std::string format_answer(const PatchAnswer& answer, bool json) {
   return json ? json_text(answer_json(answer), 2) + "\n" : answer_text(answer);
 }
 
@@ -128,9 +133,9 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
     try {
       const PatchAnswer answer = try_patch(setup, mails, stop);
       if (answer.interrupted) break;
-      // The mail stays without an answer, for the next start.
+      // The mail is left unanswered, so that the next start of --watch retries it.
       if (verdict_on(answer) == PatchVerdict::host_failed && !answer.stopped.empty()) return 3;
-      text = answer_as_asked(answer, json);
+      text = format_answer(answer, json);
       verdict = answer_text(answer);
     } catch (const Error& error) {
       if (error.kind() != ErrorKind::input) throw;
@@ -150,21 +155,21 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
   return kInterrupted;
 }
 
-int run_try(const TryArguments& own, const StopFd& stop) {
+int run_try(const TryArguments& arguments, const StopFd& stop) {
   std::optional<SuiteOfUser> suite;
-  if (!own.suite.empty()) suite.emplace(own, stop);
-  const RunArguments& options = suite ? suite->options() : own;
-  std::vector<std::string> usual;
-  for (const RegisteredCase* one : wanted_cases(options)) usual.push_back(one->full_name());
+  if (!arguments.suite.empty()) suite.emplace(arguments, stop);
+  const RunArguments& options = suite ? suite->options() : arguments;
+  std::vector<std::string> default_cases;
+  for (const RegisteredCase* one : wanted_cases(options)) default_cases.push_back(one->full_name());
   TrySetup setup{.run = options.run,
                  .limits = limits_of(options),
-                 .strategy = {.trials = own.trials,
+                 .strategy = {.trials = arguments.trials,
                               .cases = {},
                               .durations = last_durations(options.run.results),
                               .is_suite = suite.has_value()},
-                 .base = own.base,
-                 .whole = own.whole,
-                 .unattended = !own.watch.empty(),
+                 .base = arguments.base,
+                 .whole = arguments.whole,
+                 .unattended = !arguments.watch.empty(),
                  .make_ready =
                      [&] {
                        make_ready(options.run, stop);
@@ -172,12 +177,12 @@ int run_try(const TryArguments& own, const StopFd& stop) {
                      },
                  .cases =
                      [&](const RunOptions& run, const std::vector<std::string>& paths) {
-                       return cases_to_try(own, options, usual, run, paths);
+                       return cases_to_try(arguments, options, default_cases, run, paths);
                      },
-                 .typed_options = options_to_repeat(own)};
-  if (!own.watch.empty()) return answer_mails_in(own.watch, setup, own.json, stop);
-  const PatchAnswer answer = try_patch(setup, own.inputs, stop);
-  fmt::print("{}", answer_as_asked(answer, own.json));
+                 .typed_options = options_to_repeat(arguments)};
+  if (!arguments.watch.empty()) return answer_mails_in(arguments.watch, setup, arguments.json, stop);
+  const PatchAnswer answer = try_patch(setup, arguments.inputs, stop);
+  fmt::print("{}", format_answer(answer, arguments.json));
   return answer.interrupted ? kInterrupted : exit_code(verdict_on(answer));
 }
 
@@ -187,47 +192,50 @@ int try_command(Args& args) {
   TryArguments options;
   options.jobs = 0;
   args.add("PATCH", options.inputs,
-           "A mail, mbox or diff, a folder of git format-patch, or - for standard input");
+           "A mail, mbox or diff, an output directory of git format-patch, or - for standard input");
   args.add(
           "--base", options.base,
-          "A kernel of the lab (debian, stock, debug@none, …), a version of Debian's kernel (7.3), or a tree")
+          "Kernel to apply the patches to: a kernel of the lab (debian, stock, debug@none, …), a version of Debian's kernel (7.3), or a source tree")
       .shows_default();
-  args.add("--cases", options.patterns,
-           "Only these cases, nightly ones too: a name with * and ?, or a script; may be repeated")
+  args.add(
+          "--cases", options.patterns,
+          "Run only these cases, including nightly ones: a name with the wildcards * and ?, or a script. May be repeated")
       .repeatable();
-  args.add("--selection", options.selection, "lab-test, or all: every case")
+  args.add("--selection", options.selection, "lab-test: all cases except the nightly ones; all: every case")
       .one_of({"lab-test", "all"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
-  args.flag("--keep-going", options.trials.keep_going, "Run all cases even when one surely breaks");
+  args.flag("--keep-going", options.trials.keep_going, "Run all cases even after a regression is confirmed");
   int pairs = static_cast<int>(options.trials.most_pairs);
-  args.add("--pairs", pairs, "Repeat a case that differs at most so often on each side")
+  args.add("--pairs", pairs,
+           "Maximum repetitions, with and without the patches, of a case whose results differ")
       .from(pairs, 1000000)
       .shows_default();
-  const Args::Option whole = args.flag(
-      "--whole", options.whole, "Compile whole kernels: for a patch outside fs/ocfs2, fs/dlm and fs/gfs2");
+  const Args::Option whole =
+      args.flag("--whole", options.whole,
+                "Build complete kernels, which is needed for a patch outside fs/ocfs2, fs/dlm and fs/gfs2");
   args.add("--watch", options.watch,
-           "Answer each mail that appears in this folder in a file NAME.answer beside it")
+           "Test each mail that appears in this directory, and write the result to NAME.answer next to it")
       .existing_folder()
       .excludes(whole);
-  args.flag("--json", options.json, "The answer as JSON, with every case and line");
-  args.add("--jobs", options.jobs, "Run N cases side by side; default: as many as this host carries")
+  args.flag("--json", options.json, "Print the result as JSON, with every case and line");
+  args.add("--jobs", options.jobs, "Run N cases in parallel. Default: as many as this host has resources for")
       .from(1, 16);
-  args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
+  args.add("--seed", options.run.seed, "Seed for all random choices. Default: derived from the clock");
   args.add("--topology", options.run.topology, "As for `o2lab run`");
   add_host_options(args, options.run);
   add_suite_options(args, options);
   args.footer(
-      "Exit: 0 no difference or better, 1 something new fails, 2 does not apply or compile, 3 the host could not, 4 inconclusive.");
+      "Exit code: 0 no difference or a fix, 1 regression, 2 does not apply or compile, 3 host error, 4 inconclusive.");
   if (!args.parse()) return 0;
   if (options.inputs.empty() == options.watch.empty())
-    fail(ErrorKind::input, "try: name the patches, or a folder by --watch: see {} try --help",
+    fail(ErrorKind::input, "try: name the patches, or a directory with --watch: see {} try --help",
          typed_program());
   refuse_gtest_choice("try");
   check_suite(options);
   options.trials.most_pairs = static_cast<unsigned>(pairs);
   const bool has_topology = !options.run.topology.empty();
-  // What the user names runs, nightly or not.
+  // Cases that the user names run even if they are nightly cases.
   if (!options.patterns.empty()) options.selection = "all";
   if (options.suite.empty()) choose_cases(options, options.run);
   refuse_unknown(options.patterns);

@@ -4,41 +4,42 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
 namespace {
 
-/// Not an answer, and not what an editor or a download has yet to finish.
+/// Returns false for answers, hidden files, and the temporary files of editors and downloads.
 bool may_be_mail(const fs::directory_entry& entry) {
   const std::string name = entry.path().filename();
   std::error_code gone;
-  return entry.is_regular_file(gone) && !name.starts_with('.') && name.find(".answer") == std::string::npos &&
+  return entry.is_regular_file(gone) && !name.starts_with('.') && !contains(name, ".answer") &&
          !name.ends_with('~') && !name.ends_with(".part") && !name.ends_with(".tmp");
 }
 
 }  // namespace
 
-std::string WatchedFolder::posting_of(const std::string& file, fs::file_time_type changed) {
+std::string WatchedFolder::incomplete_series_id(const std::string& file, fs::file_time_type changed) {
   if (const auto at = seen_.find(file); at != seen_.end() && at->second.changed == changed)
     return at->second.posting;
-  whole_.clear();
+  complete_.clear();
   std::string posting;
   try {
     const Posting read = read_({file});
     if (!read.missing.empty()) posting = read.posting;
   } catch (const Error& error) {
-    // It stands alone, and its answer says what is wrong.
+    // An invalid file is handled on its own, and its answer reports the error.
     if (error.kind() != ErrorKind::input) throw;
   }
   seen_[file] = {changed, posting};
   return posting;
 }
 
-bool WatchedFolder::is_whole(const std::vector<std::string>& files) {
-  if (whole_.contains(files)) return whole_[files];
+bool WatchedFolder::is_complete_series(const std::vector<std::string>& files) {
+  if (complete_.contains(files)) return complete_[files];
   try {
-    return whole_[files] = read_(files).missing.empty();
+    return complete_[files] = read_(files).missing.empty();
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::input) throw;
     return true;
@@ -52,21 +53,22 @@ std::vector<std::string> WatchedFolder::next(fs::file_time_type now) {
     std::error_code gone;
     const fs::file_time_type changed = entry.last_write_time(gone);
     if (gone || !may_be_mail(entry) || fs::exists(answer_of(entry.path()), gone)) continue;
-    if (changed > now + kSettles || now - changed >= kSettles) waiting.emplace_back(changed, entry.path());
+    if (changed > now + kSettleTime || now - changed >= kSettleTime)
+      waiting.emplace_back(changed, entry.path());
   }
   if (error) fail(ErrorKind::input, "--watch {}: {}", dir_.native(), error.message());
   std::ranges::sort(waiting);
   for (const auto& [changed, file] : waiting) {
-    const std::string posting = posting_of(file, changed);
+    const std::string posting = incomplete_series_id(file, changed);
     if (posting.empty()) return {file};
     std::vector<std::string> parts;
     fs::file_time_type last = changed;
     for (const auto& [other_changed, other] : waiting)
-      if (posting_of(other, other_changed) == posting) {
+      if (incomplete_series_id(other, other_changed) == posting) {
         parts.push_back(other);
         last = other_changed;
       }
-    if (now - last >= kPartsWait || is_whole(parts)) return parts;
+    if (now - last >= kMissingPartsTimeout || is_complete_series(parts)) return parts;
   }
   return {};
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Finds the unanswered mails in the directory of `o2lab try --watch`.
 #pragma once
 
 #include <functional>
@@ -11,19 +12,20 @@
 
 namespace o2lab {
 
-/// The folder of `o2lab try --watch`. A mail is answered once a file NAME.answer lies beside it.
+/// A directory of mails. A mail counts as answered once there is a file NAME.answer next to it.
 class WatchedFolder {
  public:
-  /// A file that has changed more lately may still be written.
-  static constexpr Duration kSettles = 2s;
-  /// How long the parts of a series wait for those that are missing.
-  static constexpr Duration kPartsWait = 15min;
+  /// A file that changed within this time may still be being written.
+  static constexpr Duration kSettleTime = 2s;
+  /// How long an incomplete series waits for its missing parts.
+  static constexpr Duration kMissingPartsTimeout = 15min;
 
-  /// `read`: as read_posting(), which throws an input error for what is no patch.
+  /// `read` behaves like read_posting(): it throws an input error if the files contain no patch.
   WatchedFolder(fs::path dir, std::function<Posting(const std::vector<std::string>&)> read)
       : dir_(std::move(dir)), read_(std::move(read)) {}
 
-  /// The files of the oldest posting that is whole and has no answer; empty if there is none.
+  /// Returns the files of the oldest unanswered posting that is complete or has waited long enough. The
+  /// result is empty if there is none.
   std::vector<std::string> next(fs::file_time_type now);
   static fs::path answer_of(const fs::path& mail) { return mail.native() + ".answer"; }
 
@@ -32,13 +34,14 @@ class WatchedFolder {
     fs::file_time_type changed;
     std::string posting;
   };
-  std::string posting_of(const std::string& file, fs::file_time_type changed);
-  bool is_whole(const std::vector<std::string>& files);
+  /// Returns the ID of the series of which this file is a part, or an empty string if the file stands alone.
+  std::string incomplete_series_id(const std::string& file, fs::file_time_type changed);
+  bool is_complete_series(const std::vector<std::string>& files);
 
   const fs::path dir_;
   const std::function<Posting(const std::vector<std::string>&)> read_;
   std::map<std::string, Seen> seen_;
-  std::map<std::vector<std::string>, bool> whole_;
+  std::map<std::vector<std::string>, bool> complete_;
 };
 
 }  // namespace o2lab

@@ -9,7 +9,7 @@ namespace o2lab::watched_folder_test {
 
 class Watched : public testing::Test {
  protected:
-  std::string arrives(const std::string& name, Duration after = 0s) {
+  std::string create_file(const std::string& name, Duration after = 0s) {
     const fs::path file = dir_.path() / name;
     write_file(file, "");
     fs::last_write_time(file, begin_ + after);
@@ -18,7 +18,7 @@ class Watched : public testing::Test {
   std::vector<std::string> next(Duration after) { return folder_.next(begin_ + after); }
 
  private:
-  /// Files named part… are a series of two.
+  /// Files whose name starts with "part" form a series of two patches.
   static Posting read(const std::vector<std::string>& files) {
     Posting out;
     const std::string name = fs::path(files.at(0)).filename();
@@ -33,23 +33,23 @@ class Watched : public testing::Test {
   WatchedFolder folder_{dir_.path(), read};
 };
 
-TEST_F(Watched, AMailIsTakenOnceAndWhenItIsWritten) {
-  const std::string mail = arrives("z mail"), reply = arrives("reply", 1s);
-  arrives(".hidden");
-  arrives("download.part");
+TEST_F(Watched, ReturnsEachMailOnceAfterItHasSettled) {
+  const std::string mail = create_file("z mail"), reply = create_file("reply", 1s);
+  create_file(".hidden");
+  create_file("download.part");
   EXPECT_TRUE(next(1s).empty());
   EXPECT_EQ(next(5s), std::vector{mail});
-  arrives("z mail.answer");
+  create_file("z mail.answer");
   EXPECT_EQ(next(5s), std::vector{reply});
-  arrives("reply.answer");
+  create_file("reply.answer");
   EXPECT_TRUE(next(5s).empty());
 }
 
-TEST_F(Watched, PartsWaitForEachOtherButNotForEver) {
-  const std::string second = arrives("part2");
+TEST_F(Watched, IncompleteSeriesWaitsUntilTheTimeout) {
+  const std::string second = create_file("part2");
   EXPECT_TRUE(next(1min).empty());
   EXPECT_EQ(next(16min), std::vector{second});
-  const std::string first = arrives("part1", 2min);
+  const std::string first = create_file("part1", 2min);
   EXPECT_EQ(next(3min), (std::vector{second, first}));
 }
 
