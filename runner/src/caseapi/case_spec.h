@@ -23,6 +23,9 @@ enum class Selection {
 };
 const char* name_of(Selection selection);
 
+/// The suite of the cases that reproduce a kernel bug (cases/bugs/).
+inline constexpr const char* kBugSuite = "Bug";
+
 /// Everything that a case declares. The lab sets it up, so that case bodies need no set-up code.
 struct CaseSpec {
   std::string suite;  ///< the family: Heartbeat, Storage, Membership, Failover, Fencing, …
@@ -57,6 +60,9 @@ struct CaseSpec {
   std::string mended_in;  ///< first Linux version with the fix of `part`, "6.12"; empty: none
   std::string
       from_part;  ///< part of the series that it needs: `o2lab series` skips it before that; empty: none
+  bool manual = false;  ///< true for the cluster of `o2lab up`, which runs no case body
+
+  bool reproduces_bug() const { return suite == kBugSuite; }
 };
 
 /// The kernel flavour of this case in a run with the flavour `of_run`.

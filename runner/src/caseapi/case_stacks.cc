@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/pattern.h"
+#include "caseapi/series_parts.h"
 #include "stack/stack.h"
 #include "stack/topology_file.h"
 
@@ -46,9 +47,11 @@ std::string why_not(const CaseSpec& spec, const Place& place) {
 /// Whether another stack would tell nothing new: the case names its own, tests the series' interface, needs
 /// no stack at all, or shows a bug where that was reported.
 bool stays_on_its_stack(const CaseSpec& spec) {
-  const auto of_interface = [](const std::string& part) { return !part.empty() && part != "00"; };
-  return !spec.any_stack && (!spec.stack.empty() || of_interface(spec.part) || of_interface(spec.from_part) ||
-                             spec.ready == Ready::booted || spec.suite == "Bug");
+  const auto changes_o2cb = [](const std::string& part) {
+    return !part.empty() && part != series_part::kGeneralFixes;
+  };
+  return !spec.any_stack && (!spec.stack.empty() || changes_o2cb(spec.part) || changes_o2cb(spec.from_part) ||
+                             spec.ready == Ready::booted || spec.reproduces_bug());
 }
 
 bool says_it_is_for(const CaseSpec& spec, const Place& place) {

@@ -16,6 +16,7 @@
 #include "base/user_text.h"
 #include "bash/script_files.h"
 #include "caseapi/case_stacks.h"
+#include "caseapi/series_parts.h"
 #include "script/script_header.h"
 #include "script/script_run.h"
 #include "stack/topology_file.h"
@@ -87,7 +88,7 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
          if (lower_case(e.value) != "disk" && lower_case(e.value) != "user")
            fail(ErrorKind::input, "{}: Mode: \"{}\": use disk or user", e.place, e.value);
          spec.heartbeat_mode = lower_case(e.value) == "user" ? HeartbeatMode::user : HeartbeatMode::disk;
-         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = "10";
+         if (spec.heartbeat_mode == HeartbeatMode::user) spec.from_part = series_part::kUserMode;
        }},
       {"stack",
        [](CaseSpec& spec, const Entry& e) {
@@ -252,7 +253,7 @@ CaseSpec load_script(const fs::path& script) {
 std::string register_script(const fs::path& script, const std::string& suite, std::string name) {
   CaseSpec spec = load_script(script);
   spec.suite = suite;
-  if (suite == "Bug") spec.selection = Selection::nightly;
+  if (spec.reproduces_bug()) spec.selection = Selection::nightly;
   spec.name = name.empty() ? camel_case(script.stem().native()) : std::move(name);
   if (spec.name.empty()) spec.name = "Steps";
   const std::string wanted = spec.name;
@@ -272,12 +273,13 @@ void register_scripts_of(const fs::path& repository) {
     for (const fs::directory_entry& entry : fs::directory_iterator(cases, none))
       if (entry.path().extension() == ".sh") found.emplace_back(entry.path(), "Script");
     for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", none))
-      if (fs::exists(entry.path() / kScriptName, none)) found.emplace_back(entry.path() / kScriptName, "Bug");
+      if (fs::exists(entry.path() / kScriptName, none))
+        found.emplace_back(entry.path() / kScriptName, kBugSuite);
   }
   std::sort(found.begin(), found.end());
   for (const auto& [file, suite] : found) {
     const std::string name =
-        camel_case((suite == "Bug" ? file.parent_path().filename() : file.stem()).native());
+        camel_case((suite == kBugSuite ? file.parent_path().filename() : file.stem()).native());
     try {
       register_script(file, suite, name);
     } catch (const Error& error) {
@@ -286,7 +288,7 @@ void register_scripts_of(const fs::path& repository) {
       invalid.suite = suite;
       invalid.name = name;
       invalid.file = file;
-      if (suite == "Bug") invalid.selection = Selection::nightly;
+      if (invalid.reproduces_bug()) invalid.selection = Selection::nightly;
     }
   }
 }

@@ -104,7 +104,7 @@ class Pieces {
     std::error_code none;
     if (known == nullptr || !fs::exists(ran, none)) return;
     const fs::path from = known->spec.file;
-    const fs::path folder = source_.result->suite == "Bug" ? "bugs" / from.parent_path().filename() : "";
+    const fs::path folder = source_.result->suite == kBugSuite ? "bugs" / from.parent_path().filename() : "";
     file(("cases" / folder / from.filename()).native(), ran);
     std::string taken;
     for (const ScriptFile& used : files_beside(from, read_file(ran))) {

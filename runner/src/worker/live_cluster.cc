@@ -100,11 +100,11 @@ void LiveCluster::publish(const CaseSpec& spec, bool kept) {
   record.pid = ::getpid();
   record.start_time = start_time_of(record.pid);
   record.started = wall_time(Clock::now());
-  record.what = spec.suite == "up" ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
+  record.what = spec.manual ? "up " + spec.name : "run " + spec.suite + "." + spec.name;
   const ClusterPlan& plan = cluster_->plan();
   record.kernel = kernel_label(plan.kernel->flavour, describe(*plan.kernel, plan.kernels));
   record.cluster = cluster_settings(plan.topology, plan.nodes).setup();
-  record.by_hand = spec.suite == "up";
+  record.by_hand = spec.manual;
   record.kept = kept;
   record.repository = fs::absolute(lab_.options().repository);
   record.events = lab_.events_file();

@@ -51,6 +51,7 @@ CaseSpec spec_of(const UpOptions& options) {
   const Topology topology = find_topology(options.run.topology);
   CaseSpec spec;
   spec.suite = "up";
+  spec.manual = true;
   spec.name = options.run.topology;
   spec.topology = options.run.topology;
   if (options.nodes > topology.nodes)
