@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/pass_time.h"
 #include "base/side_by_side.h"
+#include "cluster/direct_link.h"
 #include "cluster/suite_disk.h"
 #include "disk/nbdkit_disk_path.h"
 
@@ -35,14 +36,10 @@ NodePlan node_plan(const ClusterPlan& plan, int number) {
   return node;
 }
 
-/// The socket between two nodes that do without the switch, as the benchmark's baseline; else empty.
-static fs::path wire_of(const ClusterPlan& plan) {
-  return !plan.record && plan.nodes == 2 ? plan.runtime_dir / "wire" : fs::path();
-}
-
 Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord* record)
     : services_(services),
       plan_(std::move(plan)),
+      paths_per_node_(plan_.naive_disk ? 0 : plan_.volumes),
       record_(record),
       network_(services.events, plan_.runtime_dir) {
   if (plan_.nodes > plan_.topology.nodes)
@@ -52,7 +49,8 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
     disks_.push_back(std::make_unique<SharedDisk>(plan_.disk_dir / Checkpoint::disk_name(volume),
                                                   plan_.topology.disk_size));
   make_paths();
-  const fs::path wire = wire_of(plan_);
+  if (!plan_.record && plan_.nodes == 2)
+    direct_link_ = std::make_unique<DirectLink>(plan_.runtime_dir / "wire");
   for (int number = 1; number <= plan_.nodes; ++number) network_.add_port(number);
   for (int number = 1; number <= plan_.nodes; ++number) {
     std::vector<Disk> seen;
@@ -61,8 +59,8 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
     if (const std::optional<Disk> suite = suite_disk(plan_.topology)) seen.push_back(*suite);
     NodePlan node = node_plan(plan_, number);
     node.disks = std::move(seen);
-    node.cluster_socket = wire.empty() ? network_.port(number).socket : wire;
-    node.cluster_listens = !wire.empty() && number == 1;
+    node.cluster_socket = network_.port(number).socket;
+    if (direct_link_) direct_link_->attach(node);
     nodes_.push_back(std::make_unique<Node>(services_, std::move(node)));
   }
   if (!plan_.topology.host_power) return;
@@ -87,13 +85,10 @@ Cluster::~Cluster() {
     }
   });
   nodes_.clear();
-  std::error_code none;
-  fs::remove(wire_of(plan_), none);
 }
 
 void Cluster::make_paths() {
-  if (plan_.naive_disk) return;
-  const auto volumes = static_cast<size_t>(plan_.volumes);
+  const auto volumes = static_cast<size_t>(paths_per_node_);
   paths_.resize(static_cast<size_t>(plan_.nodes));
   for (auto& of_node : paths_) of_node.resize(volumes);
   side_by_side(paths_.size() * volumes, [&](size_t index) {
@@ -106,7 +101,7 @@ void Cluster::make_paths() {
 Disk Cluster::disk_of(int node, int volume) {
   Disk disk;
   disk.serial = fmt::format("shared{}", volume);
-  if (plan_.naive_disk) {
+  if (volume >= paths_per_node_) {
     disk.kind = Disk::Kind::raw_file;
     disk.path = disks_[static_cast<size_t>(volume)]->path();
     return disk;
@@ -155,8 +150,8 @@ SharedDisk& Cluster::disk(int volume) {
 }
 
 DiskPath& Cluster::path(int number, int volume) {
-  if (plan_.naive_disk)
-    fail(ErrorKind::input, "node {}: a naive disk has no path that a fault could go into", number);
+  if (paths_per_node_ < plan_.volumes)
+    fail(ErrorKind::input, "node {}: disk faults need a disk path, and --naive-disk creates none", number);
   return *paths_.at(static_cast<size_t>(node(number).number() - 1)).at(static_cast<size_t>(volume));
 }
 
@@ -177,7 +172,7 @@ HostPower& Cluster::host_power() {
 }
 
 void Cluster::power_on(Node& node, const SavedNode& saved) {
-  for (int volume = 0; volume < plan_.volumes && !plan_.naive_disk; ++volume) {
+  for (int volume = 0; volume < paths_per_node_; ++volume) {
     std::unique_ptr<DiskPath>& way =
         paths_.at(static_cast<size_t>(node.number() - 1)).at(static_cast<size_t>(volume));
     // nbdkit 1.32 may abort when it answers a QEMU that is gone (raw_send_socket() in server/connections.c).
@@ -188,14 +183,8 @@ void Cluster::power_on(Node& node, const SavedNode& saved) {
     if (way->faulty()) way->drop();  // requests of the last incarnation
     way->heal();
   }
-  // QEMU tries to connect only once.
-  if (const fs::path wire = wire_of(plan_); !wire.empty() && node.number() == 2)
-    services_.hub->wait(
-        "node1 to listen", Deadline::of_host(boot_limit()),
-        [&] {
-          return Seen{fs::exists(wire), "no socket"};
-        },
-        5ms);
+  if (direct_link_)
+    direct_link_->wait_until_connectable(*services_.hub, node.number(), Deadline::of_host(boot_limit()));
   node.power_on(saved);
   if (record_ != nullptr && node.domain().pid() > 0) record_->add(node.domain().pid());
 }
@@ -253,8 +242,8 @@ void Cluster::heal() {
   network_.clear_policies();
   for (Node* node : running_nodes())
     if (node->let_run()) services_.events->add(node->number(), event_type::kNodeResumed);
-  for (int number = 1; number <= plan_.nodes && !plan_.naive_disk; ++number)
-    for (int volume = 0; volume < plan_.volumes; ++volume) release_disk(number, volume);
+  for (int number = 1; number <= plan_.nodes; ++number)
+    for (int volume = 0; volume < paths_per_node_; ++volume) release_disk(number, volume);
 }
 
 // Requests that a dead node had in flight are dropped, as if its cable were cut: completed now, they would be
@@ -288,7 +277,7 @@ std::vector<WriteCache::Loss> Cluster::cut_disk_power(double share, uint64_t see
 
 void Cluster::lift_disks(bool on) {
   for (const Node* node : running_nodes())
-    for (int volume = 0; volume < plan_.volumes && !plan_.naive_disk; ++volume)
+    for (int volume = 0; volume < paths_per_node_; ++volume)
       if (DiskPath& one = path(node->number(), volume); one.alive() && one.faulty()) one.lift(on);
 }
 

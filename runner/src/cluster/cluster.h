@@ -19,6 +19,8 @@
 
 namespace o2lab {
 
+class DirectLink;
+
 /// What a cluster is made of; NodeServices has what all nodes share.
 struct ClusterPlan {
   Topology topology;
@@ -118,10 +120,13 @@ class Cluster {
 
   NodeServices services_;
   ClusterPlan plan_;
+  /// The number of volumes, or 0 if QEMU opens the disk images itself (ClusterPlan::naive_disk).
+  const int paths_per_node_;
   LeftoverRecord* record_;
   Switch network_;
+  std::unique_ptr<DirectLink> direct_link_;  ///< null if the nodes use the switch
   std::vector<std::unique_ptr<SharedDisk>> disks_;
-  std::vector<std::vector<std::unique_ptr<DiskPath>>> paths_;  ///< by node, then volume; empty when naive
+  std::vector<std::vector<std::unique_ptr<DiskPath>>> paths_;  ///< indexed by node, then by volume
   std::mutex pids_mutex_;
   std::vector<pid_t> path_pids_;
   std::vector<std::unique_ptr<Node>> nodes_;
