@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/pattern.h"
 #include "caseapi/series_parts.h"
+#include "stack/file_systems.h"
 #include "stack/stack.h"
 #include "stack/topology_file.h"
 
@@ -20,7 +21,9 @@ struct Place {
   std::string stack, file_system;
 
   // No dash, which begins the negative part of a filter of GoogleTest.
-  std::string suffix() const { return "/" + stack + (file_system == "ocfs2" ? "" : "_" + file_system); }
+  std::string suffix() const {
+    return "/" + stack + (file_system == kDefaultFileSystem ? "" : "_" + file_system);
+  }
   bool is_home_of(const CaseSpec& spec) const {
     return stack == stack_in(spec) && file_system == spec.file_system;
   }
@@ -79,7 +82,7 @@ void add_case(const RegisteredCase& one) {
 }
 
 std::vector<Place> places_of(StackChoice& choice) {
-  if (choice.file_systems.empty()) choice.file_systems = {"ocfs2"};
+  if (choice.file_systems.empty()) choice.file_systems = {kDefaultFileSystem};
   std::vector<Place> out;
   for (const Place& place : all_places())
     if ((choice.stacks.empty() ? stack_named(place.stack).runs_any_case

@@ -67,22 +67,7 @@ inline void wait_joined(Lab& lab, int observer, int node, size_t since, Duration
 }
 
 /// Waits until the journal of node `dead` has been replayed by node `by`, or by any node with 0.
-inline void wait_replayed(Lab& lab, int dead, size_t since, Duration limit, int by = 0) {
-  if (lab.topology().file_system == "gfs2") {
-    // GFS2 names journals and not nodes. It ends a generation when those of all lost nodes are replayed.
-    const Deadline deadline = Deadline::in(limit);
-    const Event dropped = wait_dropped(lab, by, dead, since, limit);
-    const auto generation = line_of(dropped.node, ": recover generation ");
-    const auto done = line_of(dropped.node, " done");
-    lab.wait_event(
-        fmt::format("the journal of node {} to be replayed", dead), since, deadline.left(),
-        [&](const Event& event) { return event.at >= dropped.at && generation(event) && done(event); });
-    return;
-  }
-  lab.wait_event(fmt::format("{} to replay the journal of node {}",
-                             by == 0 ? "a survivor" : fmt::format("node {}", by), dead),
-                 since, limit, line_of(by, fmt::format("End replay journal (node {}", dead)));
-}
+void wait_replayed(Lab& lab, int dead, size_t since, Duration limit, int by = 0);
 
 /// Checks that no node has lost an o2net connection since `position`. Console lines arrive in order: after
 /// the mark, all earlier messages are in the timeline.

@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "judge/audit.h"
 #include "judge/audit_compare.h"
+#include "stack/file_systems.h"
 #include "stack/stack.h"
 
 namespace o2lab {
@@ -135,9 +136,9 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
                             volume, fmt::join(dirty, " "), nodes);
         }
         // GFS2 grants no lock until the journals of all lost nodes are replayed.
-        if (cluster.topology().file_system == "gfs2")
-          for (const auto& [node, text] : run_on_running_nodes(
-                   cluster, "cat /sys/fs/gfs2/*/lock_module/block 2>/dev/null; :", query_timeout(until)))
+        if (const std::string& script = file_system_of(cluster.topology()).replay_pending_script;
+            !script.empty())
+          for (const auto& [node, text] : run_on_running_nodes(cluster, script, query_timeout(until)))
             if (text.find('1') != std::string::npos)
               remaining += fmt::format("node{} still waits for a replay; ", node);
         result.looked_at = fmt::format("{} mounted volumes", mounts_of.size());
@@ -147,7 +148,7 @@ void audit_journals(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadlin
 }
 
 void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub) {
-  if (cluster.topology().file_system != "gfs2") return;
+  if (!file_system_of(cluster.topology()).defers_deletes) return;
   // Iopen glocks (type 5) with delete work: the flags e and E, or P in Linux 6.1 (gflags2str() in
   // fs/gfs2/glock.c).
   const std::string pending =

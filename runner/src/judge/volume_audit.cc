@@ -7,6 +7,7 @@
 #include "judge/audits.h"
 #include "judge/sbd_record.h"
 #include "stack/dlm_line.h"
+#include "stack/file_systems.h"
 
 namespace o2lab {
 
@@ -56,21 +57,22 @@ void audit_fsck(AuditContext& context, AuditResult& result) {
       result.findings.push_back(fmt::format(
           "volume {}: the journals of slots {} need a replay, although its nodes have unmounted it", volume,
           fmt::join(faults.dirty_journals, " ")));
-    else if (context.topology.file_system == "gfs2")
+    else if (file_system_of(context.topology).fsck_needs_replay)
       // fsck.gfs2 -n cannot distinguish damage from changes that are still in a journal.
       audit_crashed_volume(context.cluster->disk(volume), Deadline::of_host(120s));
   }
 }
 
 void audit_deleted_files(AuditContext& context, AuditResult& result) {
-  const bool gfs2 = context.topology.file_system == "gfs2";
+  const FileSystemRow& file_system = file_system_of(context.topology);
   int judged = 0;
   std::string notes;
   for (int volume = 0; volume < std::ssize(context.volume_faults); ++volume) {
     const VolumeFaults& faults = context.volume_faults[static_cast<size_t>(volume)];
     if (!faults.dirty_journals.empty()) {
       notes += fmt::format("; volume {} is not judged: a journal needs a replay", volume);
-    } else if (gfs2 && !faults.orphans.empty() && (context.had_death || had_gfs2_replay(context, volume))) {
+    } else if (file_system.keeps_orphans_of_dead_nodes && !faults.orphans.empty() &&
+               (context.had_death || had_gfs2_replay(context, volume))) {
       notes += fmt::format("; {}: GFS2 frees the deleted files of a lost node only when it needs the space",
                            faults.orphans);
     } else {
@@ -79,8 +81,7 @@ void audit_deleted_files(AuditContext& context, AuditResult& result) {
         result.findings.push_back("deleted files keep their space: " + faults.orphans);
     }
   }
-  result.looked_at =
-      fmt::format("{} of {} volumes{}", gfs2 ? "unlinked inodes" : "orphan directories", judged, notes);
+  result.looked_at = fmt::format("{} of {} volumes{}", file_system.orphan_location, judged, notes);
   if (judged < context.topology.volumes) result.outcome = AuditResult::Outcome::skip;
 }
 

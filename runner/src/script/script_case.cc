@@ -19,6 +19,7 @@
 #include "caseapi/series_parts.h"
 #include "script/script_header.h"
 #include "script/script_run.h"
+#include "stack/file_systems.h"
 #include "stack/topology_file.h"
 #include "worker/lab_control.h"
 #include "worker/lab_record.h"
@@ -95,13 +96,13 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
          spec.any_stack = lower_case(e.value) == "any";
          if (spec.any_stack) return;
          spec.stack = lower_case(e.value);
-         if (const std::string wrong = stack_error(spec.stack, "ocfs2"); !wrong.empty())
+         if (const std::string wrong = stack_error(spec.stack, kDefaultFileSystem); !wrong.empty())
            fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, wrong);
        }},
       {"fs",
        [](CaseSpec& spec, const Entry& e) {
          OnFileSystem(lower_case(e.value))(spec);
-         if (const std::string wrong = stack_error("dlm", spec.file_system); !wrong.empty())
+         if (const std::string wrong = file_system_error(spec.file_system); !wrong.empty())
            fail(ErrorKind::input, "{}: Fs: {}", e.place, wrong);
        }},
       {"selection",
@@ -123,7 +124,8 @@ Duration timeout_of(const ScriptHeader& header) {
 
 /// Returns the stack of a script. One that names only a file system gets the first stack that mounts it.
 std::string stack_of_script(const CaseSpec& spec) {
-  if (spec.stack.empty() && spec.file_system != "ocfs2" && spec.heartbeat_mode != HeartbeatMode::user)
+  if (spec.stack.empty() && spec.file_system != kDefaultFileSystem &&
+      spec.heartbeat_mode != HeartbeatMode::user)
     for (const StackRow& row : stacks())
       if (stack_error(row.name, spec.file_system).empty() &&
           has_pacemaker(row.mounted) == has_pacemaker(spec.ready))
@@ -217,7 +219,7 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   spec.guards = "the steps of " + script.filename().native() + " succeed";
   for (const ScriptSetting& one : read_header(script, parse_script(text)).settings)
     keys().at(lower_case(one.key))(spec, Entry{one});
-  if (!spec.stack.empty() || spec.file_system != "ocfs2") {
+  if (!spec.stack.empty() || spec.file_system != kDefaultFileSystem) {
     try {
       put_on_stack(spec, stack_of_script(spec), std::string(spec.file_system));
     } catch (const Error& error) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "stack/file_systems.h"
 
 namespace o2lab {
 
@@ -48,18 +49,14 @@ std::optional<Ready> ready_named(std::string_view name) {
 
 std::string stack_error(const std::string& stack, const std::string& file_system) {
   std::vector<std::string> names, carriers;
-  std::set<std::string> file_systems;
   for (const StackRow& row : stacks()) {
     names.emplace_back(row.name);
-    file_systems.insert(row.file_systems.begin(), row.file_systems.end());
     if (std::count(row.file_systems.begin(), row.file_systems.end(), file_system) > 0)
       carriers.emplace_back(row.name);
   }
   if (std::count(names.begin(), names.end(), stack) == 0)
     return fmt::format("\"{}\" is no cluster stack: use {}", stack, fmt::join(names, ", "));
-  if (carriers.empty())
-    return fmt::format("\"{}\" is no file system of the lab: use {}", file_system,
-                       fmt::join(file_systems, ", "));
+  if (carriers.empty()) return file_system_error(file_system);
   if (std::count(carriers.begin(), carriers.end(), stack) == 0)
     return fmt::format("{} does not run on the stack {}: use {}", file_system, stack,
                        fmt::join(carriers, ", "));

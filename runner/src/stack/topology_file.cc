@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
+#include "stack/file_systems.h"
 #include "stack/stack.h"
 
 namespace o2lab {
@@ -52,7 +53,7 @@ void read_strings(const TomlReader& in, Topology& out) {
 
 void read_stack(const TomlReader& in, Topology& out) {
   out.stack = in.string("cluster.stack").value_or(out.stack);
-  if (const std::string wrong = stack_error(out.stack, "ocfs2"); !wrong.empty())
+  if (const std::string wrong = stack_error(out.stack, kDefaultFileSystem); !wrong.empty())
     in.refuse("cluster.stack", "{}", wrong);
   out.file_system = in.string("disk.file_system").value_or(out.file_system);
   if (const std::string wrong = stack_error(out.stack, out.file_system); !wrong.empty())

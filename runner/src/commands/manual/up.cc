@@ -27,6 +27,7 @@
 #include "run/activity_line.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
+#include "stack/file_systems.h"
 #include "stack/stack.h"
 #include "stack/topology_file.h"
 #include "worker/manual_lab.h"
@@ -71,9 +72,10 @@ CaseSpec spec_of(const UpOptions& options) {
     fail(ErrorKind::input, "--stack, --fs: `o2lab up` accepts only one stack and one file system");
   const std::string file_system =
       options.file_systems.empty() ? topology.file_system : options.file_systems[0];
+  const std::string& default_stack = file_system_named(file_system).default_stack;
   const std::string stack = !options.stacks.empty()    ? options.stacks[0]
                             : topology.stack != "o2cb" ? topology.stack
-                            : file_system == "gfs2"    ? "dlm"
+                            : !default_stack.empty()   ? default_stack
                                                        : stack_in(spec);
   put_on_stack(spec, stack, file_system);
   if (options.mode == "user" && spec.heartbeat_mode != HeartbeatMode::user)
@@ -87,7 +89,7 @@ CaseSpec spec_of(const UpOptions& options) {
 UpOptions with_topology(UpOptions options) {
   const bool needs_stack_image =
       (!options.stacks.empty() && std::string_view(stack_named(options.stacks[0]).image) == "stack") ||
-      (!options.file_systems.empty() && options.file_systems[0] != "ocfs2");
+      (!options.file_systems.empty() && options.file_systems[0] != kDefaultFileSystem);
   if (options.run.topology.empty()) options.run.topology = "three-node";
   if (needs_stack_image && has_topology("stack-" + options.run.topology))
     options.run.topology.insert(0, "stack-");

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The table of the file systems that the lab can test. Generic code reads a property of the row instead of
+// comparing the name.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cluster/topology.h"
+
+namespace o2lab {
+
+/// The file system of cases and topologies that name none.
+inline constexpr const char* kDefaultFileSystem = "ocfs2";
+
+/// The properties of one file system. StackRow::file_systems lists the stacks that can mount it.
+struct FileSystemRow {
+  std::string name{};
+  /// The stack that `o2lab up --fs` selects without --stack. Empty: the other options imply the stack.
+  std::string default_stack{};
+  /// Whether the kernel's message about a journal replay names the dead node.
+  bool replay_message_names_node = false;
+  /// A script that prints a 1 while the node still waits for a journal replay. Empty: the kernel does not
+  /// export that.
+  std::string replay_pending_script{};
+  /// Whether a read-only fsck is reliable only after the journals have been replayed.
+  bool fsck_needs_replay = false;
+  /// Whether the last close of a deleted file only queues the work that frees the inode.
+  bool defers_deletes = false;
+  /// Whether the deleted files of a dead node keep their space until another node needs it.
+  bool keeps_orphans_of_dead_nodes = false;
+  /// What fsck inspects to find deleted files that still occupy space, for audit reports.
+  std::string orphan_location{};
+};
+
+const std::vector<FileSystemRow>& file_system_rows();
+/// Returns an error message that lists the valid names, or an empty string if `name` is in the table.
+std::string file_system_error(const std::string& name);
+/// Throws an input error if `name` is not in the table.
+const FileSystemRow& file_system_named(const std::string& name);
+inline const FileSystemRow& file_system_of(const Topology& topology) {
+  return file_system_named(topology.file_system);
+}
+
+}  // namespace o2lab
