@@ -126,6 +126,11 @@ void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& f
     fail(ErrorKind::input, "the stack {} has no state \"{}\"", stack, name_of(spec.ready));
   spec.stack = stack;
   spec.file_system = file_system;
+  apply_stack_defaults(spec);
+}
+
+void apply_stack_defaults(CaseSpec& spec) {
+  const StackRow& row = stack_named(stack_in(spec));
   spec.heartbeat_mode = row.o2cb.value_or(HeartbeatMode::disk);
   if (spec.ready == Ready::mounted) spec.ready = row.mounted;
   if (std::string_view(row.image) != "default" && spec.topology.empty())

@@ -15,6 +15,10 @@ namespace o2lab {
 /// stack. Throws input when there is no such stack, or it cannot mount this file system.
 void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system);
 
+/// Sets the fields that follow from the stack of the case (stack_in()), however the case has declared it: the
+/// heartbeat mode, the state that Ready::mounted stands for, and the topology unless the case names one.
+void apply_stack_defaults(CaseSpec& spec);
+
 /// The topology of a case with all that the case says itself. `of_run`: as for topology_in().
 Topology topology_of_case(const CaseSpec& spec, const std::string& of_run);
 

@@ -83,5 +83,20 @@ TEST_F(ChooseStacks, ANameAloneFindsTheCaseOnItsStack) {
   EXPECT_EQ(find_case("OnStacks.Format/dlm_gfs2"), nullptr);
 }
 
+TEST(StackDefaults, FollowFromEachWayToDeclareTheStack) {
+  const auto resolved = [](const std::vector<CaseOption>& options) {
+    CaseSpec spec;
+    for (const CaseOption& option : options) option(spec);
+    apply_stack_defaults(spec);
+    return fmt::format("{} {} {} [{}]", stack_in(spec), name_of(spec.heartbeat_mode), name_of(spec.ready),
+                       spec.topology);
+  };
+  EXPECT_EQ(resolved({}), "o2cb disk mounted []");
+  EXPECT_EQ(resolved({UserMode()}), "o2cb-user user mounted []");
+  EXPECT_EQ(resolved({Until(Ready::pacemaker)}), "pacemaker user pacemaker [stack-three-node]");
+  EXPECT_EQ(resolved({OnStack("pacemaker"), Nodes(4)}), "pacemaker user managed [stack-five-node]");
+  EXPECT_EQ(resolved({OnStack("dlm"), OnTopology("mine")}), "dlm disk mounted [mine]");
+}
+
 }  // namespace case_stacks_test
 }  // namespace o2lab

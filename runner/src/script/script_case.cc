@@ -227,8 +227,7 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
     }
   }
   if (!has_pacemaker(spec.ready)) return spec;
-  spec.heartbeat_mode = HeartbeatMode::user;
-  if (spec.topology.empty()) spec.topology = spec.nodes > 3 ? "stack-five-node" : "stack-three-node";
+  apply_stack_defaults(spec);
   if (find_topology(spec.topology).image != "stack")
     fail(ErrorKind::input, "{}: Ready: {}: topology {} has no Pacemaker in its image: use stack-three-node",
          script.native(), name_of(spec.ready), spec.topology);
