@@ -19,9 +19,9 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kInfo = "checkpoint.json";
-constexpr std::chrono::hours kUnused = std::chrono::days(14);
+constexpr std::chrono::hours kMaxUnusedAge = std::chrono::days(14);
 
-/// Disk space used by all files in a folder, without holes.
+/// Returns the disk space that the files in a directory occupy. Holes do not count.
 uint64_t bytes_on_disk(const fs::path& dir) {
   uint64_t sum = 0;
   std::error_code ignored;
@@ -49,7 +49,7 @@ std::string Checkpoint::disk_name(int volume) {
 nlohmann::json events_to_replay(const std::vector<Event>& timeline) {
   nlohmann::json out = nlohmann::json::array();
   for (const Event& event : timeline) {
-    // Leaves out the guest's clock: only that of the run that restores the node counts.
+    // Drop the guest timestamps, because they do not apply to the run that restores the node.
     if (event.source != event_source::kTrace || !event.fields.contains("guest_s") ||
         event.is(event_type::kHeartbeat))
       continue;
@@ -67,7 +67,7 @@ bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds) {
   if (std::time(nullptr) - marked.st_mtim.tv_sec >= 30 * 60) return false;
   return std::none_of(builds.begin(), builds.end(), [&](const fs::path& build) {
     struct stat built {};
-    // The change time, as a copied file keeps its modification time.
+    // Compare the ctime, because a copied file keeps its mtime.
     return ::stat(build.c_str(), &built) == 0 && at(built.st_ctim) > at(marked.st_mtim);
   });
 }
@@ -83,12 +83,11 @@ void replay_events(const Checkpoint& from, EventLog& log) {
 UniqueFd CheckpointStore::lock(const std::string& key, int kind) const {
   std::error_code error;
   fs::create_directories(dir_, error);
-  // Only the owner may read the memory of nodes.
+  // Checkpoints contain guest memory, so only the owner may read them.
   if (!error) fs::permissions(dir_, fs::perms::owner_all, error);
   UniqueFd fd(::open(lock_file(key).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (error || !fd)
-    fail(ErrorKind::environment,
-         "{}: cannot be created: {}: set XDG_CACHE_HOME to a folder that you may write to",
+    fail(ErrorKind::environment, "{}: cannot be created: {}: set XDG_CACHE_HOME to a writable directory",
          lock_file(key).native(), error ? error.message() : std::strerror(errno));
   if (::flock(fd.get(), kind | LOCK_NB) == 0) return fd;
   if (errno != EWOULDBLOCK) fail_errno(fmt::format("lock {}", lock_file(key).native()));
@@ -109,28 +108,28 @@ std::optional<CheckpointStore::Found> CheckpointStore::find(const std::string& k
 std::optional<CheckpointStore::Making> CheckpointStore::begin(const std::string& key) {
   UniqueFd held = lock(key, LOCK_EX);
   if (!held) return std::nullopt;
-  const fs::path whole = dir_ / key;
-  const fs::path part = dir_ / (key + ".part");
+  const fs::path target = dir_ / key;
+  const fs::path partial = dir_ / (key + ".part");
   std::error_code error;
-  for (const fs::path& old : {whole, part}) fs::remove_all(old, error);
-  fs::create_directory(part, error);
-  if (error) fail(ErrorKind::infra, "{}: cannot be created: {}", part.native(), error.message());
-  return Making(std::move(held), part, whole);
+  for (const fs::path& old : {target, partial}) fs::remove_all(old, error);
+  fs::create_directory(partial, error);
+  if (error) fail(ErrorKind::infra, "{}: cannot be created: {}", partial.native(), error.message());
+  return Making(std::move(held), partial, target);
 }
 
-CheckpointStore::Making::Making(UniqueFd lock, fs::path part, fs::path whole)
-    : lock_(std::move(lock)), part_(std::move(part)), whole_(std::move(whole)) {}
+CheckpointStore::Making::Making(UniqueFd lock, fs::path partial, fs::path target)
+    : lock_(std::move(lock)), partial_(std::move(partial)), target_(std::move(target)) {}
 
 CheckpointStore::Making::~Making() {
   std::error_code ignored;
-  if (lock_) fs::remove_all(part_, ignored);
+  if (lock_) fs::remove_all(partial_, ignored);
 }
 
 void CheckpointStore::Making::complete(const nlohmann::json& info) {
-  write_file(part_ / kInfo, json_text(info, 2) + "\n");
+  write_file(partial_ / kInfo, json_text(info, 2) + "\n");
   std::error_code error;
-  fs::rename(part_, whole_, error);
-  if (error) fail(ErrorKind::infra, "{}: cannot be renamed: {}", part_.native(), error.message());
+  fs::rename(partial_, target_, error);
+  if (error) fail(ErrorKind::infra, "{}: cannot be renamed: {}", partial_.native(), error.message());
 }
 
 void CheckpointStore::remove(const std::string& key) {
@@ -152,20 +151,20 @@ void CheckpointStore::remove_unused(std::chrono::hours since) const {
     if (!held.back().second) return;
   }
   if (held.empty()) return;
-  // Removes only files with the names of checkpoints. Another program that has just opened one of these lock
-  // files finds no checkpoint, and boots its nodes.
+  // Remove only files that are named like checkpoint files. A process that has just opened one of these lock
+  // files finds no checkpoint and boots its nodes.
   for (const auto& [key, fd] : held)
     for (const char* what : {"", ".part", ".failed", ".lock"}) fs::remove_all(dir_ / (key + what), error);
   fs::remove(dir_, error);
 }
 
-void CheckpointStore::prune(uint64_t most) {
-  struct Kept {
+void CheckpointStore::prune(uint64_t max_bytes) {
+  struct CacheEntry {
     fs::file_time_type used;
     std::string key;
     uint64_t bytes;
   };
-  std::vector<Kept> all;
+  std::vector<CacheEntry> all;
   std::error_code ignored;
   for (const auto& entry : fs::directory_iterator(dir_, ignored)) {
     if (!entry.is_directory()) continue;
@@ -176,19 +175,19 @@ void CheckpointStore::prune(uint64_t most) {
     }
     all.push_back({fs::last_write_time(entry.path() / kInfo, ignored), key, bytes_on_disk(entry.path())});
   }
-  std::sort(all.begin(), all.end(), [](const Kept& a, const Kept& b) { return a.used > b.used; });
+  std::sort(all.begin(), all.end(), [](const CacheEntry& a, const CacheEntry& b) { return a.used > b.used; });
   uint64_t sum = 0;
-  for (const Kept& one : all) {
+  for (const CacheEntry& one : all) {
     sum += one.bytes;
-    // Keeps the lock file: another program may have it open, and a new file would be a different lock.
-    if (sum > most) remove(one.key);
+    // Keep the lock file. Another process may have it open, and a new file would be a different lock.
+    if (sum > max_bytes) remove(one.key);
   }
   for (const auto& host : fs::directory_iterator(dir_.parent_path(), ignored)) {
     if (!host.is_directory() || host.path().filename() == dir_.filename()) continue;
     try {
-      CheckpointStore(host.path()).remove_unused(kUnused);
+      CheckpointStore(host.path()).remove_unused(kMaxUnusedAge);
     } catch (const std::exception&) {
-      // It belongs to another user. This host can still use its own checkpoints.
+      // The directory belongs to another user. That does not affect this host's checkpoints.
     }
   }
 }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Checkpoints are saved clusters that a case restores instead of booting nodes. This header has their on-disk
+// cache.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -12,76 +14,81 @@
 
 namespace o2lab {
 
-/// A saved cluster: memory and devices of each node and every shared disk, all from the same moment.
+/// A saved cluster: the memory and device state of each node and all shared disks, taken at the same moment.
 struct Checkpoint {
   fs::path dir;
-  nlohmann::json info;  ///< checkpoint.json: "made", "inputs", "seconds" that it took to get there, "events",
-                        ///< "regions" by volume
+  /// The contents of checkpoint.json: "made", "inputs", "seconds" (the time that the cluster took to start),
+  /// "events", and "regions" by volume.
+  nlohmann::json info;
 
   SavedNode node(int number) const;
   fs::path disk(int volume) const;
-  /// File name of the disk of volume `volume` in a checkpoint.
+  /// Returns the file name of a volume's disk image in a checkpoint.
   static std::string disk_name(int volume);
 };
 
-/// The trace events before the checkpoint, for checkpoint.json: audits and reports of later runs need them.
+/// Returns the trace events to store in checkpoint.json. The audits and reports of runs that restore the
+/// checkpoint need them.
 nlohmann::json events_to_replay(const std::vector<Event>& timeline);
-/// Adds these events to the timeline, with the current time.
+/// Adds the checkpoint's stored events to the timeline, stamped with the current time.
 void replay_events(const Checkpoint& from, EventLog& log);
 
-/// The checkpoints of this user in `dir`, each named by the hash of its inputs. Several programs may use the
-/// folder at a time. Methods throw infra naming the file.
+/// The user's checkpoint cache in `dir`. Each checkpoint is named by the hash of its inputs. Several
+/// processes may use the directory concurrently. Errors name the file.
 class CheckpointStore {
  public:
   explicit CheckpointStore(fs::path dir) : dir_(std::move(dir)) {}
 
-  /// A checkpoint that was found. It cannot be removed as long as this lives.
+  /// A checkpoint with a shared lock, which prevents its removal while this object exists.
   struct Found {
     UniqueFd lock;
     Checkpoint checkpoint;
   };
   std::optional<Found> find(const std::string& key);
 
-  /// The exclusive right to make the checkpoint of a key. The destructor gives it up and removes what was not
-  /// completed.
+  /// A checkpoint that is being written, with an exclusive lock on its key. The destructor releases the lock
+  /// and removes the files unless complete() was called.
   class Making {
    public:
-    Making(UniqueFd lock, fs::path part, fs::path whole);
+    Making(UniqueFd lock, fs::path partial, fs::path target);
     Making(Making&&) noexcept = default;
     Making& operator=(Making&&) = delete;
     ~Making();
-    /// An empty folder that only this user can access.
-    const fs::path& dir() const { return part_; }
+    /// Returns the directory to write to. It starts empty, and only this user can access it.
+    const fs::path& dir() const { return partial_; }
     /// Publishes the finished checkpoint: find() returns it from now on.
     void complete(const nlohmann::json& info);
 
    private:
     UniqueFd lock_;
-    fs::path part_, whole_;
+    fs::path partial_, target_;
   };
-  /// Starts to make a checkpoint; empty while another program makes or uses it.
+  //ALIAS using Making = Writer;  ///< name in earlier releases
+  /// Starts to write a checkpoint. Returns nothing while another process writes or uses it.
   std::optional<Making> begin(const std::string& key);
 
-  /// Removes a bad checkpoint, so that it is made anew. Does nothing while it is in use.
+  /// Removes a damaged checkpoint, so that the next user rebuilds it. Does nothing while the checkpoint is in
+  /// use.
   void remove(const std::string& key);
-  /// Removes the least recently used checkpoints until the rest takes at most `most` bytes on disk, and the
-  /// leftovers of programs that died while making one. Never removes what is in use. Also removes the folders
-  /// of other hosts beside this one if they were not used for two weeks, as a container has a new host name
-  /// each time.
-  void prune(uint64_t most);
+  /// Removes the least recently used checkpoints until the rest occupy at most `max_bytes` on disk.
+  /// Checkpoints in use are kept. Also removes partial checkpoints of crashed processes, and the sibling
+  /// directories of other hosts that were not used for two weeks, because each container gets a new host
+  /// name.
+  void prune(uint64_t max_bytes);
 
  private:
-  /// Removes the whole folder, unless something in it is in use or was used within that time.
+  /// Removes the whole directory, unless a checkpoint in it is locked or was used within `since`.
   void remove_unused(std::chrono::hours since) const;
   fs::path lock_file(const std::string& key) const { return dir_ / (key + ".lock"); }
-  /// Empty when another program holds a conflicting lock.
+  /// Returns a closed descriptor if another process holds a conflicting lock.
   UniqueFd lock(const std::string& key, int kind) const;
 
   fs::path dir_;
 };
 
-/// Whether the mark of a failed attempt to make a checkpoint still counts. It expires after half an hour, as
-/// the host may just have been busy, and when one of `builds` is newer, as that may fix the problem.
+/// Returns whether the file `mark` records a recent failure to create a checkpoint. The marker expires after
+/// half an hour, because the host may only have been busy. It also expires when one of `builds` is newer,
+/// because a rebuild may have fixed the problem.
 bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds);
 
 }  // namespace o2lab

@@ -23,8 +23,8 @@ class CheckpointStoreTest : public testing::Test {
     write_file(making->dir() / "node1.memory", std::string(bytes, 'm'));
     making->complete({{"what", key}});
   }
-  bool is_there(const std::string& key) const { return fs::exists(dir_.path() / "store" / key); }
-  // Makes the checkpoint look last used that long ago.
+  bool exists(const std::string& key) const { return fs::exists(dir_.path() / "store" / key); }
+  // Moves the checkpoint's last use into the past.
   void age(const std::string& key, std::chrono::seconds by) {
     const fs::path info = dir_.path() / "store" / key / "checkpoint.json";
     fs::last_write_time(info, fs::last_write_time(info) - by);
@@ -43,7 +43,7 @@ TEST_F(CheckpointStoreTest, IsFoundOnceItIsComplete) {
   EXPECT_EQ(read_file(found->checkpoint.node(1).memory).size(), 4096U);
 }
 
-TEST_F(CheckpointStoreTest, WhatWasNotCompletedLeavesNothing) {
+TEST_F(CheckpointStoreTest, IncompleteCheckpointIsRemoved) {
   {
     const auto making = store_.begin("one");
     ASSERT_TRUE(making.has_value());
@@ -51,17 +51,17 @@ TEST_F(CheckpointStoreTest, WhatWasNotCompletedLeavesNothing) {
     EXPECT_FALSE(store_.find("one")) << "found while it is made";
   }
   EXPECT_FALSE(store_.find("one"));
-  EXPECT_FALSE(is_there("one.part"));
+  EXPECT_FALSE(exists("one.part"));
 }
 
-TEST_F(CheckpointStoreTest, OneMakesItAtATime) {
+TEST_F(CheckpointStoreTest, AllowsOneWriterPerKey) {
   const auto making = store_.begin("one");
   EXPECT_TRUE(making.has_value());
   EXPECT_FALSE(CheckpointStore(dir_.path() / "store").begin("one"));
   EXPECT_TRUE(store_.begin("two"));
 }
 
-TEST_F(CheckpointStoreTest, AFailureIsRememberedForHalfAnHourAndForTheseBuilds) {
+TEST_F(CheckpointStoreTest, FailureMarkerExpiresAfterHalfAnHourOrARebuild) {
   const fs::path mark = dir_.path() / "one.failed";
   const fs::path image = dir_.path() / "root.erofs";
   write_file(image, "bad");
@@ -77,51 +77,51 @@ TEST_F(CheckpointStoreTest, AFailureIsRememberedForHalfAnHourAndForTheseBuilds) 
   EXPECT_FALSE(failed_lately(mark, {}));
   fs::last_write_time(mark, fs::file_time_type::clock::now() - 1min);
   EXPECT_TRUE(failed_lately(mark, {}));
-  // Rebuilt, with an old modification time.
+  // Simulate a rebuilt image that has an old mtime.
   write_file(image, "good");
   fs::last_write_time(image, fs::file_time_type::clock::now() - 1h);
   EXPECT_FALSE(failed_lately(mark, {image}));
 }
 
-TEST_F(CheckpointStoreTest, WhatIsInUseIsNotRemoved) {
+TEST_F(CheckpointStoreTest, CheckpointInUseIsNotRemoved) {
   make("one");
   auto found = store_.find("one");
   EXPECT_TRUE(store_.find("one")) << "many may use it";
   store_.prune(0);
   store_.remove("one");
   EXPECT_FALSE(store_.begin("one"));
-  EXPECT_TRUE(is_there("one"));
+  EXPECT_TRUE(exists("one"));
   found.reset();
   store_.remove("one");
-  EXPECT_FALSE(is_there("one"));
+  EXPECT_FALSE(exists("one"));
 }
 
-TEST_F(CheckpointStoreTest, TheLongestUnusedGoFirst) {
+TEST_F(CheckpointStoreTest, PruneRemovesTheLeastRecentlyUsedFirst) {
   for (const char* key : {"old", "older", "used"}) make(key, 1 << 20);
   age("old", 100s);
   age("older", 200s);
   age("used", 300s);
   EXPECT_TRUE(store_.find("used"));
   store_.prune((2 << 20) + (1 << 19));
-  EXPECT_TRUE(is_there("used"));
-  EXPECT_TRUE(is_there("old"));
-  EXPECT_FALSE(is_there("older"));
+  EXPECT_TRUE(exists("used"));
+  EXPECT_TRUE(exists("old"));
+  EXPECT_FALSE(exists("older"));
 }
 
-TEST_F(CheckpointStoreTest, WhatAKilledMakerLeftGoes) {
+TEST_F(CheckpointStoreTest, PartialCheckpointOfAKilledWriterIsRemoved) {
   make("one");
   const fs::path part = dir_.path() / "store/two.part";
   fs::create_directory(part);
   store_.prune(1 << 30);
   EXPECT_FALSE(fs::exists(part));
-  EXPECT_TRUE(is_there("one"));
+  EXPECT_TRUE(exists("one"));
   fs::create_directory(dir_.path() / "store/three.part");
   write_file(dir_.path() / "store/three.part/node9.memory", "of another one");
   const auto making = store_.begin("three");
   EXPECT_FALSE(fs::exists(making->dir() / "node9.memory"));
 }
 
-TEST_F(CheckpointStoreTest, ThoseOfAHostThatIsNoMoreGo) {
+TEST_F(CheckpointStoreTest, PruneRemovesTheDirectoriesOfLongUnusedHosts) {
   const auto of_host = [&](const std::string& name, std::chrono::hours unused) {
     fs::path dir = dir_.path() / name;
     CheckpointStore(dir).begin("one")->complete({{"what", name}});
@@ -150,7 +150,7 @@ TEST_F(CheckpointStoreTest, ThoseOfAHostThatIsNoMoreGo) {
   EXPECT_TRUE(fs::exists(foreign / "file"));
 }
 
-TEST(CheckpointEvents, ComeBackWithoutTheClockOfThenAndWithoutBeats) {
+TEST(CheckpointEvents, ReplayOmitsGuestTimestampsAndHeartbeats) {
   const std::vector<Event> timeline = {
       {Clock::now(), 1, "trace", "o2hb_beat", {{"guest_s", 1.5}}},
       {Clock::now(), 1, "trace", "o2hb_node_event", {{"guest_s", 2.5}, {"node", "2"}, {"event", "up"}}},
@@ -203,7 +203,7 @@ TEST(CheckpointKey, IsTheSameInEveryRunAndCheckout) {
   EXPECT_EQ(k.key(), first);
 }
 
-TEST(CheckpointKey, ChangesWithAllThatMakesTheCluster) {
+TEST(CheckpointKey, ChangesWithEveryInput) {
   const std::vector<std::function<void(KeyedPlan&)>> changes = {
       [](KeyedPlan& k) { k.kernel.info["hash"] = "k2"; },
       [](KeyedPlan& k) { k.image.info["hash"] = "i2"; },
@@ -239,7 +239,7 @@ TEST(CheckpointKey, ChangesWithAllThatMakesTheCluster) {
   }
 }
 
-TEST(CheckpointKey, IsNotThereForABuildThatDoesNotSayWhatItIs) {
+TEST(CheckpointKey, IsNullForABuildWithoutAHash) {
   KeyedPlan k;
   k.kernel.info = json::object();
   EXPECT_TRUE(checkpoint_inputs(k.plan, Ready::mounted, "QEMU").is_null());

@@ -43,7 +43,7 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
       record_(record),
       network_(services.events, plan_.runtime_dir) {
   if (plan_.nodes > plan_.topology.nodes)
-    fail(ErrorKind::input, "topology {} has {} nodes, {} are asked for", plan_.topology.name,
+    fail(ErrorKind::input, "topology {} has {} nodes, but {} are needed", plan_.topology.name,
          plan_.topology.nodes, plan_.nodes);
   for (int volume = 0; volume < plan_.volumes; ++volume)
     disks_.push_back(std::make_unique<SharedDisk>(plan_.disk_dir / Checkpoint::disk_name(volume),
@@ -53,12 +53,12 @@ Cluster::Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord*
     direct_link_ = std::make_unique<DirectLink>(plan_.runtime_dir / "wire");
   for (int number = 1; number <= plan_.nodes; ++number) network_.add_port(number);
   for (int number = 1; number <= plan_.nodes; ++number) {
-    std::vector<Disk> seen;
-    seen.reserve(static_cast<size_t>(plan_.volumes));
-    for (int volume = 0; volume < plan_.volumes; ++volume) seen.push_back(disk_of(number, volume));
-    if (const std::optional<Disk> suite = suite_disk(plan_.topology)) seen.push_back(*suite);
+    std::vector<Disk> disks;
+    disks.reserve(static_cast<size_t>(plan_.volumes));
+    for (int volume = 0; volume < plan_.volumes; ++volume) disks.push_back(disk_of(number, volume));
+    if (const std::optional<Disk> suite = suite_disk(plan_.topology)) disks.push_back(*suite);
     NodePlan node = node_plan(plan_, number);
-    node.disks = std::move(seen);
+    node.disks = std::move(disks);
     node.cluster_socket = network_.port(number).socket;
     if (direct_link_) direct_link_->attach(node);
     nodes_.push_back(std::make_unique<Node>(services_, std::move(node)));
@@ -156,8 +156,8 @@ DiskPath& Cluster::path(int number, int volume) {
 }
 
 Duration Cluster::boot_limit() const {
-  // Measured under TCG on two loaded cores: 1.3 s for one node, 0.6 s more for each further one, five times
-  // that with KASAN, and more than 80 s for two KASAN nodes at a load of 25.
+  // Measured under TCG on two loaded cores: one node boots in 1.3 s, and each further node adds 0.6 s. KASAN
+  // takes five times as long. Two KASAN nodes took more than 80 s at a load average of 25.
   bool slow = false;
   for (int node = 1; node <= plan_.nodes; ++node)
     slow = slow || kernel_of(plan_, node).info.value("flavour", "") == "kasan";
@@ -173,15 +173,16 @@ HostPower& Cluster::host_power() {
 
 void Cluster::power_on(Node& node, const SavedNode& saved) {
   for (int volume = 0; volume < paths_per_node_; ++volume) {
-    std::unique_ptr<DiskPath>& way =
+    std::unique_ptr<DiskPath>& disk_path =
         paths_.at(static_cast<size_t>(node.number() - 1)).at(static_cast<size_t>(volume));
-    // nbdkit 1.32 may abort when it answers a QEMU that is gone (raw_send_socket() in server/connections.c).
-    if (!way->alive()) {
-      way.reset();  // first, as the new one has the same sockets
-      way = make_path(node.number(), volume);
+    // nbdkit 1.32 may abort when it replies to a QEMU that has exited (raw_send_socket() in
+    // server/connections.c).
+    if (!disk_path->alive()) {
+      disk_path.reset();  // the replacement needs the same sockets
+      disk_path = make_path(node.number(), volume);
     }
-    if (way->faulty()) way->drop();  // requests of the last incarnation
-    way->heal();
+    if (disk_path->faulty()) disk_path->drop();  // requests from before the reboot
+    disk_path->heal();
   }
   if (direct_link_)
     direct_link_->wait_until_connectable(*services_.hub, node.number(), Deadline::of_host(boot_limit()));
@@ -212,8 +213,8 @@ void Cluster::wait_ready(Node& node, Deadline deadline) {
 void Cluster::save() {
   const std::vector<Node*> all = nodes();
   on_each(all, [](Node& node) { node.disconnect(); });
-  // Pause all nodes before the first is saved: a disk may only be saved when every node has finished its
-  // requests.
+  // Pause all nodes before saving any of them. The disks are consistent only when no node has requests in
+  // flight.
   on_each(all, [](Node& node) { node.domain().suspend(); });
   on_each(all, [&](Node& node) { node.save(Checkpoint{plan_.disk_dir, {}}.node(node.number()).devices); });
   on_each(all, [](Node& node) { node.power_off(); });
@@ -227,8 +228,7 @@ void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& del
   const std::vector<Node*> all = nodes();
   on_each(all, [&](Node& node) { power_on(node, from.node(node.number())); });
   replay_events(from, *services_.events);
-  // Resume the nodes together, apart from `delays`: to each node the others seem silent for as long as these
-  // calls are apart.
+  // Resume the nodes in parallel, apart from `delays`. A node that resumes late looks silent to the others.
   const TimePoint first = Clock::now();
   on_each(all, [&](Node& node) {
     const auto delay = delays.find(node.number());
@@ -246,32 +246,34 @@ void Cluster::heal() {
     for (int volume = 0; volume < paths_per_node_; ++volume) release_disk(number, volume);
 }
 
-// Requests that a dead node had in flight are dropped, as if its cable were cut: completed now, they would be
-// writes after its fence. The path is like new once the node boots.
+// The in-flight requests of a dead node are dropped, as if its cable had been cut. If they completed now,
+// they would be writes after the fence. The path is reset when the node boots.
 
 void Cluster::release_disk(int number, int volume) {
-  DiskPath& held = path(number, volume);
-  if (!held.alive()) return;
-  if (!node(number).running() && held.faulty())
-    held.drop();
+  DiskPath& disk_path = path(number, volume);
+  if (!disk_path.alive()) return;
+  if (!node(number).running() && disk_path.faulty())
+    disk_path.drop();
   else
-    held.heal();
+    disk_path.heal();
 }
 
 void Cluster::end_disk_fault(int number, int volume, int rule) {
-  DiskPath& held = path(number, volume);
-  if (!held.alive()) return;
-  if (!node(number).running()) held.lose_writes();
-  held.clear(rule);
+  DiskPath& disk_path = path(number, volume);
+  if (!disk_path.alive()) return;
+  if (!node(number).running()) disk_path.lose_writes();
+  disk_path.clear(rule);
 }
 
-std::vector<WriteCache::Loss> Cluster::cut_disk_power(double share, uint64_t seed) {
-  if (!running_nodes().empty()) fail(ErrorKind::infra, "the disks lose power while nodes run");
-  // A dead node's requests may still be in the socket of its path.
+std::vector<WriteCache::Loss> Cluster::cut_disk_power(double probability, uint64_t seed) {
+  if (!running_nodes().empty())
+    fail(ErrorKind::infra, "cannot cut the power of the disks while nodes are running");
+  // Recreate the paths, because their sockets may still hold requests of dead nodes.
   paths_.clear();
   make_paths();
   std::vector<WriteCache::Loss> out;
-  for (const auto& disk : disks_) out.push_back(WriteCache(disk->path()).lose(share, seed + out.size()));
+  for (const auto& disk : disks_)
+    out.push_back(WriteCache(disk->path()).lose(probability, seed + out.size()));
   return out;
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A cluster of virtual machines with its shared disks and its Ethernet switch.
 #pragma once
 
 #include <functional>
@@ -21,41 +22,43 @@ namespace o2lab {
 
 class DirectLink;
 
-/// What a cluster is made of; NodeServices has what all nodes share.
+/// The configuration of a cluster.
 struct ClusterPlan {
   Topology topology;
   int nodes = 3;  ///< at most topology.nodes
   int volumes = 1;
   const KernelBuild* kernel = nullptr;
-  std::map<int, const KernelBuild*> kernels;  ///< nodes that run another kernel than `kernel`
+  std::map<int, const KernelBuild*> kernels;  ///< per-node overrides of `kernel`
   const ImageBuild* image = nullptr;
   Accel accel = Accel::tcg;
   NodeClock clock;
   std::string run_id;
-  fs::path runtime_dir;       ///< sockets
-  fs::path disk_dir;          ///< shared disk images (sparse)
-  fs::path log_dir;           ///< nodeN.console, disk-nodeN.log
+  fs::path runtime_dir;       ///< directory for sockets
+  fs::path disk_dir;          ///< directory for the sparse shared disk images
+  fs::path log_dir;           ///< directory for nodeN.console and disk-nodeN.log
   std::string extra_cmdline;  ///< appended to the kernel command line of every node
-  /// False: frames, disk requests and trace events are not recorded, and two nodes are connected without the
-  /// switch, to measure what these cost. Cases, recorders and audits need true.
+  /// Whether frames, disk requests and trace events are recorded. Cases and audits need that. The benchmark
+  /// turns it off to measure the overhead; a two-node cluster then also bypasses the switch.
   bool record = true;
   bool savable = false;  ///< nodes keep their memory in disk_dir, for save()
-  bool naive_disk =
-      false;  ///< QEMU opens the image itself with cache=none: shows that the case for FACTS trap 1 can fail
+  /// Makes QEMU open the disk images itself with cache=none, without disk paths. QEMU then uses 4 KiB
+  /// read-modify-write cycles on the sparse file. Concurrent writes of different nodes to adjacent sectors
+  /// can then be lost. A self-test uses this to show that the storage case detects such a loss.
+  bool naive_disk = false;
 };
 
-/// The kernel of this node.
+/// Returns the kernel that node number `node` boots.
 const KernelBuild& kernel_of(const ClusterPlan& plan, int node);
 
-/// The plan of one node, without the endpoints of its disks and of its cluster port.
+/// Returns the plan of one node. Its disks and its cluster network socket are not set yet.
 NodePlan node_plan(const ClusterPlan& plan, int number);
 
-/// N nodes, their shared disks with one path per node, and the Ethernet between them. Owns every process that
-/// it starts.
+/// The nodes, the shared disks with one path per node and disk, and the Ethernet between the nodes. The
+/// object owns every process that it starts.
 class Cluster {
  public:
-  /// Creates disks, paths and ports; nodes stay off. `record` gets the PID of every process, for the clean-up
-  /// after a crash; may be null.
+  /// Creates the disks, disk paths and switch ports. The nodes stay powered off. If `record` is not null, it
+  /// receives the PID of every process, for the cleanup after a crash.
   Cluster(const NodeServices& services, ClusterPlan plan, LeftoverRecord* record);
   ~Cluster();
 
@@ -64,58 +67,59 @@ class Cluster {
   int size() const { return plan_.nodes; }
   Node& node(int number);
   std::vector<Node*> nodes();
-  /// Nodes that are powered on and still run.
+  /// Returns the nodes that are powered on and have not died.
   std::vector<Node*> running_nodes();
   SharedDisk& disk(int volume = 0);
   DiskPath& path(int node, int volume = 0);
   Switch& network() { return network_; }
-  /// The power switch that guests reach; throws input when the topology has none.
+  /// Returns the power switch that fence agents use. Throws an input error if the topology has none.
   HostPower& host_power();
 
-  /// `work` is called for each node that has booted, before boot() returns; for several nodes at the same
-  /// time.
+  /// Sets a function that is called for each node once it has booted, before boot() returns. Calls for
+  /// different nodes run in parallel.
   void after_boot(std::function<void(Node&)> work) { after_boot_ = std::move(work); }
   /// Powers on these nodes in parallel and waits until all answer SSH.
   void boot(const std::vector<Node*>& nodes);
   /// Waits until these nodes answer SSH, after the power switch has turned them on.
   void wait_booted(const std::vector<Node*>& nodes);
-  /// Makes a node that is off boot ClusterPlan::kernel from now on, instead of a kernel of its own.
+  /// Makes a powered-off node boot ClusterPlan::kernel from now on, instead of its per-node kernel.
   void upgrade(Node& node) { node.set_kernel(*plan_.kernel); }
-  /// Saves a cluster that was booted with ClusterPlan::savable, and powers it off. disk_dir then has what
-  /// restore() needs, all from the same moment. No fault may be in force, and nothing else may use the nodes.
+  /// Saves a consistent checkpoint to ClusterPlan::disk_dir and powers the cluster off. The cluster must have
+  /// been booted with ClusterPlan::savable. No fault may be active, and no other thread may use the nodes.
   void save();
-  /// Powers on all nodes from a checkpoint of the same plan and waits until all answer SSH. The disks must be
-  /// unused. The nodes are then as if they had come there in this run, except that nothing was recorded on
-  /// the way. `delays`: how much later than the others a node resumes, by number; the others see it silent
-  /// for that time.
+  /// Restores all nodes from a checkpoint of the same plan and waits until they answer SSH. The disks must
+  /// not have been used yet. The result equals a cluster started in this run, except that the startup is not
+  /// recorded. `delays` postpones the resumption of single nodes, by node number; to the other nodes they are
+  /// silent for that time.
   void restore(const Checkpoint& from, const std::map<int, Duration>& delays = {});
-  /// Ends every fault of a node's path to a volume. Requests that a dead node had in flight are dropped.
+  /// Removes every fault from a node's path to a volume. If the node is dead, its in-flight requests are
+  /// dropped.
   void release_disk(int node, int volume = 0);
-  /// The same for one fault; `rule` is what DiskPath::set() returned.
+  /// Like release_disk(), for one fault. `rule` is the return value of DiskPath::set().
   void end_disk_fault(int node, int volume, int rule);
   /// Calls DiskPath::lift() for the paths of running nodes that have a fault.
   void lift_disks(bool on);
-  /// The shared disks lose power, see WriteCache::lose(), and with it all requests that the nodes had in
-  /// flight. All nodes must be off. Returns the loss of each disk.
-  std::vector<WriteCache::Loss> cut_disk_power(double share, uint64_t seed);
-  /// Ends every disk and network fault and resumes nodes that are paused or slowed. Clocks stay as they are,
-  /// since the case is over.
+  /// Simulates a power loss of the shared disks (see WriteCache::lose()), which also drops all in-flight
+  /// requests. All nodes must be off. Returns the lost writes of each disk.
+  std::vector<WriteCache::Loss> cut_disk_power(double probability, uint64_t seed);
+  /// Removes every disk and network fault, and resumes paused or throttled nodes. Clock faults are not
+  /// undone, because the case is over.
   void heal();
-  /// How long the nodes of this cluster may take to boot.
+  /// Returns the timeout for booting the nodes of this cluster.
   Duration boot_limit() const;
-  /// CPU time of all QEMUs so far.
+  /// Returns the CPU time that all QEMU processes have used so far.
   Duration cpu_time() const;
-  /// CPU time of the processes that serve the disk paths so far.
+  /// Returns the CPU time that the nbdkit processes of the disk paths have used so far.
   Duration paths_cpu_time() const;
 
  private:
-  /// Makes the path of each node to each volume.
+  /// Creates the path from each node to each volume.
   void make_paths();
   Disk disk_of(int node, int volume);
   std::unique_ptr<DiskPath> make_path(int node, int volume);
-  /// Heals its disk paths and starts QEMU.
+  /// Removes the faults from the node's disk paths and starts its QEMU.
   void power_on(Node& node, const SavedNode& saved = {});
-  /// Waits until it answers SSH.
+  /// Waits until the node answers SSH, then calls the after_boot() function.
   void wait_ready(Node& node, Deadline deadline);
 
   NodeServices services_;
@@ -131,17 +135,17 @@ class Cluster {
   std::vector<pid_t> path_pids_;
   std::vector<std::unique_ptr<Node>> nodes_;
   std::function<void(Node&)> after_boot_;
-  std::unique_ptr<HostPower> host_power_;  ///< declared last, as it uses the nodes
+  std::unique_ptr<HostPower> host_power_;  ///< declared last, because it uses the nodes
 };
 
-/// Name of the log of a node's path to a volume, in ClusterPlan::log_dir.
+/// Returns the file name, within ClusterPlan::log_dir, of the request log of a node's path to a volume.
 std::string disk_log_name(int node, int volume);
 
-/// Calls `work` for every node in parallel. If some throw, one error names them all, with the kind of the
-/// first.
+/// Calls `work` for every node in parallel. If any calls throw, throws one error with all messages and the
+/// kind of the first error.
 void on_each(const std::vector<Node*>& nodes, const std::function<void(Node&)>& work);
 
-/// Waits until no process of that name runs on the node.
+/// Waits until no process named `program` runs on the node.
 void wait_ended(WaitHub& hub, Node& node, const std::string& program, Duration limit);
 
 }  // namespace o2lab

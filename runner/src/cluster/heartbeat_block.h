@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The on-disk format of the o2cb heartbeat, for reading it from the host.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +11,14 @@
 
 namespace o2lab {
 
-/// Where a volume's heartbeat region lies; configfs shows it as start_block, block_bytes and blocks of the
-/// region.
+/// The location of a volume's heartbeat region. Configfs shows it in the region's attributes start_block,
+/// block_bytes and blocks.
 struct HeartbeatRegion {
   uint64_t start_byte = 0;
   uint32_t block_bytes = 512;
   uint32_t blocks = 0;
 
-  /// The slot that a write at `offset` hits; empty outside the region.
+  /// Returns the slot that contains the byte `offset`, or nothing if the offset is outside the region.
   std::optional<int> slot_of(uint64_t offset) const;
   uint64_t bytes() const { return uint64_t{block_bytes} * blocks; }
 };
@@ -25,12 +26,13 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(HeartbeatRegion, start_byte, block_bytes, blo
 
 /// struct o2hb_disk_heartbeat_block (fs/ocfs2/cluster/ocfs2_heartbeat.h), decoded from little endian.
 struct HeartbeatBlock {
-  int slot = 0;           ///< index in the region, which is the node number
-  uint64_t sequence = 0;  ///< hb_seq: the writer's clock in seconds since the epoch, 0 when the slot is empty
-                          ///< or after an orderly leave
-  int node = 0;           ///< hb_node
-  uint32_t checksum = 0;  ///< hb_cksum
-  uint64_t generation = 0;  ///< hb_generation, random for each region start; 0 after an orderly leave
+  int slot = 0;  ///< index in the region, which is the node number
+  /// hb_seq: the writer's clock in seconds since the epoch. It is 0 in an empty slot and after a clean
+  /// shutdown.
+  uint64_t sequence = 0;
+  int node = 0;             ///< hb_node
+  uint32_t checksum = 0;    ///< hb_cksum
+  uint64_t generation = 0;  ///< hb_generation: random per region start; 0 after a clean shutdown
   uint32_t dead_ms = 0;     ///< hb_dead_ms: the writer's dead time, milliseconds
 };
 

@@ -29,7 +29,7 @@ TEST(HeartbeatBlock, DecodesEverySlotLittleEndian) {
   EXPECT_EQ(blocks[1].dead_ms, 8000u);
 }
 
-TEST(HeartbeatBlock, AShortRegionOrAnAbsurdBlockSizeGivesNothing) {
+TEST(HeartbeatBlock, TruncatedRegionOrTinyBlockSizeYieldsNoSlots) {
   const std::vector<std::byte> region(500);
   EXPECT_TRUE(decode_heartbeat(region, 512).empty());
   EXPECT_TRUE(decode_heartbeat(region, 8).empty());

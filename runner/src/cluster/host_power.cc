@@ -34,9 +34,9 @@ HostPower::HostPower(ReaderLoop& loop, EventLog& events, const fs::path& dir, in
   for (int node = 1; node <= nodes; ++node) {
     LineSource::Options port;
     port.socket = socket(dir, node);
-    // Ignores an incomplete last line: its node died while writing it.
+    // Ignore an incomplete last line, which means that the node died while writing it.
     port.on_line = [this, node](const StampedLine& line) {
-      if (!line.partial) take(node, line.text);
+      if (!line.partial) handle_line(node, line.text);
     };
     ports_.push_back(std::make_unique<LineSource>(loop, std::move(port)));
   }
@@ -62,26 +62,26 @@ void HostPower::set(Supply supply) {
   changed_.notify_all();
 }
 
-void HostPower::take(int by, const std::string& line) {
+void HostPower::handle_line(int sender, const std::string& line) {
   std::istringstream words(line);
   Request request;
   std::string target;
-  request.by = by;
+  request.sender = sender;
   if (!(words >> request.id >> request.action >> target)) return;
   request.target = node_number(target);
   if (request.action == "list") {
     std::string names;
     for (size_t node = 1; node <= ports_.size(); ++node)
       names += fmt::format("{}node{}", node > 1 ? " " : "", node);
-    return answer(request, names);
+    return reply(request, names);
   }
   if (request.target < 1 || request.target > static_cast<int>(ports_.size()))
-    return answer(request, "failed: no such node: " + target);
-  if (request.action == "status") return answer(request, actions_.is_on(request.target) ? "on" : "off");
+    return reply(request, "failed: no such node: " + target);
+  if (request.action == "status") return reply(request, actions_.is_on(request.target) ? "on" : "off");
   if (request.action != "off" && request.action != "on" && request.action != "reboot")
-    return answer(request, "failed: no such action: " + request.action);
+    return reply(request, "failed: no such action: " + request.action);
   events_.add(request.target, event_type::kPowerRequested,
-              {{"by", request.by}, {"action", request.action}, {"id", request.id}});
+              {{"by", request.sender}, {"action", request.action}, {"id", request.id}});
   {
     const std::lock_guard lock(mutex_);
     queue_.push_back(std::move(request));
@@ -101,33 +101,33 @@ void HostPower::serve() {
       queue_.pop_front();
       supply = supply_;
     }
-    const std::string text = carry_out(request, supply);
-    // Recorded before the answer, so that the event precedes whatever the sender does next.
+    const std::string text = execute(request, supply);
+    // Record the event before replying, so that it precedes the sender's next action in the timeline.
     events_.add(request.target, event_type::kPowerDone,
-                {{"by", request.by}, {"action", request.action}, {"id", request.id}, {"answer", text}});
-    answer(request, text);
+                {{"by", request.sender}, {"action", request.action}, {"id", request.id}, {"answer", text}});
+    reply(request, text);
   }
 }
 
-std::string HostPower::carry_out(const Request& request, Supply supply) {
+std::string HostPower::execute(const Request& request, Supply supply) {
   if (supply == Supply::refuses) return "failed: the switch refuses";
-  bool is_cut = false;
+  bool off_for_reboot = false;
   try {
     if (request.action != "on") actions_.off(request.target);
-    is_cut = request.action == "reboot";
+    off_for_reboot = request.action == "reboot";
     if (request.action == "off" || actions_.is_on(request.target)) return "ok";
     if (supply == Supply::only_cuts) fail(ErrorKind::infra, "the switch gives no power");
     actions_.on(request.target);
     return "ok";
   } catch (const Error& error) {
-    // The node is off, which is what a fencing reboot is for.
-    return (is_cut ? "off: " : "failed: ") + one_line(error.what());
+    // A reboot that failed only to power on has still fenced the node.
+    return (off_for_reboot ? "off: " : "failed: ") + one_line(error.what());
   }
 }
 
-void HostPower::answer(const Request& request, const std::string& text) {
-  // A sender that is gone needs no answer.
-  ports_[static_cast<size_t>(request.by - 1)]->send(fmt::format("{} {}\n", request.id, text));
+void HostPower::reply(const Request& request, const std::string& text) {
+  // Ignore the result, because the sender may have died.
+  ports_[static_cast<size_t>(request.sender - 1)]->send(fmt::format("{} {}\n", request.id, text));
 }
 
 }  // namespace o2lab

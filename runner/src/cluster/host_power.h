@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// An emulated power switch on the host, which the fence agents in the guests use.
 #pragma once
 
 #include <condition_variable>
@@ -17,58 +18,62 @@
 
 namespace o2lab {
 
-/// How the switch controls nodes, by node number. All are called on threads of the switch.
+/// Callbacks through which the switch controls a node, given by its number. They run on the switch's threads.
 struct PowerActions {
-  /// True unless the node is known to have ended.
+  /// Returns true unless the node is known to be down.
   std::function<bool(int)> is_on;
-  /// Returns once the node's QEMU is gone, at once if it already was. Throws when that cannot be confirmed.
+  /// Powers the node off and returns once its QEMU has exited. Throws if the exit cannot be confirmed.
   std::function<void(int)> off;
-  /// Returns once QEMU runs.
+  /// Powers the node on and returns once its QEMU runs.
   std::function<void(int)> on;
 };
 
-/// The power switch of the cluster, for fence agents in the guests
-/// (images/overlay-stack/usr/sbin/fence_o2lab). Each node reaches it by a virtio-serial port org.o2lab.power.
+/// The power switch of the cluster, for the fence agent images/overlay-stack/usr/sbin/fence_o2lab. Each node
+/// reaches the switch through the virtio-serial port org.o2lab.power.
 ///
-/// A request is a line `ID ACTION NODE`: ID is any word that the sender chooses, ACTION is off, on, reboot,
-/// status or list, NODE is `nodeN` or `-`. The answer is a line to the sender's port: `ID ok` for the first
-/// three, `ID off: WHY` for a reboot that could not switch on again, `ID on` or `ID off` for status, `ID
-/// node1 node2 …` for list, else `ID failed: WHY`. "off" is answered when the node is proven dead.
+/// A request is a line `ID ACTION NODE`. ID is any word that the sender chooses, and NODE is `nodeN` or `-`.
+/// The reply is a line on the same port:
 ///
-/// Requests to switch are carried out one after another, in order, even if the sender has died meanwhile.
-/// Each adds the events `asked` and `done` of source power to the timeline, under the node that is switched.
+///   off, on, reboot   `ID ok`; "off" is acknowledged only when the node is known to be dead
+///   reboot            `ID off: REASON` if the node is off but could not be powered on again
+///   status            `ID on` or `ID off`
+///   list              `ID node1 node2 …`
+///   any error         `ID failed: REASON`
+///
+/// The actions off, on and reboot run one at a time, in order, even if the sender has died meanwhile. Each
+/// adds the events `asked` and `done` with the source "power" to the timeline of the target node.
 class HostPower {
  public:
-  /// How the switch treats requests for off, on and reboot.
+  /// The simulated health of the switch, which affects the actions off, on and reboot.
   enum class Supply {
     works,
-    refuses,    ///< answers at once with a failure
-    holds,      ///< neither carries them out nor answers until this changes
-    only_cuts,  ///< off works, on fails
+    refuses,    ///< every request fails immediately
+    holds,      ///< requests stay queued and unanswered until the mode changes
+    only_cuts,  ///< powering off works, but powering on fails
   };
 
-  /// Starts to listen on socket() of nodes 1 to `nodes`. `loop` and `events` must outlive it.
+  /// Listens on socket() for nodes 1 to `nodes`. `loop` and `events` must outlive this object.
   HostPower(ReaderLoop& loop, EventLog& events, const fs::path& dir, int nodes, PowerActions actions);
-  /// Waits for the request that is being carried out.
+  /// Waits for the request in progress to finish.
   ~HostPower();
   HostPower(const HostPower&) = delete;
   HostPower& operator=(const HostPower&) = delete;
 
-  /// The socket to which QEMU connects the port of this node.
+  /// Returns the socket to which QEMU connects the power port of this node.
   static fs::path socket(const fs::path& dir, int node);
   void set(Supply supply);
 
  private:
   struct Request {
-    int by = 0;
+    int sender = 0;
     std::string id;
     std::string action;
     int target = 0;
   };
-  void take(int by, const std::string& line);
+  void handle_line(int sender, const std::string& line);
   void serve();
-  void answer(const Request& request, const std::string& text);
-  std::string carry_out(const Request& request, Supply supply);
+  void reply(const Request& request, const std::string& text);
+  std::string execute(const Request& request, Supply supply);
 
   EventLog& events_;
   const PowerActions actions_;
@@ -77,11 +82,11 @@ class HostPower {
   std::deque<Request> queue_;
   Supply supply_ = Supply::works;
   bool stop_ = false;
-  std::vector<std::unique_ptr<LineSource>> ports_;  // by node
+  std::vector<std::unique_ptr<LineSource>> ports_;  // indexed by node number - 1
   std::thread worker_;
 };
 
-/// In snake_case, for events.jsonl.
+/// Returns the name that events.jsonl uses.
 const char* name_of(HostPower::Supply supply);
 
 }  // namespace o2lab

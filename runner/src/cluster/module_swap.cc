@@ -18,7 +18,7 @@ namespace {
 constexpr std::array kNeeded{"ocfs2_stack_o2cb", "ocfs2", "ocfs2_dlm", "ocfs2_nodemanager",
                              "ocfs2_stackglue"};
 
-/// fs/ocfs2/cluster/ocfs2_nodemanager.ko to ocfs2_nodemanager.
+/// Converts a path such as fs/ocfs2/cluster/ocfs2_nodemanager.ko to the module name ocfs2_nodemanager.
 std::string module_name(const std::string& path) {
   std::string name = fs::path(path).stem().native();
   std::replace(name.begin(), name.end(), '-', '_');
@@ -85,7 +85,7 @@ std::string unload() {
 
 std::string swap(const ModulePrefix& prefix) {
   std::string script = kUnload;
-  // The disk has the trees of all prefixes, so a swap copies no data.
+  // The modules disk holds the trees of all prefixes, so a swap copies no data.
   script +=
       "image=/run/o2lab-modules\n"
       "[ -d $image ] || { mkdir $image && mount -t erofs -o ro /dev/vdb $image; }\n";
@@ -96,7 +96,7 @@ std::string swap(const ModulePrefix& prefix) {
       "mount --bind $tree /lib/modules\n"
       "modprobe -a";
   for (auto name = kNeeded.rbegin(); name != kNeeded.rend(); ++name) script += fmt::format(" {}", *name);
-  // An ELF note: three words, "GNU" and its final 0, then the id (elf(5)).
+  // Skip the first 16 bytes of the ELF note: three 32-bit words and "GNU\0" precede the build ID (elf(5)).
   script +=
       "\n"
       "for m in /sys/module/ocfs2*; do\n"
@@ -107,7 +107,7 @@ std::string swap(const ModulePrefix& prefix) {
 
 }  // namespace module_swap_script
 
-std::string wrong_modules(const std::string& printed, const ModulePrefix& prefix) {
+std::string loaded_modules_error(const std::string& printed, const ModulePrefix& prefix) {
   std::istringstream in(printed);
   std::map<std::string, std::string> running;
   for (std::string line; std::getline(in, line);)
@@ -117,10 +117,11 @@ std::string wrong_modules(const std::string& printed, const ModulePrefix& prefix
     if (running.count(name) == 0) return fmt::format("{} is not loaded", name);
   for (const auto& [name, id] : running) {
     const auto built = prefix.build_ids.find(name);
-    if (built == prefix.build_ids.end()) return fmt::format("{} runs, which was never built", name);
+    if (built == prefix.build_ids.end())
+      return fmt::format("{} is loaded but is not part of the build", name);
     if (id != built->second)
-      return fmt::format("{} that runs has build id {}, the one that was built {}", name,
-                         id.empty() ? "none" : id, built->second);
+      return fmt::format("the loaded module {} has build id {}, expected {}", name, id.empty() ? "none" : id,
+                         built->second);
   }
   return {};
 }
@@ -128,11 +129,11 @@ std::string wrong_modules(const std::string& printed, const ModulePrefix& prefix
 void swap_modules(Node& node, const ModulePrefix& prefix, EventLog& events) {
   const TimePoint started = Clock::now();
   const CommandResult result = node.run(module_swap_script::swap(prefix), 60s);
-  const std::string wrong =
-      result.ok() ? wrong_modules(result.out, prefix) : result.status_text() + ": " + result.err;
-  if (!wrong.empty())
+  const std::string error =
+      result.ok() ? loaded_modules_error(result.out, prefix) : result.status_text() + ": " + result.err;
+  if (!error.empty())
     fail(ErrorKind::infra, "{}: modules of prefix {} (part {}): {}", node.name(), prefix.number, prefix.part,
-         wrong);
+         error);
   events.add(node.number(), event_type::kModuleSwap,
              {{"prefix", prefix.number},
               {"part", prefix.part},

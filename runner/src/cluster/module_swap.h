@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Replaces the cluster modules of a running node, so that each prefix of the membership patch series can be
+// tested without a reboot.
 #pragma once
 
 #include <map>
@@ -10,42 +12,43 @@
 
 namespace o2lab {
 
-/// The modules of one prefix of the series, from prefixes.json of a build FLAVOUR-prefixes
-/// (kernel-config/lib/prefixes.sh).
+/// The modules built from one prefix of the patch series, as listed in prefixes.json of the build
+/// FLAVOUR-prefixes (kernel-config/lib/prefixes.sh).
 struct ModulePrefix {
-  int number = 0;    ///< number of parts in it; 0: the source as it is
-  std::string part;  ///< name of its last part; "none" for prefix 0
+  int number = 0;    ///< number of parts applied; 0: the unpatched source
+  std::string part;  ///< name of the last part applied; "none" for prefix 0
   std::string title;
-  std::vector<std::string> patches;              ///< file names, of its last part only
-  std::string hash;                              ///< cache key of its build
-  fs::path dir;                                  ///< its build; a node that boots it has these modules
-  std::string flavour;                           ///< of that build
-  std::string tree;                              ///< its module tree, below the root of modules.erofs
-  std::map<std::string, std::string> build_ids;  ///< of the cluster modules, by name as in /sys/module
+  std::vector<std::string> patches;              ///< file names of the last part's patches
+  std::string hash;                              ///< cache key of the build
+  fs::path dir;                                  ///< build directory, bootable with these modules
+  std::string flavour;                           ///< kernel flavour of the build
+  std::string tree;                              ///< path of the module tree in modules.erofs
+  std::map<std::string, std::string> build_ids;  ///< build ID of each cluster module, by name
 };
 
-/// Reads prefixes.json, prefix 0 first. Throws environment with `remedy` when it is missing, incomplete or
-/// without build ids.
+/// Reads prefixes.json and returns the prefixes in order, starting with 0. If the file is missing, incomplete
+/// or lacks build IDs, throws an environment error that ends with `remedy`.
 std::vector<ModulePrefix> load_prefixes(const fs::path& kernel_dir, const std::string& remedy);
 
-/// Shell scripts as text, so that they can be tested without a node.
+/// These functions return shell scripts as text, so that they can be tested without a node.
 namespace module_swap_script {
 
-/// Unloads the cluster modules, replaces the module tree by that of the prefix, loads the cluster modules
-/// from it and prints "NAME BUILD-ID" for each that then runs. Stops at the first failing line. The node must
-/// have booted with the build's modules.erofs as its second disk, and no cluster may be configured.
+/// The script unloads the cluster modules, mounts the prefix's module tree, loads the modules from it, and
+/// prints "NAME BUILD-ID" for each loaded module. It stops at the first failing command. The node must have
+/// booted with the build's modules.erofs as its second disk, and no cluster may be configured.
 std::string swap(const ModulePrefix& prefix);
-/// Unloads the cluster modules.
+/// The script unloads the cluster modules.
 std::string unload();
 
 }  // namespace module_swap_script
 
-/// Says in one line what is wrong with the loaded modules. Empty when each of them is the one that was built
-/// and none that a cluster needs is missing. `printed`: the output of module_swap_script::swap().
-std::string wrong_modules(const std::string& printed, const ModulePrefix& prefix);
+/// Compares `printed`, the output of module_swap_script::swap(), with the prefix's build IDs. Returns a
+/// one-line error if a required module is missing or a loaded module is from another build, and otherwise an
+/// empty string.
+std::string loaded_modules_error(const std::string& printed, const ModulePrefix& prefix);
 
-/// Swaps the modules and verifies them. Adds the event module_swap with the seconds it took. Throws infra
-/// naming node and module.
+/// Swaps the modules, verifies them, and adds a module_swap event with the duration. Throws an infra error
+/// that names the node and the module.
 void swap_modules(Node& node, const ModulePrefix& prefix, EventLog& events);
 
 }  // namespace o2lab

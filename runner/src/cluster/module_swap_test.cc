@@ -22,30 +22,32 @@ ModulePrefix example() {
   return prefix;
 }
 
-/// Output of a node that runs exactly the built modules, with `line` in place of ocfs2_nodemanager's.
+/// Returns the swap script's output for the expected modules, with `line` as the line of ocfs2_nodemanager.
 std::string printed(const std::string& line = "ocfs2_nodemanager id-of-ocfs2_nodemanager\n") {
   return "ocfs2 id-of-ocfs2\nocfs2_dlm id-of-ocfs2_dlm\nocfs2_stack_o2cb id-of-ocfs2_stack_o2cb\n"
          "ocfs2_stackglue id-of-ocfs2_stackglue\n" +
          line;
 }
 
-TEST(ModuleSwap, TheBuiltModulesAreRight) {
-  EXPECT_EQ(wrong_modules(printed(), example()), "");
+TEST(ModuleSwap, AcceptsTheBuiltModules) {
+  EXPECT_EQ(loaded_modules_error(printed(), example()), "");
 }
 
-TEST(ModuleSwap, AnotherBuildIdIsWrong) {
-  EXPECT_EQ(wrong_modules(printed("ocfs2_nodemanager abcd\n"), example()),
-            "ocfs2_nodemanager that runs has build id abcd, the one that was built id-of-ocfs2_nodemanager");
-  EXPECT_THAT(wrong_modules(printed("ocfs2_nodemanager \n"), example()), HasSubstr("has build id none"));
+TEST(ModuleSwap, ReportsADifferentBuildId) {
+  EXPECT_EQ(loaded_modules_error(printed("ocfs2_nodemanager abcd\n"), example()),
+            "the loaded module ocfs2_nodemanager has build id abcd, expected id-of-ocfs2_nodemanager");
+  EXPECT_THAT(loaded_modules_error(printed("ocfs2_nodemanager \n"), example()),
+              HasSubstr("has build id none"));
 }
 
-TEST(ModuleSwap, AMissingOrUnknownModuleIsWrong) {
-  EXPECT_EQ(wrong_modules(printed(""), example()), "ocfs2_nodemanager is not loaded");
-  EXPECT_EQ(wrong_modules("", example()), "ocfs2_stack_o2cb is not loaded");
-  EXPECT_EQ(wrong_modules(printed() + "ocfs2_new 12\n", example()), "ocfs2_new runs, which was never built");
+TEST(ModuleSwap, ReportsAMissingOrUnknownModule) {
+  EXPECT_EQ(loaded_modules_error(printed(""), example()), "ocfs2_nodemanager is not loaded");
+  EXPECT_EQ(loaded_modules_error("", example()), "ocfs2_stack_o2cb is not loaded");
+  EXPECT_EQ(loaded_modules_error(printed() + "ocfs2_new 12\n", example()),
+            "ocfs2_new is loaded but is not part of the build");
 }
 
-TEST(ModuleSwap, OldModulesGoBeforeNewOnesAreMountedAndLoaded) {
+TEST(ModuleSwap, UnloadsOldModulesBeforeLoadingNewOnes) {
   const std::string script = module_swap_script::swap(example());
   const size_t out = script.find("modprobe -r");
   const size_t checked = script.find("still loaded");
@@ -102,7 +104,7 @@ TEST_F(LoadPrefixes, ReadsTheClustersModulesOnly) {
   EXPECT_EQ(prefixes[0].build_ids.at("ocfs2_nodemanager"), "3");
 }
 
-TEST_F(LoadPrefixes, SaysWhatIsWrongAndTheRemedy) {
+TEST_F(LoadPrefixes, ErrorsNameTheCauseAndTheRemedy) {
   EXPECT_THAT(message_of("{"), HasSubstr("prefixes.json: "));
   EXPECT_THAT(message_of("{}"), HasSubstr("build it"));
   EXPECT_THAT(message_of(json_of("")), HasSubstr("prefix 0 has no build id of ocfs2_nodemanager: build it"));

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/lab_clock.h"
+#include "base/strings.h"
 #include "cluster/line_probe_files.h"
 #include "cluster/topology.h"
 #include "console/trace_line.h"
@@ -18,21 +19,23 @@ namespace o2lab {
 
 namespace {
 
-void note_line_probes(const NodePlan& plan, const std::string& text) {
+void log_line_probes(const NodePlan& plan, const std::string& text) {
   std::ofstream(fs::path(plan.console_log).replace_extension(kLineProbeLog), std::ios::app) << text;
 }
 
-/// Options that shorten boot and every exec without changing what is tested: no scan of 255 empty SCSI
-/// targets (init scans the one in use), no patching of SMP locks, no check of a timer that works in QEMU.
+/// Kernel options that speed up the boot without changing what is tested. They skip the scan of 255 empty
+/// SCSI targets (init scans the one in use), the patching of SMP locks, and the timer check, which QEMU does
+/// not need.
 constexpr const char* kQuickBoot = "scsi_mod.scan=manual noreplace-smp no_timer_check trace_clock=mono";
-/// QEMU translates a program again for each address that it is loaded at (exec of true takes 24 ms, 4 ms
-/// without). Calibrating the local timer takes 130 ms, and with one vCPU the PIT can replace it.
+/// Kernel options for TCG. QEMU translates a program again for each load address, so executing `true` takes
+/// 24 ms with address randomization and 4 ms without. Calibrating the local APIC timer takes 130 ms, and with
+/// one vCPU the PIT can replace that timer.
 constexpr const char* kQuickTcg = " norandmaps nolapic_timer";
 
-/// Tells the guest the rate of its TSC. On a loaded host the guest would measure it against a PIT that stops
-/// meanwhile: one node took 2.3 GHz for 158 MHz, so its time ran fourteen times too fast and it reported a
-/// stall.
-std::string known_clock(int rate) {
+/// Returns kernel options that give the guest its TSC frequency. Otherwise the guest calibrates the TSC
+/// against the PIT, which is unreliable on a loaded host. A 2.3 GHz TSC measured as 158 MHz makes the guest's
+/// time run fourteen times too fast and causes stall reports.
+std::string tsc_rate_options(int rate) {
   const unsigned khz = told_tsc_khz() / static_cast<unsigned>(rate);
   return khz == 0 ? "" : fmt::format(" tsc=reliable tsc_early_khz={}", khz);
 }
@@ -52,7 +55,8 @@ Node::~Node() {
 
 std::string Node::domain_name() const {
   const std::lock_guard lock(mutex_);
-  // Each incarnation has its own name, so that late events of the last one are not taken for this one's.
+  // Each incarnation has its own name, so that late events of the previous one are not attributed to the
+  // current one.
   return fmt::format("o2lab-{}-{}{}", plan_.run_id, name(),
                      incarnation_ > 1 ? fmt::format("-{}", incarnation_) : "");
 }
@@ -70,16 +74,17 @@ NodeSpec spec_of(const NodePlan& plan) {
   spec.initrd = plan.kernel->initrd;
   spec.root_image = plan.image->root;
   spec.modules_image = plan.kernel->modules;
-  // Warnings must reach the console from the start, as a WARN (level 4) fails the case. Once the node is up,
-  // everything but debug does, as only the console log survives a reset. After a panic the kernel waits three
-  // seconds, so that QEMU can be stopped with all of the memory.
+  // loglevel=5 sends warnings to the console from the start, because a WARN (level 4) fails the case. Once
+  // the node is up, init raises the level to everything but debug, because only the console log survives a
+  // reset. panic=3 leaves three seconds to stop QEMU while the guest's memory is intact.
   spec.cmdline = fmt::format(
       "console=ttyS0 loglevel=5 o2lab.loglevel=7 panic=3 unknown_nmi_panic random.trust_cpu=on root=/dev/vda rootfstype=erofs ro init=/sbin/o2lab-init o2lab.node={} o2lab.name={} o2lab.ip={}/24 {}",
       plan.number, name, node_address(plan.number), kQuickBoot);
   if (plan.accel == Accel::tcg)
-    spec.cmdline += fmt::format("{} possible_cpus={}{}", kQuickTcg, plan.vcpus, known_clock(1));
-  // The guest derives all its time from this counter, so it runs faster by this rate.
-  if (plan.clock.rate != 1) spec.cmdline += known_clock(plan.clock.rate);
+    spec.cmdline += fmt::format("{} possible_cpus={}{}", kQuickTcg, plan.vcpus, tsc_rate_options(1));
+  // The guest derives all time from the TSC. Understating the frequency makes its clocks run faster by that
+  // factor.
+  if (plan.clock.rate != 1) spec.cmdline += tsc_rate_options(plan.clock.rate);
   if (!plan.extra_cmdline.empty()) spec.cmdline += " " + plan.extra_cmdline;
   spec.disks = plan.disks;
   spec.console_socket = plan.runtime_dir / (name + ".console");
@@ -101,14 +106,17 @@ NodeSpec Node::spec() const {
 
 void Node::set_kernel(const KernelBuild& kernel) {
   const std::lock_guard power(power_mutex_);
-  if (running()) fail(ErrorKind::infra, "{}: is on, and runs {}", name(), plan_.kernel->flavour);
+  if (running())
+    fail(ErrorKind::infra, "{}: cannot change the kernel while the node is running {}", name(),
+         plan_.kernel->flavour);
   plan_.kernel = &kernel;
 }
 
 void Node::power_on(const SavedNode& saved) {
   const std::lock_guard power(power_mutex_);
-  if (running()) fail(ErrorKind::infra, "{}: is powered on already", name());
-  // Clean up the last incarnation first: the end of its console must not be taken for that of the new one.
+  if (running()) fail(ErrorKind::infra, "{}: the node is already powered on", name());
+  // Clean up the previous incarnation first, so that the end of its console is not mistaken for the death of
+  // the new one.
   services_.readers->untick(this);
   ssh_.reset();
   console_.reset();
@@ -126,19 +134,19 @@ void Node::power_on(const SavedNode& saved) {
     by_host_ = by_watchdog_ = false;
     running_ = true;
     ++incarnation_;
-    asked_at_ = Clock::now();
+    power_on_time_ = Clock::now();
   }
-  NodeSpec wanted = spec();
-  wanted.memory_file = saved.memory;
-  wanted.saved_devices = saved.devices;
+  NodeSpec domain_spec = spec();
+  domain_spec.memory_file = saved.memory;
+  domain_spec.saved_devices = saved.devices;
   LineSource::Options console;
-  console.socket = wanted.console_socket;
+  console.socket = domain_spec.console_socket;
   console.raw_file = plan_.console_log;
   console.on_line = [this](const StampedLine& line) { console_line(line); };
   console.on_end = [this] { console_closed(Clock::now()); };
   console_ = std::make_unique<LineSource>(*services_.readers, std::move(console));
   LineSource::Options trace;
-  trace.socket = wanted.trace_socket;
+  trace.socket = domain_spec.trace_socket;
   trace.on_line = [this](const StampedLine& line) { trace_line(line); };
   trace_ = std::make_unique<LineSource>(*services_.readers, std::move(trace));
   {
@@ -148,9 +156,10 @@ void Node::power_on(const SavedNode& saved) {
   services_.events->add(number(), event_type::kPowerOn,
                         {{"incarnation", incarnation_}, {"restored", !saved.devices.empty()}});
   try {
-    domain_ = services_.hypervisor->create(wanted);
+    domain_ = services_.hypervisor->create(domain_spec);
   } catch (const Error&) {
-    // When a guest dies before libvirt is done, create fails; the console has the real reason.
+    // create() also fails if the guest dies before libvirt has finished. The console then has the real
+    // reason.
     console_->drain();
     services_.readers->exclusively([this] { parser_->finish(); });
     const std::lock_guard lock(mutex_);
@@ -186,9 +195,10 @@ void Node::wait_ready(Deadline deadline) {
   target.host_public_key = services_.keys->host_public;
   ssh_ = SshConnection::connect(target, deadline, gone(), services_.events);
   if (plan_.record) services_.readers->tick(this, [clock = clock_] { clock->tick(Clock::now()); });
-  services_.events->add(number(), event_type::kSshReady, {{"seconds", to_seconds(Clock::now() - asked_at_)}});
+  services_.events->add(number(), event_type::kSshReady,
+                        {{"seconds", to_seconds(Clock::now() - power_on_time_)}});
   if (const std::string probes = read_file_or_empty(kernel().dir / kLineProbeScript); !probes.empty())
-    note_line_probes(plan_, sh(probes, 10min));
+    log_line_probes(plan_, sh(probes, 10min));
 }
 
 void Node::disconnect() {
@@ -202,7 +212,8 @@ void Node::save(const fs::path& devices) {
 
 void Node::wake() {
   domain().resume();
-  // init reads it from the trace port, which is open in the saved guest (images/init/wake.c).
+  // The guest's init reads this line from the trace port, which is still open in the saved guest
+  // (images/init/wake.c).
   const std::string time = fmt::format("wake={}\n", wall_offset_ns() + to_ns(Clock::now()));
   WaitHub().wait(fmt::format("QEMU of {} to take its wake-up call", name()), Deadline::of_host(20s), [&] {
     return Seen{trace_->send(time), "its trace port is closed"};
@@ -232,7 +243,7 @@ void Node::cut_power() {
   }
   services_.events->add(number(), event_type::kPowerOff);
   if (domain_) domain_->destroy();
-  // A separate hub, so that an interrupted or failed case does not abort the power-off.
+  // Use a separate hub, so that an interrupted or failed case does not abort the power-off.
   WaitHub().wait(
       fmt::format("QEMU of {} to end", name()), Deadline::of_host(20s),
       [this] {
@@ -268,15 +279,16 @@ std::unique_ptr<RemoteProcess> Node::start(const std::string& command, RemoteShe
 }
 
 void Node::suspend() {
-  constexpr Duration most = 60s;
-  // QEMU first waits for its disk requests. A fault may hold them for ever, and only this thread could end
-  // it.
+  constexpr Duration kPauseTimeout = 60s;
+  // QEMU waits for its disk requests before it pauses. A disk fault may block them forever, and only the
+  // calling thread could remove the fault, so the call needs a timeout.
   std::future<void> done = std::async(std::launch::async, [this] { domain().suspend(); });
-  if (done.wait_for(most) == std::future_status::timeout) {
+  if (done.wait_for(kPauseTimeout) == std::future_status::timeout) {
     // libvirt returns once QEMU's monitor is closed.
     if (const pid_t pid = domain().pid(); pid > 0) ::kill(pid, SIGKILL);
     done.wait();
-    fail(ErrorKind::infra, "{}: cannot be paused while a fault holds its disk; its QEMU was ended", name());
+    fail(ErrorKind::infra, "{}: cannot be paused while a fault blocks its disk requests; its QEMU was killed",
+         name());
   }
   done.get();
   suspended_ = true;
@@ -288,7 +300,7 @@ void Node::resume() {
 }
 
 bool Node::let_run() {
-  // This has no effect on a process that runs.
+  // SIGCONT has no effect on a running process.
   if (const pid_t pid = domain().pid(); pid > 0) ::kill(pid, SIGCONT);
   if (!suspended_) return false;
   resume();
@@ -309,7 +321,7 @@ void Node::console_line(const StampedLine& line) {
   {
     const std::lock_guard lock(mutex_);
     if (!line.text.empty()) last_line_ = line.text;
-    if (line.text.find("o2lab: ready node=") != std::string::npos) ready_line_ = true;
+    if (contains(line.text, "o2lab: ready node=")) ready_line_ = true;
   }
   parser_->feed(line.text, line.at);
   if (halted()) end_halted(line.at);
@@ -322,7 +334,7 @@ void Node::console_closed(TimePoint at) {
 }
 
 void Node::guest_ended(TimePoint at) {
-  if (domain_) domain_->cpu_time();  // stores the value, as QEMU is about to end
+  if (domain_) domain_->cpu_time();  // caches the value before QEMU exits
   console_->drain();
   services_.readers->exclusively([this] { parser_->finish(); });
   end(at);
@@ -343,8 +355,8 @@ void Node::watchdog_fired(TimePoint at) {
 bool Node::halted() const {
   const std::lock_guard lock(mutex_);
   return running_ && std::any_of(reports_.begin(), reports_.end(), [](const KernelReport& report) {
-           // A complete report ends with the last line of panic(). A node that fences itself by a restart
-           // prints one line only, and has not restarted yet.
+           // A complete report ends with the last line of panic(). A node that fences itself by restarting
+           // prints only one line, and is still running at that point.
            return report.complete &&
                   (report.kind == ReportKind::panic ||
                    (report.kind == ReportKind::ocfs2_fence && report.last_line > report.first_line));
@@ -352,8 +364,8 @@ bool Node::halted() const {
 }
 
 void Node::end_halted(TimePoint at) {
-  if (domain_) domain_->cpu_time();  // stores the value
-  // During create() there is no domain yet; create() then ends QEMU itself.
+  if (domain_) domain_->cpu_time();  // caches the value before QEMU exits
+  // While create() runs, domain_ is not set yet. In that case create() terminates QEMU itself.
   end(at, domain_ ? domain_->pid() : 0);
 }
 
@@ -365,14 +377,15 @@ void Node::end(TimePoint at, pid_t qemu) {
     gone = {number(), at, by_host_, by_watchdog_, reports_, last_line_};
     running_ = false;
   }
-  end_clock();
+  stop_clock_sampling();
   services_.events->add(at, number(), event_type::kNodeGone,
                         {{"by_host", gone.by_host}, {"last_line", gone.last_line}});
-  // The judge must know before any waiting thread, so that an unexpected death is the error that is reported.
-  const bool wanted = gone_listener_ && gone_listener_(gone);
+  // Notify the judge before waking any waiting thread, so that an unexpected death is reported rather than an
+  // error that follows from it.
+  const bool keep_memory = gone_listener_ && gone_listener_(gone);
   if (qemu > 0) {
-    memory_kept_ = wanted;
-    ::kill(qemu, wanted ? SIGSTOP : SIGKILL);
+    memory_kept_ = keep_memory;
+    ::kill(qemu, keep_memory ? SIGSTOP : SIGKILL);
   }
   rests_for_good(number());
   gone_.back()->raise();
@@ -381,9 +394,9 @@ void Node::end(TimePoint at, pid_t qemu) {
 
 void Node::trace_line(const StampedLine& line) {
   if (const auto parsed = parse_trace_line(line.text)) {
-    if ((clock_ && clock_->take(*parsed, line.at)) || take_answer(*parsed)) return;
+    if ((clock_ && clock_->take(*parsed, line.at)) || take_init_reply(*parsed)) return;
     if (constexpr std::string_view probe = "o2line_"; parsed->event.starts_with(probe))
-      return note_line_probes(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
+      return log_line_probes(plan_, fmt::format("hit {}\n", parsed->event.substr(probe.size())));
     nlohmann::json fields = parsed->fields;
     fields["guest_s"] = parsed->guest_seconds;
     services_.events->add(Event{line.at, number(), event_source::kTrace, parsed->event, std::move(fields)});
@@ -393,10 +406,10 @@ void Node::trace_line(const StampedLine& line) {
   services_.hub->notify();
 }
 
-bool Node::take_answer(const TraceLine& line) {
+bool Node::take_init_reply(const TraceLine& line) {
   if (line.event != event_type::kTraceMarker.kind || !line.fields.contains("order")) return false;
   const std::lock_guard lock(mutex_);
-  if (line.fields.at("order") == std::to_string(orders_)) answer_ = line.fields;
+  if (line.fields.at("order") == std::to_string(init_commands_)) init_reply_ = line.fields;
   return true;
 }
 
@@ -404,25 +417,25 @@ void Node::order(const std::string& what) {
   int number = 0;
   {
     const std::lock_guard lock(mutex_);
-    number = ++orders_;
-    answer_.clear();
+    number = ++init_commands_;
+    init_reply_.clear();
   }
   if (!trace_->send(fmt::format("order={} {}\n", number, what)) && running())
-    fail(ErrorKind::infra, "{}: cannot be told to carry out {}: its trace port is closed", name(), what);
-  // A separate hub, as orders also undo the faults of a failed case.
+    fail(ErrorKind::infra, "{}: cannot send {} to init: the trace port is closed", name(), what);
+  // Use a separate hub, because these commands also undo the faults of a case that has already failed.
   WaitHub().wait(
       fmt::format("{} to carry out {}", name(), what), Deadline::of_host(30s),
       [&] {
         const std::lock_guard lock(mutex_);
-        if (answer_.contains("failed"))
+        if (init_reply_.contains("failed"))
           fail(ErrorKind::check, "{}: cannot carry out {}: {}", name(), what,
-               std::generic_category().message(std::stoi(answer_["failed"])));
-        return Seen{!running_ || !answer_.empty(), "init has not answered"};
+               std::generic_category().message(std::stoi(init_reply_["failed"])));
+        return Seen{!running_ || !init_reply_.empty(), "init has not answered"};
       },
       5ms);
 }
 
-void Node::end_clock() {
+void Node::stop_clock_sampling() {
   services_.readers->untick(this);
   const GuestClock clock = clock_->clock();
   if (!clock.stretches().empty())

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// One virtual machine of the cluster. An "incarnation" of a node lasts from one power-on to the next death or
+// power-off.
 #pragma once
 
 #include <atomic>
@@ -45,11 +47,11 @@ struct NodePlan {
   bool watchdog = false;
   Accel accel = Accel::tcg;
   NodeClock clock;
-  fs::path runtime_dir;       ///< sockets and fw_cfg files
-  fs::path power_socket;      ///< socket of the lab's power switch; empty: the node has no access to it
+  fs::path runtime_dir;       ///< directory for sockets and fw_cfg files
+  fs::path power_socket;      ///< the lab's power switch; empty: the node has no access
   fs::path console_log;       ///< all console output of all incarnations
   std::string extra_cmdline;  ///< appended to the kernel command line
-  bool record = true;  ///< false: the guest's clock, which gives trace events their host time, is not sampled
+  bool record = true;         ///< sample the guest's clock, to convert trace timestamps to host time
   std::vector<Disk> disks;
   fs::path cluster_socket;  ///< see NodeSpec
   bool cluster_listens = false;
@@ -57,21 +59,22 @@ struct NodePlan {
 
 /// The files of a saved node.
 struct SavedNode {
-  fs::path memory;   ///< empty: the node boots and cannot be saved
-  fs::path devices;  ///< written by save(); empty: the node boots with its memory in that file, so that it
-                     ///< can be saved
+  /// The file that backs the guest's memory. If it is empty, the node boots and cannot be saved.
+  fs::path memory;
+  /// The device state that save() wrote. If it is empty, the node boots instead of being restored.
+  fs::path devices;
 };
 
-/// The QEMU configuration of a node, all but its name and its SSH port.
+/// Returns the QEMU configuration of a node, without its name and SSH port.
 NodeSpec spec_of(const NodePlan& plan);
 
-/// The end of one incarnation.
+/// Describes how an incarnation of a node ended.
 struct NodeGone {
   int node = 0;
   TimePoint at;
-  bool by_host = false;               ///< power_off() ended it
+  bool by_host = false;               ///< the host ended it with power_off()
   bool by_watchdog = false;           ///< its watchdog fired
-  std::vector<KernelReport> reports;  ///< all reports of the kernel in this incarnation
+  std::vector<KernelReport> reports;  ///< all kernel reports of this incarnation
   std::string last_line;              ///< last console line
 };
 
@@ -79,7 +82,7 @@ struct NodeGone {
 /// thread-safe.
 class Node {
  public:
-  /// Returns whether to keep the memory of the node, if it still exists.
+  /// The listener returns true to preserve the guest's memory for a dump, if QEMU still exists.
   using GoneListener = std::function<bool(const NodeGone&)>;
   using ReportListener = std::function<void(int node, const KernelReport&)>;
 
@@ -90,65 +93,71 @@ class Node {
 
   int number() const { return plan_.number; }
   std::string name() const { return fmt::format("node{}", plan_.number); }
-  /// The hypervisor's name for this incarnation: o2lab-RUN-nodeN, from the second on with its number
-  /// appended.
+  /// Returns the libvirt domain name of this incarnation, o2lab-RUN-nodeN. From the second incarnation on,
+  /// the incarnation number is appended.
   std::string domain_name() const;
-  /// Set before the first power_on(); called on the reader thread.
+  /// Set the listeners before the first power_on(). They are called on the reader thread.
   void on_gone(GoneListener listener) { gone_listener_ = std::move(listener); }
   void on_report(ReportListener listener) { report_listener_ = std::move(listener); }
 
-  /// Starts QEMU and does not wait for the guest. The node must be off. A node that is restored from files of
-  /// save() stays paused until wake(); the plan must be the same.
+  /// Starts QEMU and does not wait for the guest. The node must be off. A node restored from the files of
+  /// save() must have the same plan, and stays paused until wake().
   void power_on(const SavedNode& saved = {});
-  /// The kernel that it runs, or boots next.
+  /// Returns the kernel that the node runs, or will boot next.
   const KernelBuild& kernel() const { return *plan_.kernel; }
-  /// Sets the kernel for the next boot. Throws infra when the node is not off.
+  /// Sets the kernel for the next boot. Throws an infra error if the node is running.
   void set_kernel(const KernelBuild& kernel);
-  /// Saves the device state; the memory is already in the file that the node was powered on with. The node
-  /// must be paused, and every RemoteProcess of it gone. power_off() must be next.
+  /// Saves the device state. The memory is already in the file given to power_on(). The node must be paused
+  /// and have no RemoteProcess left. The next call must be power_off().
   void save(const fs::path& devices);
-  /// Resumes a restored node, with the keys and the time of this run. wait_ready() must be next.
+  /// Resumes a restored node and gives it the SSH keys and the wall clock time of this run. The next call
+  /// must be wait_ready().
   void wake();
-  /// Closes the SSH connection for commands, as a saved node would wait for more data from it.
+  /// Closes the SSH command connection. Call it before saving, or the restored node would keep waiting on the
+  /// old connection.
   void disconnect();
-  /// Waits for the ready line and opens SSH. Fails at once when QEMU exits or the kernel panics (Error kernel
-  /// with the report).
+  /// Waits for init's ready line on the console and connects by SSH. Fails immediately if QEMU exits. If the
+  /// kernel panics, throws a kernel error with the report.
   void wait_ready(Deadline deadline);
   /// Cuts the power and waits until QEMU is gone.
   void power_off();
-  /// As power_off(), but returns only when the hypervisor confirms that this node has no QEMU, so that no
-  /// more writes can come from it. Also checks that for a node that is already off.
+  /// Like power_off(), but returns only when the hypervisor confirms that the node's QEMU has exited and so
+  /// cannot write any more. The check also applies to a node that is already off.
   void fence();
-  /// Powered on and not gone.
+  /// Returns whether the node is powered on and has not died.
   bool running() const;
-  /// The node is gone, but its QEMU is stopped with the guest's memory until the next power_on() or
-  /// power_off().
+  /// Returns whether the node is dead but its QEMU is stopped to preserve the guest's memory. The next
+  /// power_on() or power_off() discards the memory.
   bool memory_kept() const { return memory_kept_; }
-  /// Becomes readable when this incarnation ends.
+  /// Returns a descriptor that becomes readable when this incarnation ends.
   const StopFd& gone() const { return *gone_.back(); }
-  /// Number of power-ons so far.
+  /// Returns the number of power-ons so far.
   int incarnation() const;
-  TimePoint asked_at() const { return asked_at_; }
+  /// Returns the time of the last power_on().
+  TimePoint asked_at() const { return power_on_time_; }
+  //ALIAS TimePoint asked_at() const { return power_on_time(); }  ///< name in earlier releases
 
-  /// Runs a command that must succeed and returns its stdout. Throws check with node, command, status and
-  /// stderr otherwise.
+  /// Runs a shell command and returns its stdout. If the command fails, throws a check error with the node,
+  /// command, exit status and stderr.
   std::string sh(const std::string& command, Duration limit = 30s);
-  /// Runs a command; the caller checks its status.
+  /// Runs a shell command. The caller must check its exit status.
   CommandResult run(const std::string& command, Duration limit = 30s);
   /// Starts a long-running command on its own connection; `line` is called for each line of its stdout.
   std::unique_ptr<RemoteProcess> start(const std::string& command, RemoteShell::LineCallback line = {});
 
-  /// Makes init carry out `what` (images/init/order.h), without network or SSH. Returns when that is done or
-  /// the node is gone; throws check with the errno when it failed.
+  /// Sends the command `what` (images/init/order.h) to the guest's init through the trace port, which needs
+  /// neither network nor SSH. Returns when init has executed it or the node has died. Throws a check error
+  /// with the errno if the command failed.
   void order(const std::string& what);
+  //ALIAS void order(const std::string& what) { run_init_command(what); }  ///< name in earlier releases
 
-  /// Ends reports that got no new line for a while, so that they count.
+  /// Completes and delivers the kernel reports that have received no new console line for a while.
   void flush_reports();
-  /// Called when the hypervisor reports that the guest has shut down or reset. The node then counts as gone,
-  /// even if QEMU cannot end because its disk path hangs.
+  /// Called when the hypervisor reports that the guest has shut down or reset. The node then counts as dead,
+  /// even if a hung disk path keeps QEMU from exiting.
   void guest_ended(TimePoint at);
-  /// Called when the hypervisor reports that the guest's watchdog has fired and paused it. The node then
-  /// counts as gone.
+  /// Called when the hypervisor reports that the watchdog has fired and paused the guest. The node then
+  /// counts as dead.
   void watchdog_fired(TimePoint at);
 
   /// Pauses the node until resume().
@@ -158,9 +167,10 @@ class Node {
   bool suspended() const { return suspended_; }
   /// Resumes a running node after suspend() or a SIGSTOP of its QEMU. Returns whether it was suspended.
   bool let_run();
+  //ALIAS bool let_run() { return resume_if_paused(); }  ///< name in earlier releases
 
   Domain& domain();
-  /// CPU time of all QEMUs of this node so far.
+  /// Returns the CPU time that the QEMU processes of all incarnations have used so far.
   Duration cpu_time() const;
   uint16_t ssh_port() const { return ssh_port_.number(); }
   const NodePlan& plan() const { return plan_; }
@@ -168,22 +178,22 @@ class Node {
  private:
   NodeSpec spec() const;
   void cut_power();  ///< call with power_mutex_ locked
-  /// Throws kernel with the report if the kernel has failed. Call with mutex_ locked.
+  /// Throws a kernel error if there is a fatal kernel report. Call with mutex_ locked.
   void fail_if_kernel_failed() const;
   void console_line(const StampedLine& line);
   void console_closed(TimePoint at);
   void trace_line(const StampedLine& line);
-  /// True when it is init's answer to an order.
-  bool take_answer(const TraceLine& line);
+  /// Stores `line` and returns true if it is init's reply to run_init_command().
+  bool take_init_reply(const TraceLine& line);
   /// Stops sampling the guest's clock and adds the result to the timeline.
-  void end_clock();
+  void stop_clock_sampling();
   void handle(const KernelReport& report);
-  /// Whether the kernel has reached the end of panic().
+  /// Returns whether the guest kernel has reached the end of panic().
   bool halted() const;
-  /// Ends a node whose guest has halted while its QEMU still runs. Kills QEMU, or stops it if the memory is
-  /// wanted.
+  /// Marks a node as dead whose guest has halted while QEMU still runs. Kills QEMU, or stops it if the
+  /// listener wants the memory.
   void end_halted(TimePoint at);
-  /// `qemu`: PID of the QEMU of a guest that has halted, else 0.
+  /// Marks the node as dead. `qemu` is the PID of QEMU if the guest has halted, and 0 otherwise.
   void end(TimePoint at, pid_t qemu = 0);
 
   NodeServices services_;
@@ -193,18 +203,18 @@ class Node {
   ReportListener report_listener_;
   std::mutex power_mutex_;  // serialises power_on and power_off; never locked by a reader
   mutable std::mutex mutex_;
-  std::vector<std::unique_ptr<StopFd>>
-      gone_;  // one per incarnation; never removed, as remote processes refer to theirs
+  // One entry per incarnation. Old entries stay, because remote processes refer to them.
+  std::vector<std::unique_ptr<StopFd>> gone_;
   std::unique_ptr<LineSource> console_;
   std::unique_ptr<LineSource> trace_;
-  std::shared_ptr<ClockPinger> clock_;  // of this incarnation; called by the reader loop
+  std::shared_ptr<ClockPinger> clock_;  // per incarnation; the reader loop calls it
   std::unique_ptr<Domain> domain_;
   std::unique_ptr<SshConnection> ssh_;
   std::optional<KernelReportParser> parser_;  // on the reader thread only
   std::vector<KernelReport> reports_;
   std::string last_line_;
-  int orders_ = 0;                             // number of orders so far
-  std::map<std::string, std::string> answer_;  // fields of the last answer
+  int init_commands_ = 0;                          // commands sent to init so far
+  std::map<std::string, std::string> init_reply_;  // fields of init's last reply
   std::atomic<bool> suspended_ = false;
   std::atomic<bool> memory_kept_ = false;
   bool running_ = false;
@@ -212,7 +222,7 @@ class Node {
   bool by_host_ = false;
   bool by_watchdog_ = false;
   int incarnation_ = 0;
-  TimePoint asked_at_;
+  TimePoint power_on_time_;
   Duration past_cpu_ = Duration::zero();
 };
 

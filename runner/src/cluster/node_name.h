@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the host names of nodes.
 #pragma once
 
 #include <charconv>
@@ -6,7 +7,7 @@
 
 namespace o2lab {
 
-/// N of "nodeN", as guests call each other; 0 when it is no such name.
+/// Returns N for the host name "nodeN", and 0 for any other name.
 inline int node_number(std::string_view name) {
   constexpr std::string_view kPrefix = "node";
   int number = 0;

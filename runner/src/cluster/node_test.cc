@@ -42,7 +42,7 @@ class NodeTest : public testing::Test {
     EXPECT_EQ(::connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
     return fd;
   }
-  /// Connects to console and trace port in place of QEMU, from the next create on.
+  /// Makes the test connect to the console and trace sockets of every new domain, as QEMU would.
   void stand_in_for_qemu() {
     hypervisor_.before_create([this](const NodeSpec& spec) {
       console_ = connect_unix(spec.console_socket);
@@ -71,7 +71,7 @@ class NodeTest : public testing::Test {
   UniqueFd trace_;
 };
 
-TEST_F(NodeTest, GuestThatDiesWhileItIsMadeIsToldByItsConsole) {
+TEST_F(NodeTest, PanicDuringDomainCreationIsReportedFromTheConsole) {
   hypervisor_.before_create([&](const NodeSpec& spec) {
     const UniqueFd console = console_of(spec);
     const std::string panic = "[    0.412345] Kernel panic - not syncing: VFS: Unable to mount root fs\r\n";
@@ -88,7 +88,7 @@ TEST_F(NodeTest, GuestThatDiesWhileItIsMadeIsToldByItsConsole) {
   EXPECT_FALSE(node.running());
 }
 
-TEST_F(NodeTest, SavedNodeStandsStillUntilItIsWokenWithTheTime) {
+TEST_F(NodeTest, RestoredNodeStaysPausedUntilWakeSendsTheTime) {
   stand_in_for_qemu();
   Node node(services_, plan_);
   node.power_on({dir_ / "memory", dir_ / "devices"});
@@ -101,15 +101,15 @@ TEST_F(NodeTest, SavedNodeStandsStillUntilItIsWokenWithTheTime) {
   EXPECT_THAT(hypervisor_.calls(), testing::Contains("resume " + node.domain_name()));
   char text[64] = {};
   ASSERT_GT(::read(trace_.get(), text, sizeof text - 1), 0);
-  int64_t told = 0;
-  ASSERT_EQ(std::sscanf(text, "wake=%ld\n", &told), 1) << text;
-  EXPECT_GE(told, before);
-  EXPECT_LT(told, before + to_ns(TimePoint(10s)));
+  int64_t sent_time = 0;
+  ASSERT_EQ(std::sscanf(text, "wake=%ld\n", &sent_time), 1) << text;
+  EXPECT_GE(sent_time, before);
+  EXPECT_LT(sent_time, before + to_ns(TimePoint(10s)));
   console_.reset();
   node.power_off();
 }
 
-TEST_F(NodeTest, OrderIsCarriedOutWhenInitSaysSoByTheTrace) {
+TEST_F(NodeTest, InitCommandReturnsWhenInitRepliesInTheTrace) {
   stand_in_for_qemu();
   Node node(services_, plan_);
   node.power_on();
@@ -117,9 +117,10 @@ TEST_F(NodeTest, OrderIsCarriedOutWhenInitSaysSoByTheTrace) {
   char woken[64];
   ASSERT_GT(::read(trace_.get(), woken, sizeof woken), 0);
   const auto answer = [&](const std::string& to, const std::string& with) {
-    std::string asked(to.size(), '\0');
-    EXPECT_EQ(::recv(trace_.get(), asked.data(), asked.size(), MSG_WAITALL), static_cast<ssize_t>(to.size()));
-    EXPECT_EQ(asked, to);
+    std::string received(to.size(), '\0');
+    EXPECT_EQ(::recv(trace_.get(), received.data(), received.size(), MSG_WAITALL),
+              static_cast<ssize_t>(to.size()));
+    EXPECT_EQ(received, to);
     const std::string line =
         "      o2lab-init-1       [000] .....     9.250000: tracing_mark_write: " + with + "\n";
     EXPECT_EQ(::write(trace_.get(), line.data(), line.size()), static_cast<ssize_t>(line.size()));
@@ -131,7 +132,7 @@ TEST_F(NodeTest, OrderIsCarriedOutWhenInitSaysSoByTheTrace) {
   node.order("clock_step=5");
   try {
     node.order("clock_tick=1");
-    ADD_FAILURE() << "it was taken for done";
+    ADD_FAILURE() << "the failed command did not throw";
   } catch (const Error& error) {
     EXPECT_THAT(error.what(), HasSubstr("node1: cannot carry out clock_tick=1: Invalid argument"));
   }
@@ -140,7 +141,7 @@ TEST_F(NodeTest, OrderIsCarriedOutWhenInitSaysSoByTheTrace) {
   node.power_off();
 }
 
-TEST_F(NodeTest, QemuOfAKernelThatPanickedIsStoppedWhereItsMemoryIsWanted) {
+TEST_F(NodeTest, PanicStopsQemuIfTheMemoryIsWantedAndKillsItOtherwise) {
   stand_in_for_qemu();
   for (const bool wanted : {true, false}) {
     const Process qemu = Process::start({{"sleep", "1000"}, {}, {}});
@@ -169,14 +170,14 @@ TEST_F(NodeTest, QemuOfAKernelThatPanickedIsStoppedWhereItsMemoryIsWanted) {
   }
 }
 
-TEST_F(NodeTest, WhoFencesItselfIsGoneWhenItsQemuIs) {
+TEST_F(NodeTest, SelfFenceMessageAloneDoesNotMarkTheNodeDead) {
   stand_in_for_qemu();
   Node node(services_, plan_);
   node.power_on();
-  const std::string_view said =
+  const std::string_view output =
       "[    9.412345] *** ocfs2 is very sorry to be fencing this system by restarting ***\r\n"
       "[    9.512345] and goes on\r\n";
-  EXPECT_EQ(::write(console_.get(), said.data(), said.size()), static_cast<ssize_t>(said.size()));
+  EXPECT_EQ(::write(console_.get(), output.data(), output.size()), static_cast<ssize_t>(output.size()));
   hub_.wait("both lines", Deadline::in(10s), [&] {
     const size_t lines = events_.since(0, [](const Event& e) { return e.is("console", "line"); }).size();
     return Seen{lines == 2, fmt::format("{} lines", lines)};
@@ -184,7 +185,7 @@ TEST_F(NodeTest, WhoFencesItselfIsGoneWhenItsQemuIs) {
   EXPECT_TRUE(node.running());
 }
 
-TEST_F(NodeTest, CreateThatFailsWithoutAWordIsTheHypervisors) {
+TEST_F(NodeTest, CreateFailureWithoutConsoleOutputKeepsTheHypervisorError) {
   hypervisor_.before_create([](const NodeSpec&) { fail(ErrorKind::environment, "no memory"); });
   Node node(services_, plan_);
   const Error error = error_of_power_on(node);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Implements on_each() of cluster/cluster.h.
 #include "base/side_by_side.h"
 #include "cluster/cluster.h"
 

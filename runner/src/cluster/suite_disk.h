@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The extra disk that gives the nodes the files of a user's test suite.
 #pragma once
 
 #include <optional>
@@ -8,12 +9,13 @@
 
 namespace o2lab {
 
-/// The disk with the files of a user's suite, for all nodes: /dev/suite, from the file suite.erofs beside the
-/// topology. Empty if there is none. Nodes only read it, so it needs no path of its own for each.
+/// Returns the disk /dev/suite, backed by the file suite.erofs next to the topology file, or nothing if that
+/// file does not exist. The disk is read-only, so all nodes open the file directly instead of through a disk
+/// path.
 inline std::optional<Disk> suite_disk(const Topology& topology) {
   const fs::path file = topology.file.parent_path() / "suite.erofs";
-  std::error_code none;
-  if (topology.file.empty() || !fs::exists(file, none)) return std::nullopt;
+  std::error_code ignored;
+  if (topology.file.empty() || !fs::exists(file, ignored)) return std::nullopt;
   return Disk{Disk::Kind::raw_file, file, "suite"};
 }
 

@@ -21,7 +21,7 @@ TcpPort::TcpPort() : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
   if (!fd_ || ::bind(fd_.get(), reinterpret_cast<const sockaddr*>(&address), size) != 0 ||
       ::getsockname(fd_.get(), reinterpret_cast<sockaddr*>(&address), &size) != 0 ||
       ::setsockopt(fd_.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0)
-    fail(ErrorKind::environment, "no TCP port of 127.0.0.1 can be had: {}", std::strerror(errno));
+    fail(ErrorKind::environment, "cannot reserve a TCP port on 127.0.0.1: {}", std::strerror(errno));
   number_ = ntohs(address.sin_port);
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Reserves a local TCP port for QEMU's SSH port forwarding.
 #pragma once
 
 #include <cstdint>
@@ -7,12 +8,12 @@
 
 namespace o2lab {
 
-/// A TCP port of 127.0.0.1 that the kernel chose, reserved as long as this object lives. Its socket is bound
-/// but does not listen, and gets SO_REUSEADDR only after the number is fixed. So no other program gets the
-/// port, while QEMU, whose slirp sets the option, can listen on it again and again.
+/// A TCP port on 127.0.0.1, chosen by the kernel and reserved while this object exists. The socket is bound
+/// but does not listen, and gets SO_REUSEADDR only after the bind. Other programs therefore do not get the
+/// port, but QEMU, which sets the same option, can listen on it after every restart.
 class TcpPort {
  public:
-  /// Throws environment when no port is available.
+  /// Throws an environment error if no port is available.
   TcpPort();
   uint16_t number() const { return number_; }
 

@@ -21,14 +21,14 @@ bool can_listen(uint16_t port, bool reuse) {
          ::listen(fd.get(), 1) == 0;
 }
 
-TEST(TcpPort, IsOursButQemuMayListenOnItAgainAndAgain) {
+TEST(TcpPort, IsReservedButAllowsRepeatedListensWithReuseAddr) {
   const TcpPort port;
   EXPECT_FALSE(can_listen(port.number(), false));
   EXPECT_TRUE(can_listen(port.number(), true));
   EXPECT_TRUE(can_listen(port.number(), true));
 }
 
-TEST(TcpPort, TwoAreNeverTheSame) {
+TEST(TcpPort, TwoReservationsGetDifferentPorts) {
   const TcpPort a;
   const TcpPort b;
   EXPECT_NE(a.number(), b.number());

@@ -17,10 +17,10 @@ const char* name_of(HeartbeatMode mode) {
 }
 
 std::string format_error(const std::string& options) {
-  constexpr std::string_view plain = "-_=,. ";
+  constexpr std::string_view allowed = "-_=,. ";
   for (const char c : options)
-    if (std::isalnum(static_cast<unsigned char>(c)) == 0 && plain.find(c) == std::string_view::npos)
-      return "only letters, digits, blanks and -_=,. are options of mkfs.ocfs2";
+    if (std::isalnum(static_cast<unsigned char>(c)) == 0 && allowed.find(c) == std::string_view::npos)
+      return "mkfs options may contain only letters, digits, spaces and -_=,.";
   if (!options.empty() && options.front() != '-')
     return "use options of mkfs.ocfs2, such as -b 1024 -C 65536";
   return "";
@@ -29,7 +29,8 @@ std::string format_error(const std::string& options) {
 Duration timer_slack(Duration timeout, unsigned hz) {
   const Duration tick = Duration(1s) / hz;
   const int64_t delta = (timeout + tick - 1ns) / tick;
-  // Level n holds deltas from 63 << 3(n-1) on, in granules of 1 << 3n ticks.
+  // Level n of the timer wheel holds delays of at least 63 << 3(n-1) ticks, with a granularity of 1 << 3n
+  // ticks.
   unsigned level = 0;
   while (level < 8 && delta >= int64_t{63} << (3 * level)) ++level;
   return tick * ((int64_t{1} << (3 * level)) + 1);
