@@ -58,7 +58,7 @@ says 'a case that does not compile: file and line' 2 "^o2lab: $tmp/own/cases/bro
 rm "$tmp/own/cases/broken.cc"
 cp "$tmp/own/cases/disk-full.cc" "$tmp/own/cases/copy.cc"
 in_dir "$tmp/own" list
-says 'two cases of one name: where' 2 'Case\.DiskFull is also a case of .*copy\.cc'
+says 'two cases of one name: where' 2 'Case\.DiskFull is already defined in .*copy\.cc'
 in_dir "$tmp/own" new-bug lost-write
 says 'new-bug: beside the cases' 0 "^$tmp/own/cases/bugs/lost-write/bug\\.toml"
 

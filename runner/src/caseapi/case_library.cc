@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <sstream>
 #include <thread>
 
 #include "base/error.h"
@@ -14,6 +13,7 @@
 #include "base/process.h"
 #include "base/sha256.h"
 #include "base/side_by_side.h"
+#include "base/strings.h"
 #include "base/temporary_dir.h"
 #include "caseapi/case_spec.h"
 
@@ -28,8 +28,8 @@ std::vector<fs::path>& libraries() {
 
 std::vector<fs::path> files_in(const fs::path& dir, const char* extension) {
   std::vector<fs::path> out;
-  std::error_code none;
-  for (const fs::directory_entry& entry : fs::directory_iterator(dir, none))
+  std::error_code ignored;
+  for (const fs::directory_entry& entry : fs::directory_iterator(dir, ignored))
     if (entry.path().extension() == extension) out.push_back(entry.path());
   std::sort(out.begin(), out.end());
   return out;
@@ -37,45 +37,46 @@ std::vector<fs::path> files_in(const fs::path& dir, const char* extension) {
 
 std::vector<fs::path> sources_of(const fs::path& cases) {
   std::vector<fs::path> out = files_in(cases, ".cc");
-  std::error_code none;
-  for (const fs::directory_entry& bug : fs::directory_iterator(cases / "bugs", none))
-    if (fs::exists(bug.path() / "case.cc", none)) out.push_back(bug.path() / "case.cc");
+  std::error_code ignored;
+  for (const fs::directory_entry& bug : fs::directory_iterator(cases / "bugs", ignored))
+    if (fs::exists(bug.path() / "case.cc", ignored)) out.push_back(bug.path() / "case.cc");
   std::sort(out.begin(), out.end());
   return out;
 }
 
-/// Identifies the program: a library fits only the one whose headers it was compiled with.
+/// Identifies this build of the program. A case library works only with the build whose headers it was
+/// compiled against.
 std::string program_id() {
-  struct stat about {};
-  if (::stat("/proc/self/exe", &about) != 0) fail_errno("look at the program");
-  return fmt::format("{} {} {}", about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec);
+  struct stat info {};
+  if (::stat("/proc/self/exe", &info) != 0) fail_errno("stat /proc/self/exe");
+  return fmt::format("{} {} {}", info.st_size, info.st_mtim.tv_sec, info.st_mtim.tv_nsec);
 }
 
-/// Returns the first error of the compiler. It names file and line.
+/// Returns the compiler's first error line, which names the source file and line.
 std::string first_error(const std::string& output) {
-  std::istringstream lines(output);
-  for (std::string line; std::getline(lines, line);)
-    if (line.find("error: ") != std::string::npos) return line;
+  for (const std::string& line : split_lines(output))
+    if (contains(line, "error: ")) return line;
   return output.substr(0, output.find('\n'));
 }
 
 void compile(const fs::path& source, const fs::path& library, const fs::path& repository) {
-  constexpr std::chrono::seconds kLimit = 10min;
+  constexpr std::chrono::seconds kCompileTimeout = 10min;
   const TemporaryDir scratch(library.parent_path() / "work");
-  const fs::path made = scratch.path() / "case.so";
-  // The program exports what its own cases are made of: a copy of one of them must call its own functions.
-  std::vector<std::string> command{"g++", "-std=c++20", "-fPIC", "-shared", "-Wl,-Bsymbolic-functions",
-                                   "-o",  made.native()};
+  const fs::path output = scratch.path() / "case.so";
+  // The program exports the symbols of its built-in cases. With -Bsymbolic-functions, a user's copy of a
+  // built-in case calls its own functions instead.
+  std::vector<std::string> command{"g++", "-std=c++20",   "-fPIC", "-shared", "-Wl,-Bsymbolic-functions",
+                                   "-o",  output.native()};
   for (const char* include : {"runner/src", "", "cases", "runner/compat", "runner/compat/cases/bugs"})
     command.push_back("-I" + (repository / include).native());
   command.push_back(source.native());
-  const RunOutput compiled = run_program(command, Deadline::of_host(kLimit));
+  const RunOutput compiled = run_program(command, Deadline::of_host(kCompileTimeout));
   if (!compiled.status.ok()) {
     const fs::path log = library.native() + ".log";
     write_file(log, compiled.out);
-    fail(ErrorKind::input, "{} (all of it: {})", first_error(compiled.out), log.native());
+    fail(ErrorKind::input, "{} (full compiler output: {})", first_error(compiled.out), log.native());
   }
-  fs::rename(made, library);
+  fs::rename(output, library);
 }
 
 void load(const fs::path& library, const std::string& source) {
@@ -86,8 +87,8 @@ void load(const fs::path& library, const std::string& source) {
   const auto& cases = all_cases();
   for (size_t i = before; i < cases.size(); ++i)
     if (const RegisteredCase* first = find_case(cases[i].full_name()); first != &cases[i])
-      fail(ErrorKind::input, "{}:{}: {} is also a case of {}: give it another name", cases[i].spec.file,
-           cases[i].spec.line, cases[i].full_name(), first->spec.file);
+      fail(ErrorKind::input, "{}:{}: the case {} is already defined in {}: rename one of them",
+           cases[i].spec.file, cases[i].spec.line, cases[i].full_name(), first->spec.file);
 }
 
 }  // namespace
@@ -95,12 +96,13 @@ void load(const fs::path& library, const std::string& source) {
 void load_cases_of(const fs::path& cases, const fs::path& repository) {
   const std::vector<fs::path> sources = sources_of(cases);
   if (sources.empty()) return;
-  std::string common = program_id();
-  for (const fs::path& header : files_in(cases, ".h")) common += read_file(header);
+  std::string shared_inputs = program_id();
+  for (const fs::path& header : files_in(cases, ".h")) shared_inputs += read_file(header);
   const fs::path cache = cache_dir() / "cases";
   std::vector<fs::path> built;
   for (const fs::path& source : sources)
-    built.push_back(cache / (sha256_of(common + source.native() + read_file(source)).substr(0, 16) + ".so"));
+    built.push_back(cache /
+                    (sha256_of(shared_inputs + source.native() + read_file(source)).substr(0, 16) + ".so"));
   std::vector<size_t> missing;
   for (size_t i = 0; i < built.size(); ++i)
     if (!fs::exists(built[i])) missing.push_back(i);

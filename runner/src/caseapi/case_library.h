@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// C++ cases that are not part of the program. They are compiled on demand against the headers that are
-// installed with it, and loaded as shared libraries.
+// Loads C++ cases that are not built into the program. They are compiled on demand against the installed
+// headers and loaded as shared libraries.
 #pragma once
 
 #include <vector>
@@ -9,15 +9,15 @@
 
 namespace o2lab {
 
-/// Compiles NAME.cc and bugs/ID/case.cc of the folder `cases` where they have changed, and registers their
-/// cases. Throws an input error with file and line if one does not compile.
+/// Compiles the files NAME.cc and bugs/ID/case.cc in the directory `cases` if they have changed, and
+/// registers their cases. Throws an input error with file and line if a file does not compile.
 void load_cases_of(const fs::path& cases, const fs::path& repository);
 
-/// Registers the cases of all libraries in cases/ beside the program. A bundle and a run on another host have
-/// them there.
+/// Registers the cases of all libraries in the directory cases/ next to the executable. Bundles and runs on
+/// remote hosts put their libraries there.
 void load_cases_beside_program();
 
-/// The libraries that were loaded.
+/// Returns the paths of all case libraries loaded so far.
 const std::vector<fs::path>& loaded_case_libraries();
 
 }  // namespace o2lab

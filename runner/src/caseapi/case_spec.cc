@@ -65,8 +65,8 @@ static std::string sort_key_of(const fs::path& file) {
 }
 
 const std::vector<RegisteredCase>& all_cases() {
-  // Shards must agree on the order, however the files were grouped for the compiler. The subject directory
-  // does not count, so moving a file does not change the order.
+  // All shards must see the same order, however the source files were grouped for compilation. The sort key
+  // ignores the subject directory, so moving a file does not change the order.
   [[maybe_unused]] static const bool sorted = [] {
     std::stable_sort(registry().begin(), registry().end(),
                      [](const RegisteredCase& a, const RegisteredCase& b) {
@@ -82,7 +82,7 @@ bool register_case(CaseSpec spec, CaseBody body, const std::vector<CaseOption>& 
   try {
     if (!spec.stack.empty()) put_on_stack(spec, std::string(spec.stack), std::string(spec.file_system));
   } catch (const Error&) {
-    // This is before main(): a wrong name is reported when the case runs.
+    // Cases are registered before main() starts. An unknown stack name is reported when the case runs.
   }
   registry().push_back({std::move(spec), body});
   return true;
@@ -106,7 +106,7 @@ const RegisteredCase* find_case(const std::string& full_name) {
   if (found != all.end()) return &*found;
   std::optional<RegisteredCase> other = case_on_other_stack(full_name);
   if (!other) return nullptr;
-  // Not into the registry, where cases would move that callers still point to.
+  // Adding the case to the registry could reallocate it and invalidate pointers that callers still hold.
   static std::mutex mutex;
   static std::map<std::string, RegisteredCase> others;
   const std::lock_guard lock(mutex);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The LAB_CASE macro, and the options with which a case declares the cluster that it needs.
 #pragma once
 
 #include <functional>
@@ -16,137 +17,151 @@ namespace o2lab {
 
 class Lab;
 
-/// Which runs a case belongs to.
+/// The set of cases that a case belongs to (--selection).
 enum class Selection {
-  ci,       ///< `make lab-test`
-  nightly,  ///< long cases, kernel-default timeouts
+  ci,       ///< the default set, run by `make lab-test`
+  nightly,  ///< long cases, and cases with the kernel's default timeouts
 };
 const char* name_of(Selection selection);
 
 /// The suite of the cases that reproduce a kernel bug (cases/bugs/).
 inline constexpr const char* kBugSuite = "Bug";
 
-/// Everything that a case declares. The lab sets it up, so that case bodies need no set-up code.
+/// Everything that a case declares. The lab builds the cluster from it, so a case body needs no setup code.
+/// The options below (Nodes(), Until(), …) set these fields.
 struct CaseSpec {
-  std::string suite;  ///< the family: Heartbeat, Storage, Membership, Failover, Fencing, …
+  std::string suite;  ///< the first part of the full name: Heartbeat, Storage, Failover, Fencing, …
   std::string name;
   std::string file;
   int line = 0;
-  std::string guards;  ///< one sentence: what is broken when this case fails
+  std::string guards;  ///< the behaviour that the case verifies, in one sentence
   int nodes = 3;
   int volumes = 1;
-  Ready ready = Ready::mounted;
+  Ready ready = Ready::mounted;  ///< the state of the cluster when the body starts
   Selection selection = Selection::ci;
-  std::string topology;           ///< name of a file in lab/, without .toml; empty: by the number of nodes
-  std::string flavour;            ///< kernel flavour that it needs; empty: that of the run
-  std::set<std::string> also_on;  ///< flavours of the run that it accepts as well
-  std::map<int, std::string> kernels;             ///< nodes with another kernel, as in Topology::kernels
-  std::string format;                             ///< Topology::format; empty: that of the topology
-  std::string extra_cmdline;                      ///< appended to the kernel command line of every node
-  FenceMethod fence_method = FenceMethod::reset;  ///< of every node
+  /// The name of a file in lab/, without .toml. If it is empty, the number of nodes selects the topology.
+  std::string topology;
+  std::string flavour;                 ///< the required kernel flavour; empty: the flavour of the run
+  std::set<std::string> also_on;       ///< other flavours that the case accepts if the run uses one
+  std::map<int, std::string> kernels;  ///< per-node kernel overrides; see KernelOf()
+  std::string format;                  ///< extra mkfs options; empty: Topology::format applies
+  std::string extra_cmdline;           ///< appended to the kernel command line of every node
+  FenceMethod fence_method = FenceMethod::reset;  ///< how the nodes fence themselves
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;
-  std::string stack;                  ///< see stack_in()
-  std::string file_system = "ocfs2";  ///< of its volumes
+  /// The cluster stack, if the case names one. Call stack_in() to get the stack that is in effect.
+  std::string stack;
+  std::string file_system = "ocfs2";  ///< the file system on all volumes
   bool any_stack = false;             ///< see OnAnyStack()
   bool own_file_system_only = false;  ///< see OnFileSystem()
-  std::string dlm_protocol;           ///< Topology::dlm_protocol; empty: that of the topology
-  bool umount = true;                 ///< volumes must unmount and be clean (fsck.ocfs2 -fn) after the case
+  std::string dlm_protocol;           ///< "tcp" or "sctp"; empty: Topology::dlm_protocol applies
+  bool umount = true;                 ///< after the case, the volumes must unmount and pass fsck
   bool fresh = false;                 ///< boot the nodes even if there is a checkpoint
   bool takes_long = false;            ///< see TakesLong()
   bool real_time = false;             ///< see RealTime()
   bool repro_only = false;            ///< see ReproOnly()
-  std::string
-      part;  ///< part of the series that it tests: fails before it, passes from it on; empty: always passes
-  std::string mended_in;  ///< first Linux version with the fix of `part`, "6.12"; empty: none
-  std::string
-      from_part;  ///< part of the series that it needs: `o2lab series` skips it before that; empty: none
+  /// The part of the membership patch series that the case tests; see Part(). Empty: the case always passes.
+  std::string part;
+  /// The first Linux version that contains the fix of `part`, such as "6.12". Empty: no release has the fix.
+  std::string mended_in;
+  /// The part of the membership patch series that the case requires; see FromPart(). Empty: no requirement.
+  std::string from_part;
   bool manual = false;  ///< true for the cluster of `o2lab up`, which runs no case body
 
   bool reproduces_bug() const { return suite == kBugSuite; }
 };
 
-/// The kernel flavour of this case in a run with the flavour `of_run`.
+/// Returns the kernel flavour that this case uses in a run whose flavour is `of_run`.
 inline const std::string& flavour_in(const CaseSpec& spec, const std::string& of_run) {
   return spec.flavour.empty() || spec.also_on.count(of_run) > 0 ? of_run : spec.flavour;
 }
 
-/// The cluster stack of this case: CaseSpec::stack, or the one that its mode and its state of readiness
-/// imply.
+/// Returns the name of the cluster stack of this case. That is CaseSpec::stack if it is set. Otherwise a
+/// Ready state with Pacemaker implies "pacemaker", user mode implies "o2cb-user", and the default is "o2cb".
 std::string stack_in(const CaseSpec& spec);
-/// Whether disk heartbeat runs when the body of this case starts.
+/// Returns whether disk heartbeat is running when the body of this case starts.
 bool begins_with_disk_heartbeat(const CaseSpec& spec);
 
-/// The topology of this case, by name or file. `of_run`: the topology given for the run, or empty. A case on
-/// a stack-… topology (nodes with the image `stack`) uses stack-`of_run` if lab/ has it.
+/// Returns the name or path of the topology of this case. `of_run` is the run's --topology, or empty. If the
+/// case uses a topology named stack-…, whose nodes boot the image `stack`, the result is stack-`of_run` where
+/// lab/ has that file.
 std::string topology_in(const CaseSpec& spec, const std::string& of_run);
 
-/// Kernel flavours of the nodes that run another kernel than the case's own, by node number. What the case
-/// says overrides Topology::kernels.
+/// Returns the kernels of the nodes that do not run the case's main kernel, by node number. KernelOf()
+/// overrides Topology::kernels.
 std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topology,
                                       const std::string& of_run);
 
 using CaseBody = void (*)(Lab&);
 using CaseOption = std::function<void(CaseSpec&)>;
 
+/// Sets the number of nodes. The default is 3.
 inline CaseOption Nodes(int n) {
   return [n](CaseSpec& s) { s.nodes = n; };
 }
+/// Sets the number of shared volumes. The default is 1.
 inline CaseOption Volumes(int n) {
   return [n](CaseSpec& s) { s.volumes = n; };
 }
+/// Describes in one sentence the behaviour that the case verifies. `o2lab list` and reports show the text.
 inline CaseOption Guards(std::string text) {
   return [text = std::move(text)](CaseSpec& s) { s.guards = text; };
 }
+/// Sets how far the lab brings up the cluster before the body starts. The default is Ready::mounted.
 inline CaseOption Until(Ready ready) {
   return [ready](CaseSpec& s) { s.ready = ready; };
 }
+/// Selects the topology file lab/`name`.toml.
 inline CaseOption OnTopology(std::string name) {
   return [name = std::move(name)](CaseSpec& s) { s.topology = name; };
 }
-/// Runs the case on `flavour` whatever the flavour of the run, unless that is one of `also`.
+/// Runs the case on the kernel flavour `flavour`. If the run's flavour is in `also`, the case uses the run's
+/// flavour instead.
 inline CaseOption OnKernel(std::string flavour, std::set<std::string> also = {}) {
   return [flavour = std::move(flavour), also = std::move(also)](CaseSpec& s) {
     s.flavour = flavour;
     s.also_on = also;
   };
 }
-/// Gives this node another kernel: FLAVOUR, debian, FLAVOUR@PART, or @PART for the case's own flavour with
-/// the modules of the series up to that part ("none": the source without the series).
+/// Boots one node with a different kernel: FLAVOUR, debian, FLAVOUR@PART or @PART. PART selects the modules
+/// with the membership patch series applied up to that part, and "none" selects the unpatched modules.
+/// Without FLAVOUR, the case's own flavour is used.
 inline CaseOption KernelOf(int node, std::string kernel) {
   return [node, kernel = std::move(kernel)](CaseSpec& s) { s.kernels[node] = kernel; };
 }
-/// Adds options of mkfs.ocfs2, "-b 1024 -C 65536" for example.
+/// Passes extra options to mkfs.ocfs2, for example "-b 1024 -C 65536".
 inline CaseOption FormattedBy(std::string options) {
   return [options = std::move(options)](CaseSpec& s) { s.format = options; };
 }
+/// Selects whether a node that fences itself resets (the default) or panics.
 inline CaseOption FenceBy(FenceMethod method) {
   return [method](CaseSpec& s) { s.fence_method = method; };
 }
-/// User mode: membership comes from links that userspace makes in configfs, not from heartbeat on disk. From
-/// Ready::heartbeat on, every node has one region per volume with links to all nodes.
+/// Runs o2cb in user mode: userspace defines the membership with configfs links, and there is no disk
+/// heartbeat. From Ready::heartbeat on, every node has one region per volume with links to all nodes.
 inline CaseOption UserMode() {
   return [](CaseSpec& s) { s.heartbeat_mode = HeartbeatMode::user; };
 }
-/// `--stack dlm` and `--fs gfs2` take the case although it is a bug's, or names a part of the series. They
-/// take other cases unasked (case_stacks.h).
+/// Lets `--stack dlm` and `--fs gfs2` select the case even though it reproduces a bug or names a part of the
+/// membership patch series. Other cases do not need this option (see case_stacks.h).
 inline CaseOption OnAnyStack() {
   return [](CaseSpec& s) { s.any_stack = true; };
 }
-/// The case is about this cluster stack, and runs with each of its file systems.
+/// Runs the case on this cluster stack, with any file system that the stack supports.
 inline CaseOption OnStack(std::string name) {
   return [name = std::move(name)](CaseSpec& s) { s.stack = name; };
 }
-/// The case is about this file system, "ocfs2" or "gfs2", and runs with no other.
+/// Restricts the case to this file system, "ocfs2" or "gfs2".
 inline CaseOption OnFileSystem(std::string name) {
   return [name = std::move(name)](CaseSpec& s) {
     s.file_system = name;
     s.own_file_system_only = true;
   };
 }
-/// The kernel's DLM talks "tcp" or "sctp".
+/// Selects the transport protocol of the kernel's DLM, "tcp" or "sctp".
 inline CaseOption DlmOver(std::string protocol) {
   return [protocol = std::move(protocol)](CaseSpec& s) { s.dlm_protocol = protocol; };
 }
+/// Leaves the case out of `make lab-test`. It runs in the nightly selection.
 inline CaseOption Nightly() {
   return [](CaseSpec& s) { s.selection = Selection::nightly; };
 }
@@ -154,34 +169,37 @@ inline CaseOption Nightly() {
 inline CaseOption WithoutUmount() {
   return [](CaseSpec& s) { s.umount = false; };
 }
-/// For a case that takes more than a minute on any host: it starts before others until a run has measured how
-/// long they take.
+/// Marks a case that takes more than a minute on any host. Until a run has measured the durations, such cases
+/// are scheduled first.
 inline CaseOption TakesLong() {
   return [](CaseSpec& s) { s.takes_long = true; };
 }
-/// For a case about the real time of the host: its lab ignores --clock.
+/// Marks a case that depends on the host's real time. Its lab ignores --clock.
 inline CaseOption RealTime() {
   return [](CaseSpec& s) { s.real_time = true; };
 }
-/// For a case of cases/bugs/ that needs the patches in its folder, as the moment it waits for is too short
-/// without them: `o2lab run` skips it.
+/// Marks a case in cases/bugs/ whose race window is too short to hit without the kernel patches in its
+/// directory. `o2lab run` skips the case.
 inline CaseOption ReproOnly() {
   return [](CaseSpec& s) { s.repro_only = true; };
 }
-/// For a case about the boot, or about what a node does only right after it: no checkpoint is used.
+/// Always boots the nodes instead of restoring a checkpoint. Use it to test the boot, or behaviour right
+/// after the boot.
 inline CaseOption FreshNodes() {
   return [](CaseSpec& s) { s.fresh = true; };
 }
-/// The part of kernel-config/patches/series that this case tests. `o2lab series` expects the case to fail at
-/// every prefix before that part and to pass from it on. Without this option it must pass at every prefix.
-/// `mended_in`: first Linux version that has the fix itself; there the case passes at every prefix.
+/// Names the part of kernel-config/patches/series that this case tests. `o2lab series` expects the case to
+/// fail before that part is applied, and to pass from then on. Without this option the case must pass at
+/// every prefix of the series. `mended_in` is the first Linux version that already contains the fix. On such
+/// a kernel the case must pass at every prefix.
 inline CaseOption Part(std::string name, std::string mended_in = {}) {
   return [name = std::move(name), mended_in = std::move(mended_in)](CaseSpec& s) {
     s.part = name;
     s.mended_in = mended_in;
   };
 }
-/// The case needs something that this part adds (a tracepoint, say) and proves nothing without it.
+/// Declares that the case needs a feature that this part of the series adds, such as a tracepoint. `o2lab
+/// series` skips the case on earlier prefixes.
 inline CaseOption FromPart(std::string name) {
   return [name = std::move(name)](CaseSpec& s) { s.from_part = name; };
 }
@@ -192,16 +210,17 @@ struct RegisteredCase {
   std::string full_name() const { return spec.suite + "." + spec.name; }
 };
 
-/// All cases linked into the program, in order of registration (file by file).
+/// Returns all registered cases. The built-in cases are sorted by source file name.
 const std::vector<RegisteredCase>& all_cases();
 
-/// The case of that name, "Suite.Name" or "Suite.Name/dlm"; null when this program has none.
+/// Returns the case named "Suite.Name" or "Suite.Name/dlm", or null if there is none.
 const RegisteredCase* find_case(const std::string& full_name);
 
-/// Result for a case that never finished: its metadata, with start and end set to now.
+/// Returns a result for a case that never finished. It has the case's metadata, and starts and ends at the
+/// current time.
 CaseResult result_without_run(const CaseSpec& spec);
 
-/// Used by LAB_CASE only.
+/// Applies the options and registers the case. Case files call it through LAB_CASE.
 bool register_case(CaseSpec spec, CaseBody body, const std::vector<CaseOption>& options);
 
 }  // namespace o2lab

@@ -18,7 +18,7 @@ CaseSpec spec_of(const std::vector<CaseOption>& options) {
   return spec;
 }
 
-TEST(KernelsOfACase, AreThoseThatDifferFromItsOwn) {
+TEST(KernelsOfACase, ListOnlyNodesThatDifferFromTheMainKernel) {
   const Topology plain;
   EXPECT_EQ(kernels_in(spec_of({}), plain, "lab"), Kernels{});
   const CaseSpec mixed = spec_of({KernelOf(1, "lab"), KernelOf(2, "@none"), KernelOf(3, "debug")});
@@ -28,7 +28,7 @@ TEST(KernelsOfACase, AreThoseThatDifferFromItsOwn) {
             (Kernels{{2, "kasan@05"}}));
 }
 
-TEST(KernelsOfACase, AreThoseOfTheTopologyUnlessTheCaseSaysOtherwise) {
+TEST(KernelsOfACase, ComeFromTheTopologyUnlessTheCaseOverridesThem) {
   Topology topology;
   topology.kernels = {"", "@none", "stock"};
   EXPECT_EQ(kernels_in(spec_of({}), topology, "lab"), (Kernels{{2, "lab@none"}, {3, "stock"}}));
@@ -38,19 +38,19 @@ TEST(KernelsOfACase, AreThoseOfTheTopologyUnlessTheCaseSaysOtherwise) {
       << "there is no node 3";
 }
 
-TEST(KernelsOfACase, AreInItsResult) {
+TEST(KernelsOfACase, AreStoredInTheResult) {
   CaseResult result;
   result.kernels = {{2, "lab@none"}, {11, "debug"}};
   EXPECT_EQ(nlohmann::json(result).get<CaseResult>().kernels, result.kernels);
   EXPECT_FALSE(nlohmann::json(CaseResult()).contains("kernels"));
 }
 
-TEST(TopologyOfACase, IsThatOfTheRunWithTheImageOfTheCase) {
+TEST(TopologyOfACase, RunTopologyOverridesItButKeepsTheStackImage) {
   ::setenv("O2LAB_ROOT", (fs::path(O2LAB_TESTDATA) / "../..").c_str(), 1);
   const CaseSpec stack = spec_of({OnTopology("stack-three-node")});
   EXPECT_EQ(topology_in(stack, ""), "stack-three-node");
   EXPECT_EQ(topology_in(stack, "kernel-defaults"), "stack-kernel-defaults");
-  EXPECT_EQ(topology_in(stack, "one-node"), "one-node") << "there is none, and the run says so";
+  EXPECT_EQ(topology_in(stack, "one-node"), "one-node") << "lab/ has no stack-one-node";
   EXPECT_EQ(topology_in(spec_of({OnTopology("five-node")}), "kernel-defaults"), "kernel-defaults");
   ::unsetenv("O2LAB_ROOT");
 }

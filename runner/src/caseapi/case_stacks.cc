@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/pattern.h"
+#include "base/strings.h"
 #include "caseapi/series_parts.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
@@ -16,39 +17,41 @@ namespace o2lab {
 
 namespace {
 
-/// A stack with one of its file systems.
-struct Place {
+/// A combination of a stack and one of its file systems that a case can run on.
+struct StackTarget {
   std::string stack, file_system;
 
-  // No dash, which begins the negative part of a filter of GoogleTest.
+  // The suffix has no dash, because a dash starts the negative patterns of a GoogleTest filter.
   std::string suffix() const {
     return "/" + stack + (file_system == kDefaultFileSystem ? "" : "_" + file_system);
   }
-  bool is_home_of(const CaseSpec& spec) const {
+  bool is_default_for(const CaseSpec& spec) const {
     return stack == stack_in(spec) && file_system == spec.file_system;
   }
 };
 
-std::vector<Place> all_places() {
-  std::vector<Place> out;
+std::vector<StackTarget> all_stack_targets() {
+  std::vector<StackTarget> out;
   for (const StackRow& row : stacks())
     for (const std::string& file_system : row.file_systems) out.push_back({row.name, file_system});
   return out;
 }
 
-/// Why the case cannot run there, whatever its body does; empty when it can.
-std::string why_not(const CaseSpec& spec, const Place& place) {
-  if (place.is_home_of(spec)) return "";
-  if (spec.nodes == 0 || spec.name.find('/') != std::string::npos) return "it brings its own cluster";
-  if (place.stack != stack_in(spec) && (stack_in(spec) != "o2cb" || !stack_named(place.stack).runs_any_case))
-    return fmt::format("it is for the stack {}", stack_in(spec));
-  if (place.file_system != spec.file_system && (spec.own_file_system_only || !spec.format.empty()))
-    return fmt::format("it is about {}", spec.file_system);
+/// Returns why the case cannot run on this target, or an empty string if it can.
+std::string incompatibility_reason(const CaseSpec& spec, const StackTarget& target) {
+  if (target.is_default_for(spec)) return "";
+  if (spec.nodes == 0 || contains(spec.name, "/")) return "the case sets up its own cluster";
+  if (target.stack != stack_in(spec) &&
+      (stack_in(spec) != "o2cb" || !stack_named(target.stack).runs_any_case))
+    return fmt::format("the case requires the stack {}", stack_in(spec));
+  if (target.file_system != spec.file_system && (spec.own_file_system_only || !spec.format.empty()))
+    return fmt::format("the case requires the file system {}", spec.file_system);
   return "";
 }
 
-/// Whether another stack would tell nothing new: the case names its own, tests the series' interface, needs
-/// no stack at all, or shows a bug where that was reported.
+/// Returns whether running the case on another stack would add nothing. That holds if the case names its
+/// stack, tests an o2cb interface of the membership patch series, needs no stack, or reproduces a bug that
+/// was reported for one stack.
 bool stays_on_its_stack(const CaseSpec& spec) {
   const auto changes_o2cb = [](const std::string& part) {
     return !part.empty() && part != series_part::kGeneralFixes;
@@ -57,19 +60,20 @@ bool stays_on_its_stack(const CaseSpec& spec) {
                              spec.ready == Ready::booted || spec.reproduces_bug());
 }
 
-bool says_it_is_for(const CaseSpec& spec, const Place& place) {
-  return why_not(spec, place).empty() && (place.stack == stack_in(spec) || !stays_on_its_stack(spec));
+bool is_meant_for(const CaseSpec& spec, const StackTarget& target) {
+  return incompatibility_reason(spec, target).empty() &&
+         (target.stack == stack_in(spec) || !stays_on_its_stack(spec));
 }
 
-RegisteredCase moved(RegisteredCase one, const Place& place) {
-  if (place.is_home_of(one.spec)) return one;
-  // Parts of the series are about o2cb.
+RegisteredCase variant_for(RegisteredCase one, const StackTarget& target) {
+  if (target.is_default_for(one.spec)) return one;
+  // The parts of the membership patch series apply to o2cb only.
   one.spec.part.clear();
-  one.spec.name += place.suffix();
-  if (place.stack != stack_in(one.spec) && has_topology(one.spec.topology) &&
+  one.spec.name += target.suffix();
+  if (target.stack != stack_in(one.spec) && has_topology(one.spec.topology) &&
       find_topology(one.spec.topology).image == "default")
     one.spec.topology.clear();
-  put_on_stack(one.spec, place.stack, place.file_system);
+  put_on_stack(one.spec, target.stack, target.file_system);
   return one;
 }
 
@@ -81,49 +85,52 @@ void add_case(const RegisteredCase& one) {
     register_case(one.spec, one.body, {});
 }
 
-std::vector<Place> places_of(StackChoice& choice) {
+std::vector<StackTarget> selected_targets(StackChoice& choice) {
   if (choice.file_systems.empty()) choice.file_systems = {kDefaultFileSystem};
-  std::vector<Place> out;
-  for (const Place& place : all_places())
-    if ((choice.stacks.empty() ? stack_named(place.stack).runs_any_case
-                               : std::count(choice.stacks.begin(), choice.stacks.end(), place.stack) > 0) &&
-        std::count(choice.file_systems.begin(), choice.file_systems.end(), place.file_system) > 0)
-      out.push_back(place);
-  // Of a matrix, only a row or a column that is wholly empty is a mistake.
+  std::vector<StackTarget> out;
+  for (const StackTarget& target : all_stack_targets())
+    if ((choice.stacks.empty() ? stack_named(target.stack).runs_any_case
+                               : std::count(choice.stacks.begin(), choice.stacks.end(), target.stack) > 0) &&
+        std::count(choice.file_systems.begin(), choice.file_systems.end(), target.file_system) > 0)
+      out.push_back(target);
+  // Some combinations of stack and file system may be invalid. It is an error only if a stack or a file
+  // system has no valid combination.
   for (const std::string& stack : choice.stacks)
-    if (std::none_of(out.begin(), out.end(), [&](const Place& place) { return place.stack == stack; }))
+    if (std::none_of(out.begin(), out.end(),
+                     [&](const StackTarget& target) { return target.stack == stack; }))
       fail(ErrorKind::input, "--stack {}: {}", stack, stack_error(stack, choice.file_systems.front()));
   for (const std::string& file_system : choice.file_systems)
     if (std::none_of(out.begin(), out.end(),
-                     [&](const Place& place) { return place.file_system == file_system; }))
+                     [&](const StackTarget& target) { return target.file_system == file_system; }))
       fail(ErrorKind::input, "--fs {}: {}", file_system,
            stack_error(choice.stacks.empty() ? "o2cb" : choice.stacks.front(), file_system));
   return out;
 }
 
-/// Registers the cases that patterns such as Fencing.*/dlm mean.
+/// Registers the case variants that patterns such as Fencing.*/dlm select.
 void add_cases_named_by(const std::vector<std::string>& patterns) {
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): add_case() changes the original
   const std::vector<RegisteredCase> cases = all_cases();
   for (const std::string& pattern : patterns) {
-    if (pattern.find('/') == std::string::npos) continue;
+    if (!contains(pattern, "/")) continue;
     if (const auto one = case_on_other_stack(pattern)) add_case(*one);
     for (const RegisteredCase& one : cases)
-      for (const Place& place : all_places())
-        if (says_it_is_for(one.spec, place) && pattern_matches(pattern, one.full_name() + place.suffix()))
-          add_case(moved(one, place));
+      for (const StackTarget& target : all_stack_targets())
+        if (is_meant_for(one.spec, target) && pattern_matches(pattern, one.full_name() + target.suffix()))
+          add_case(variant_for(one, target));
   }
 }
 
 }  // namespace
 
 void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system) {
-  if (const std::string wrong = stack_error(stack, file_system); !wrong.empty())
-    fail(ErrorKind::input, "{}", wrong);
+  if (const std::string error = stack_error(stack, file_system); !error.empty())
+    fail(ErrorKind::input, "{}", error);
   const StackRow& row = stack_named(stack);
   if (has_pacemaker(spec.ready) ? !has_pacemaker(row.mounted)
                                 : has_pacemaker(row.mounted) && spec.ready == Ready::heartbeat)
-    fail(ErrorKind::input, "the stack {} has no state \"{}\"", stack, name_of(spec.ready));
+    fail(ErrorKind::input, "the stack {} does not support the ready state \"{}\"", stack,
+         name_of(spec.ready));
   spec.stack = stack;
   spec.file_system = file_system;
   apply_stack_defaults(spec);
@@ -145,17 +152,18 @@ Topology topology_of_case(const CaseSpec& spec, const std::string& of_run) {
   topology.file_system = spec.file_system;
   if (!spec.dlm_protocol.empty()) topology.dlm_protocol = spec.dlm_protocol;
   if (!spec.format.empty()) topology.format = spec.format;
-  if (const std::string wrong = stack_error(topology.stack, topology.file_system); !wrong.empty())
-    fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, wrong);
+  if (const std::string error = stack_error(topology.stack, topology.file_system); !error.empty())
+    fail(ErrorKind::input, "{}.{}: {}", spec.suite, spec.name, error);
   return topology;
 }
 
 std::optional<RegisteredCase> case_on_other_stack(const std::string& name) {
-  for (const Place& place : all_places()) {
-    if (!name.ends_with(place.suffix())) continue;
-    const RegisteredCase* one = find_case(name.substr(0, name.size() - place.suffix().size()));
-    if (one != nullptr && !place.is_home_of(one->spec) && why_not(one->spec, place).empty())
-      return moved(*one, place);
+  for (const StackTarget& target : all_stack_targets()) {
+    if (!name.ends_with(target.suffix())) continue;
+    const RegisteredCase* one = find_case(name.substr(0, name.size() - target.suffix().size()));
+    if (one != nullptr && !target.is_default_for(one->spec) &&
+        incompatibility_reason(one->spec, target).empty())
+      return variant_for(*one, target);
   }
   return std::nullopt;
 }
@@ -167,35 +175,36 @@ std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std
     return patterns;
   }
   const bool names_file_system = !choice.file_systems.empty();
-  const std::vector<Place> places = places_of(choice);
+  const std::vector<StackTarget> targets = selected_targets(choice);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): add_case() changes the original
   const std::vector<RegisteredCase> cases = all_cases();
   std::vector<std::string> names;
   for (const std::string& pattern : patterns.empty() ? std::vector<std::string>{"*"} : patterns) {
-    std::string refusal =
-        "no case of that name runs on this stack and file system: `list --stack` shows those that do";
+    std::string reason =
+        "no case of that name runs on this stack and file system: see `o2lab list --stack` for the available cases";
     bool found = false;
-    for (const Place& asked : places)
+    for (const StackTarget& requested : targets)
       for (const RegisteredCase& one : cases) {
-        const bool named = pattern == one.full_name() || pattern == one.full_name() + asked.suffix();
+        const bool named = pattern == one.full_name() || pattern == one.full_name() + requested.suffix();
         // Without --fs, a case that is named in full keeps its file system.
-        const Place own{asked.stack, one.spec.file_system};
-        const Place& place = named && !names_file_system && own.is_home_of(one.spec) ? own : asked;
-        if (named && !why_not(one.spec, place).empty()) {
-          refusal = why_not(one.spec, place);
-        } else if (named || (says_it_is_for(one.spec, place) && pattern_matches(pattern, one.full_name()))) {
+        const StackTarget own{requested.stack, one.spec.file_system};
+        const StackTarget& target =
+            named && !names_file_system && own.is_default_for(one.spec) ? own : requested;
+        if (named && !incompatibility_reason(one.spec, target).empty()) {
+          reason = incompatibility_reason(one.spec, target);
+        } else if (named || (is_meant_for(one.spec, target) && pattern_matches(pattern, one.full_name()))) {
           if (!named && !nightly && one.spec.selection == Selection::nightly) {
-            refusal = "on this stack it has only nightly cases: add --selection all";
+            reason = "only nightly cases match on this stack: add --selection all";
             continue;
           }
-          const RegisteredCase there = moved(one, place);
-          add_case(there);
-          if (std::count(names.begin(), names.end(), there.full_name()) == 0)
-            names.push_back(there.full_name());
+          const RegisteredCase variant = variant_for(one, target);
+          add_case(variant);
+          if (std::count(names.begin(), names.end(), variant.full_name()) == 0)
+            names.push_back(variant.full_name());
           found = true;
         }
       }
-    if (!found) fail(ErrorKind::input, "{}: {}", pattern, refusal);
+    if (!found) fail(ErrorKind::input, "{}: {}", pattern, reason);
   }
   return names;
 }

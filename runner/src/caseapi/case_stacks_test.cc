@@ -39,7 +39,7 @@ class ChooseStacks : public testing::Test {
   }
 };
 
-TEST_F(ChooseStacks, MakesTheMatrixOfWhatCasesSayTheyAreFor) {
+TEST_F(ChooseStacks, WildcardSelectsTheCasesMeantForEachStackAndFileSystem) {
   EXPECT_THAT(choose_stacks({{"o2cb", "dlm"}, {"ocfs2", "gfs2"}}, {"OnStacks.*"}, true),
               ElementsAre("OnStacks.Any", "OnStacks.Format", "OnStacks.O2cb", "OnStacks.Series",
                           "OnStacks.Booted", "OnStacks.Any/dlm", "OnStacks.Format/dlm", "OnStacks.Own",
@@ -48,14 +48,15 @@ TEST_F(ChooseStacks, MakesTheMatrixOfWhatCasesSayTheyAreFor) {
   EXPECT_THAT(choose_stacks({{"o2cb-user"}, {}}, {"OnStacks.*"}, false), ElementsAre("OnStacks.User"));
 }
 
-TEST_F(ChooseStacks, TakesAnyCaseThatIsNamedInFullAndCanRunThere) {
+TEST_F(ChooseStacks, FullNameSelectsAnyCompatibleCase) {
   EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"OnStacks.O2cb"}, false), ElementsAre("OnStacks.O2cb/dlm"));
-  EXPECT_EQ(refusal({{"dlm"}, {}}, "OnStacks.User"), "OnStacks.User: it is for the stack o2cb-user");
-  EXPECT_EQ(refusal({{"o2cb"}, {}}, "OnStacks.Own"), "OnStacks.Own: it is for the stack dlm");
-  EXPECT_EQ(refusal({{}, {"gfs2"}}, "OnStacks.Format"), "OnStacks.Format: it is about ocfs2");
+  EXPECT_EQ(refusal({{"dlm"}, {}}, "OnStacks.User"), "OnStacks.User: the case requires the stack o2cb-user");
+  EXPECT_EQ(refusal({{"o2cb"}, {}}, "OnStacks.Own"), "OnStacks.Own: the case requires the stack dlm");
+  EXPECT_EQ(refusal({{}, {"gfs2"}}, "OnStacks.Format"),
+            "OnStacks.Format: the case requires the file system ocfs2");
 }
 
-TEST_F(ChooseStacks, LeavesABugWhereItWasReported) {
+TEST_F(ChooseStacks, BugCaseStaysOnItsStackUnlessMarkedOnAnyStack) {
   CaseSpec spec;
   spec.suite = "Bug";
   spec.name = "OnStacksOwn";
@@ -65,15 +66,15 @@ TEST_F(ChooseStacks, LeavesABugWhereItWasReported) {
   EXPECT_THAT(choose_stacks({{"dlm"}, {}}, {"Bug.OnStacks*"}, true), ElementsAre("Bug.OnStacksAny/dlm"));
 }
 
-TEST_F(ChooseStacks, RefusesWhatThereIsNot) {
-  EXPECT_THAT(refusal({{"pcmk"}, {}}, "*"), HasSubstr("\"pcmk\" is no cluster stack: use o2cb, "));
+TEST_F(ChooseStacks, RejectsUnknownOrIncompatibleChoices) {
+  EXPECT_THAT(refusal({{"pcmk"}, {}}, "*"), HasSubstr("\"pcmk\" is not a cluster stack: use o2cb, "));
   EXPECT_THAT(refusal({{"dlm"}, {"xfs"}}, "*"),
-              HasSubstr("\"xfs\" is no file system of the lab: use gfs2, ocfs2"));
+              HasSubstr("\"xfs\" is not a supported file system: use gfs2, ocfs2"));
   EXPECT_THAT(refusal({{"o2cb"}, {"gfs2"}}, "*"), HasSubstr("gfs2 does not run on the stack o2cb: use dlm"));
   EXPECT_THAT(refusal({{"dlm"}, {}}, "OnStacks.Ow*", false), HasSubstr("--selection all"));
 }
 
-TEST_F(ChooseStacks, ANameAloneFindsTheCaseOnItsStack) {
+TEST_F(ChooseStacks, FindCaseResolvesAStackSuffix) {
   const RegisteredCase* five = find_case("OnStacks.Format/dlm");
   ASSERT_NE(five, nullptr);
   EXPECT_EQ(stack_in(five->spec), "dlm");

@@ -12,15 +12,15 @@ namespace o2lab {
 
 namespace {
 
-/// Fields of the event that records an expected death.
+/// Returns the fields of the event that records an expected node death.
 nlohmann::json expected(Cause cause, Window window) {
   return {{"cause", name_of(cause)},
           {"from_ns", Duration(window.not_before).count()},
           {"to_ns", Duration(window.within).count()}};
 }
 
-/// Whether this is a completed heartbeat write of `node`.
-bool is_beat(const DiskRequest& request, const HeartbeatRegion& region, int node) {
+/// Returns whether `request` is a completed heartbeat write of `node`.
+bool is_heartbeat_write(const DiskRequest& request, const HeartbeatRegion& region, int node) {
   return request.kind == DiskRequest::Kind::write && request.done() && region.slot_of(request.offset) == node;
 }
 
@@ -38,13 +38,13 @@ void Undo::now() {
   if (auto undo = std::exchange(undo_, nullptr)) undo();
 }
 
-Undo Lab::undoing(std::function<void()> undo) {
-  const auto last_look_first = [this, undo = std::move(undo)] {
+Undo Lab::fault_guard(std::function<void()> undo) {
+  const auto capture_state_then_undo = [this, undo = std::move(undo)] {
     hub_.letting_go();
     undo();
   };
-  return Undo(last_look_first, [this](const std::exception& error) {
-    // heal() ends the remaining faults after the case; this only records the failure.
+  return Undo(capture_state_then_undo, [this](const std::exception& error) {
+    // Cluster::heal() removes any remaining fault after the case, so this handler only records the failure.
     events_.add(0, event_type::kUndoFailed, {{"error", error.what()}});
     const auto* known = dynamic_cast<const Error*>(&error);
     if (known != nullptr && known->kind() == ErrorKind::node_gone) return;
@@ -99,15 +99,15 @@ Lab::Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, Event
 
 O2cb& Lab::o2cb() {
   if (!has_o2cb())
-    fail(ErrorKind::input, "{}.{} uses o2cb, which the stack {} has not: use lab.stack() in it", spec_.suite,
-         spec_.name, topology().stack);
+    fail(ErrorKind::input, "{}.{} uses o2cb, but the stack {} has no o2cb: use lab.stack() in the case",
+         spec_.suite, spec_.name, topology().stack);
   return o2cb_;
 }
 
 Schedule Lab::make_schedule(int rounds) {
   Schedule schedule = replayed_ != nullptr ? *replayed_ : o2lab::make_schedule(seed_, spec_.nodes, rounds);
   if (schedule.nodes != spec_.nodes)
-    fail(ErrorKind::input, "the schedule is for {} nodes, {}.{} has {}", schedule.nodes, spec_.suite,
+    fail(ErrorKind::input, "the schedule is for {} nodes, but {}.{} has {}", schedule.nodes, spec_.suite,
          spec_.name, spec_.nodes);
   record_.schedule(schedule);
   events_.add(0, event_type::kCaseSchedule, to_json(schedule));
@@ -152,12 +152,12 @@ TimePoint Lab::kill(const std::vector<Node*>& nodes) {
   return at;
 }
 
-WriteCache::Loss Lab::cut_power(double share) {
+WriteCache::Loss Lab::cut_power(double probability) {
   kill(survivors());
   WriteCache::Loss sum;
   if (no_faults_) return sum;
   int disk = 0;
-  for (const WriteCache::Loss& loss : cluster_.cut_disk_power(share, seed_)) {
+  for (const WriteCache::Loss& loss : cluster_.cut_disk_power(probability, seed_)) {
     events_.add(0, event_type::kDiskPowerCut,
                 {{"disk", fmt::format("shared{}", disk++)},
                  {"unflushed", loss.writes},
@@ -195,12 +195,13 @@ Undo Lab::hang_disk(Node& node, int volume) {
   return fault_disk(node, disk_hang().of_volume(volume));
 }
 
-Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& asked) {
+Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& requested) {
   if (no_faults_) return Undo(nullptr);
-  DiskFault fault = asked;
+  DiskFault fault = requested;
   if (!has_o2cb() && fault.range == DiskFault::Range::but_heartbeat) fault.range = DiskFault::Range::all;
   if (!has_o2cb() && fault.range != DiskFault::Range::all)
-    fail(ErrorKind::input, "the stack {} has no heartbeat on the disk that a fault could hit",
+    fail(ErrorKind::input,
+         "the stack {} has no disk heartbeat, so a fault cannot target the heartbeat region",
          topology().stack);
   const HeartbeatRegion region =
       fault.range == DiskFault::Range::all ? HeartbeatRegion{} : heartbeat_region(fault.volume);
@@ -208,28 +209,28 @@ Undo Lab::fault_disk(const std::vector<Node*>& nodes, const DiskFault& asked) {
   for (const Node* node : nodes) {
     if (row_of(fault.rule.action).effect == DiskAction::Effect::fails)
       record_.expect_io_errors(node->number());
-    // Each path gets its own jitter.
+    // A separate seed per node and volume gives each disk path its own jitter.
     const uint64_t seed = seed_ + static_cast<uint64_t>(node->number() * 16 + fault.volume);
     rules.emplace_back(
         node->number(),
         cluster_.path(node->number(), fault.volume).set(rule_of(fault, region, seed), name_of(fault.range)));
   }
-  return undoing([this, volume = fault.volume, rules] {
+  return fault_guard([this, volume = fault.volume, rules] {
     for (const auto& [number, rule] : rules) cluster_.end_disk_fault(number, volume, rule);
   });
 }
 
-Undo Lab::set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& asked) {
+Undo Lab::set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& requested) {
   static_assert(LinkPolicy{}.port == o2cb_script::kPort);
   if (no_faults_) return Undo(nullptr);
-  LinkPolicy policy = asked;
+  LinkPolicy policy = requested;
   if (policy.port == LinkPolicy{}.port) policy.port = stack_of(topology()).port;
   cluster_.network().set_seed(seed_);
   std::string text = text_of(policy) + ":";
   for (const auto& [from, to] : links) text += fmt::format(" {}->{}", from, to);
   const nlohmann::json fields = {{"text", text}, {"links", links}, {"policy", policy}};
   events_.add(0, event_type::kNetworkFault, fields);
-  return undoing([this, fault = link_faults_.begin(links, policy), fields] {
+  return fault_guard([this, fault = link_faults_.begin(links, policy), fields] {
     link_faults_.end(fault);
     events_.add(0, event_type::kNetworkFaultOver, fields);
   });
@@ -256,7 +257,7 @@ Undo Lab::degrade(const NodeSet& from, const NodeSet& to, const LinkPolicy& poli
 }
 
 Undo Lab::degrade_both_ways(const NodeSet& one, const NodeSet& other, const LinkPolicy& policy) {
-  // A set, since each direction comes up twice when `one` and `other` share nodes.
+  // The set removes duplicates, which occur when `one` and `other` overlap.
   std::set<std::pair<int, int>> links;
   for (const int a : one)
     for (const int b : other)
@@ -320,7 +321,8 @@ std::optional<TimePoint> Lab::last_heartbeat_write(Node& node, const HeartbeatRe
   log.refresh();
   std::optional<TimePoint> last;
   for (const DiskRequest& request : log.requests())
-    if (is_beat(request, region, node.number()) && *request.finished <= before) last = *request.finished;
+    if (is_heartbeat_write(request, region, node.number()) && *request.finished <= before)
+      last = *request.finished;
   return last;
 }
 
@@ -338,7 +340,8 @@ std::unique_ptr<Appender> Lab::append(Node& node, const std::string& file, Durat
 }
 
 Duration Lab::usual_pause() const {
-  // Corosync leaves little idle time to skip, whatever the topology says of o2cb.
+  // On a corosync stack the lab can skip little idle time, so the o2cb timeouts of the topology do not matter
+  // there.
   return has_o2cb() ? std::max<Duration>(100ms, topology().dead_time() / 160) : 200ms;
 }
 
@@ -380,19 +383,21 @@ void Lab::wait_heartbeat_write(Node& node, int volume) {
       return event.node == node.number() && volume_of_beat(event) == volume && event.at > from;
     };
   };
-  // A node whose modules the case itself has loaded is not traced.
+  // A node has no heartbeat trace events if the case loaded its modules itself.
   const bool traced = !events_.since(0, beat_after(since - 2 * Topology::heartbeat_period)).empty();
   std::optional<TimePoint> written;
   wait_until(fmt::format("a heartbeat write of {}", node.name()), 2 * Topology::heartbeat_period + 3s, [&] {
     DiskLog log(cluster_.path(node.number(), volume).log_file());
     log.refresh();
-    // A write that was held until now keeps its start time, so it does not count as a new beat.
+    // A write that a fault delayed until now keeps its original start time, so it does not count as a new
+    // heartbeat.
     for (const DiskRequest& request : log.requests())
-      if (request.at > since && is_beat(request, region, node.number())) written = request.at;
+      if (request.at > since && is_heartbeat_write(request, region, node.number())) written = request.at;
     return Seen{written.has_value(), "none yet"};
   });
   if (!traced) return;
-  // A node that is frozen before it has seen its write completed still counts from the write before.
+  // Also wait until the node has seen the write complete. If it were frozen earlier, its write timeout would
+  // still count from the previous write.
   wait_event(fmt::format("{} to see its heartbeat written", node.name()), position, 10s,
              beat_after(*written - Topology::heartbeat_period / 2));
 }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The main header of the case API. A case body gets a Lab, with which it runs commands on nodes, injects
+// faults, waits for events and checks the outcome.
 #pragma once
 
 #include <memory>
@@ -37,8 +39,9 @@ class ExpectedFence {
       : lab_(lab), index_(index), interval_(std::move(interval)) {}
   /// Accepts `cause` as well, where either of two causes may come first.
   ExpectedFence or_by(Cause cause) &&;
-  /// Waits for the death, checks it against its window and records the latency. Throws check when the node
-  /// died by another cause, timeout when it still runs 15 s after the window.
+  /// Waits for the node to die, checks the time against the window and records the latency. Throws a check
+  /// error if the node died of another cause, and a timeout error if it still runs 15 s after the end of the
+  /// window.
   Death wait();
 
  private:
@@ -47,10 +50,10 @@ class ExpectedFence {
   std::string interval_;
 };
 
-/// Guard of a fault: ends it when destroyed, or earlier by now().
+/// A scope guard for a fault. The destructor removes the fault, and now() removes it earlier.
 class Undo {
  public:
-  /// `failed` gets the error when ending the fault fails in the destructor.
+  /// `failed` receives the exception if `undo` throws in the destructor.
   explicit Undo(std::function<void()> undo, std::function<void(const std::exception&)> failed = nullptr)
       : undo_(std::move(undo)), failed_(std::move(failed)) {}
   Undo(Undo&& other) noexcept
@@ -64,7 +67,8 @@ class Undo {
   std::function<void(const std::exception&)> failed_;
 };
 
-/// What the body of a case works with. Node numbers start at 1.
+/// The interface through which a case body controls its cluster. Node numbers start at 1, volume numbers at
+/// 0.
 class Lab {
  public:
   Lab(const CaseSpec& spec, Cluster& cluster, O2cb& o2cb, WaitHub& hub, EventLog& events, FenceOracle& oracle,
@@ -73,17 +77,17 @@ class Lab {
   const CaseSpec& spec() const { return spec_; }
   const Topology& topology() const { return cluster_.topology(); }
   Cluster& cluster() { return cluster_; }
-  /// Mounts, members and time bounds, on any cluster stack.
+  /// Returns the interface to mounts, membership and time bounds that works on every cluster stack.
   ClusterStack& stack() const { return *stack_; }
-  /// For cases about o2cb itself. Throws input on a stack without it.
+  /// Returns the o2cb-specific interface. Throws an input error if the stack has no o2cb.
   O2cb& o2cb();
   bool has_o2cb() const { return stack_of(topology()).o2cb.has_value(); }
   bool has_disk_heartbeat() const { return stack_of(topology()).o2cb == HeartbeatMode::disk; }
   WaitHub& hub() { return hub_; }
   EventLog& events() { return events_; }
-  /// Seed of the run (`--seed`), for everything that a case does at random.
+  /// Returns the seed of the run (`--seed`). A case must derive all of its random choices from it.
   uint64_t seed() const { return seed_; }
-  /// A random schedule of faults made from the seed, or the one that `--schedule` repeats.
+  /// Returns a random fault schedule derived from the seed, or the schedule given with `--schedule`.
   Schedule make_schedule(int rounds);
   FenceOracle& oracle() { return oracle_; }
   CaseRecord& record() { return record_; }
@@ -91,103 +95,111 @@ class Lab {
   Node& node(int number) { return cluster_.node(number); }
   std::vector<Node*> nodes() { return cluster_.nodes(); }
   std::vector<Node*> nodes(const NodeSet& numbers);
-  /// Nodes that still run.
+  /// Returns the nodes that are still running.
   std::vector<Node*> survivors() { return cluster_.running_nodes(); }
 
-  /// For single system calls on the configfs and sysfs of a node; each returns its errno and the node events.
+  /// Returns an object that runs single system calls on the configfs and sysfs of `node`. Each call reports
+  /// its errno and the membership events that it caused.
   ConfigCalls calls(Node& node) { return ConfigCalls(node, hub_, events_); }
-  /// A heartbeat region of user mode. The case itself creates it and its links.
+  /// Returns a handle for a user-mode heartbeat region. The case must create the region and its links itself.
   UserRegion region(Node& node, const std::string& name) {
     return UserRegion(calls(node), cluster_.topology(), name);
   }
 
-  /// Loads the module o2probe on `node`, for tests of the kernel's heartbeat API. It stays loaded as long as
-  /// the object lives.
+  /// Loads the module o2probe on `node`, for tests of the kernel's heartbeat API. The module is unloaded when
+  /// the returned object is destroyed.
   Probe probe(Node& node) { return Probe(node); }
-  /// Adds nodes `first` to `last` to the cluster configuration of `on`. No machines run for them.
+  /// Adds nodes `first` to `last` to the o2cb configuration of the node `on`. No virtual machines are started
+  /// for them.
   void add_nodes(Node& on, int first, int last);
 
-  /// Names the next step of the case, in the timeline and in failure messages.
+  /// Starts a new step of the case. The timeline and failure messages show `text`.
   void step(const std::string& text);
 
-  /// From now on this node must die exactly once, by this cause and within this window, counted from now.
+  /// Declares that `node` must die exactly once, of this cause and within this window. The window starts now.
   [[nodiscard]] ExpectedFence expect_fence(Node& node, Cause cause, Window window);
 
-  /// From now on exactly one of these nodes must die, for a case in which chance decides which one.
+  /// Declares that exactly one of `nodes` must die. Use it when the victim is not predictable.
   void expect_fence_of_one(const NodeSet& nodes, Cause cause, Window window);
 
-  /// Cuts the power. Returns the time of the cut once QEMU has ended.
+  /// Cuts the power of `node` and waits until its QEMU has exited. Returns the time of the power cut.
   TimePoint kill(Node& node);
-  /// The same for several nodes at once.
+  /// Cuts the power of several nodes at the same time.
   TimePoint kill(const std::vector<Node*>& nodes);
-  /// Cuts the power of all nodes and of the shared disks, which lose what no flush has covered. `share`: the
-  /// probability for each such write; below 1, some are lost in part. The seed of the run decides. Returns
-  /// what all disks together had to lose and have lost.
-  WriteCache::Loss cut_power(double share = 1);
+  /// Cuts the power of all nodes and of the shared disks. The disks lose each unflushed write with the
+  /// probability `probability`. Below 1, some writes are also torn. The seed of the run selects the writes.
+  /// Returns the numbers of unflushed, lost and torn writes over all disks.
+  WriteCache::Loss cut_power(double probability = 1);
   /// Powers a node on again, waits for SSH and configures its stack. See ClusterStack::wait_may_boot().
   void restart(Node& node);
-  /// Waits for SSH and configures the stack on a node that its fencing has powered on again.
+  /// Waits for SSH and configures the stack on a node that a fence agent has already rebooted.
   void configure_rebooted(Node& node);
-  /// As restart(), with the kernel of the case instead of the one that KernelOf() gave the node.
+  /// Like restart(), but boots the case's main kernel instead of the kernel that KernelOf() assigned to the
+  /// node.
   void restart_upgraded(Node& node);
 
-  /// Holds all requests of this node to the volume until the guard is destroyed. When the case starts with
-  /// disk heartbeat running, this first waits for a heartbeat write (see wait_heartbeat_write()), and the
-  /// window of an expected death counts from then.
+  /// Blocks all I/O from `node` to the volume until the guard is destroyed. If the case starts with disk
+  /// heartbeat running, this first calls wait_heartbeat_write(), and the window of an expected death restarts
+  /// at that write.
   [[nodiscard]] Undo hang_disk(Node& node, int volume = 0);
-  /// Applies a fault to the path of one or more nodes to a volume until the guard is destroyed. Several
-  /// faults of one path add up. Requests that a dead node had in flight are dropped.
+  /// Injects a fault into the disk path from one or more nodes to a volume, until the guard is destroyed.
+  /// Several faults can be active on one path. If a node dies, its in-flight requests are dropped.
   [[nodiscard]] Undo fault_disk(Node& node, const DiskFault& fault) {
     return fault_disk(std::vector<Node*>{&node}, fault);
   }
   [[nodiscard]] Undo fault_disk(const std::vector<Node*>& nodes, const DiskFault& fault);
   /// Drops every frame between `one` and `other`, in both directions.
   [[nodiscard]] Undo cut(const NodeSet& one, const NodeSet& other);
-  /// Drops every frame from `from` to `to`; the other direction works.
+  /// Drops every frame from `from` to `to`. The opposite direction keeps working.
   [[nodiscard]] Undo cut_one_way(const NodeSet& from, const NodeSet& to);
-  /// Turns TCP segments from `from` to `to` into resets until the guard is destroyed. `to` closes its
-  /// connections at the next segment; `from` notices at its first segment after the guard is destroyed.
+  /// Turns TCP segments from `from` to `to` into resets until the guard is destroyed. Node `to` closes a
+  /// connection when the next segment arrives. Node `from` notices that when it first sends after the guard
+  /// is destroyed.
   [[nodiscard]] Undo reset_connections(int from, int to);
-  /// Applies `policy` to every frame from `from` to `to`, one way. A link has one policy at a time; for
-  /// overlapping faults see fault/link_faults.h.
+  /// Applies `policy` to every frame from `from` to `to`, in that direction only. A link has one policy at a
+  /// time. For overlapping faults, see fault/link_faults.h.
   [[nodiscard]] Undo degrade(const NodeSet& from, const NodeSet& to, const LinkPolicy& policy);
-  /// The same in both directions.
+  /// Like degrade(), in both directions.
   [[nodiscard]] Undo degrade_both_ways(const NodeSet& one, const NodeSet& other, const LinkPolicy& policy);
-  /// The same for single directions, each {from, to}.
+  /// Like degrade(), for a list of one-way links, each given as {from, to}.
   [[nodiscard]] Undo degrade_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy) {
     return set_links(links, policy);
   }
 
-  // Faults of a whole node; fault/node_fault.h describes them. If the node will die of one, expect the death
-  // first.
+  // The following faults affect a whole node; see fault/node_fault.h. If a fault will kill the node, call
+  // expect_fence() first.
   /// Pauses the node until the guard is destroyed.
   [[nodiscard]] Undo pause(Node& node);
-  /// Lets the node's CPU run for `percent` of the time, in turns of 100 ms, until the guard is destroyed.
+  /// Throttles the node to `percent` of its CPU time, in periods of 100 ms, until the guard is destroyed.
   [[nodiscard]] Undo slow_cpu(Node& node, int percent);
-  /// Leaves the node `left_mib` MiB of available memory until the guard is destroyed.
+  /// Allocates memory on the node until only `left_mib` MiB are available. The guard frees the memory.
   [[nodiscard]] Undo take_memory(Node& node, int left_mib);
   /// Steps the node's wall clock by `by`, and back when the guard is destroyed.
   [[nodiscard]] Undo step_clock(Node& node, std::chrono::seconds by);
   /// Makes the node's clocks run `percent` (-10 to 10) faster until the guard is destroyed.
   [[nodiscard]] Undo drift_clock(Node& node, int percent);
-  /// These three return when the node has ended. Expect Cause::panic, guest_power_off, guest_reboot.
+  /// crash(), power_down() and reboot() return once the node has gone down. The causes to expect are
+  /// Cause::panic, Cause::guest_power_off and Cause::guest_reboot, respectively.
   void crash(Node& node);
   void power_down(Node& node);
   void reboot(Node& node);
-  /// Panics the node by an NMI; expect Cause::panic.
+  /// Panics the node with an NMI. The cause to expect is Cause::panic.
   void inject_nmi(Node& node);
-  /// Sends a signal ("KILL", "STOP", …) to all processes of that name.
+  /// Sends a signal ("KILL", "STOP", …) to all processes named `program`.
   void signal(Node& node, const std::string& program, const std::string& signal);
-  /// Resets the node: cuts the power and switches it on again at once. Returns the time of the cut once the
-  /// node is configured. The death counts as expected.
+  /// Cuts the power of the node and restarts it immediately. The death counts as expected. Returns the time
+  /// of the power cut once the node's stack is configured again.
   TimePoint reset(Node& node);
 
-  /// Waits until `predicate` holds. It is checked whenever something happens, and every 100 ms.
+  /// Waits until `predicate` holds, and throws a timeout error after `limit`. The predicate is evaluated
+  /// after every event, and every 100 ms.
   void wait_until(const std::string& what, Duration limit, const WaitHub::Predicate& predicate);
-  /// Waits for an event of the timeline that was added after `position`; returns it.
+  /// Waits for a timeline event that matches `wanted` and was added after `position` (EventLog::position()),
+  /// and returns it.
   Event wait_event(const std::string& what, size_t position, Duration limit,
                    const std::function<bool(const Event&)>& wanted);
-  /// Lets time pass in which no node may die and no kernel report may come. `why` goes into the timeline.
+  /// Waits for `time`. An unexpected node death or kernel report fails the case meanwhile. `why` names the
+  /// step in the timeline.
   void let_pass(const std::string& why, Duration time);
 
   /// Records a measured interval and fails the case when it is outside its window.
@@ -196,55 +208,61 @@ class Lab {
   /// Allows kernel reports of this kind whose title contains `text`; they do not fail the case.
   void expect_report(ReportKind kind, const std::string& text);
 
-  /// Requires the audit of this name (verdict.json lists them) to find something that contains `text`, for a
-  /// case that provokes just that.
+  /// Declares that the audit `name` must report a finding that contains `text`. Use it in a case that
+  /// provokes the finding on purpose. verdict.json lists the audit names.
   void expect_audit(const std::string& name, const std::string& text);
 
-  /// Position of the volume's heartbeat region, from configfs; of no length on a stack without o2cb.
+  /// Returns the location of the volume's heartbeat region, read from configfs. The region is empty on a
+  /// stack without o2cb.
   HeartbeatRegion heartbeat_region(int volume = 0) {
     return has_o2cb() ? o2cb_.heartbeat_region(*survivors().at(0), volume) : HeartbeatRegion{};
   }
-  /// The slots of the region as they are on disk now, read from the host.
+  /// Reads the current heartbeat slots of the region from the disk image on the host.
   std::vector<HeartbeatBlock> read_heartbeat(const HeartbeatRegion& region, int volume = 0);
-  /// Host time of the last heartbeat write of `node` that was finished by `before`.
+  /// Returns the host time at which the last heartbeat write of `node` completed, not later than `before`.
   std::optional<TimePoint> last_heartbeat_write(Node& node, const HeartbeatRegion& region, TimePoint before,
                                                 int volume = 0);
-  /// All heartbeat writes of `node` so far.
+  /// Returns all heartbeat writes of `node` so far.
   std::vector<HeartbeatWrite> heartbeat_writes_of(Node& node, int volume = 0);
 
   /// Waits for the trace event o2hb_node_event in which `observer` reports `node` "up" or "down" globally,
   /// not just in one region.
   Event wait_node_event(int observer, int node, const std::string& what, size_t position, Duration limit);
 
-  /// Fails the case because of data that are lost or wrong. No second attempt on a slower clock excuses that.
+  /// Fails the case for lost or corrupted data. Unlike a timing failure, this failure stands even if a retry
+  /// on a slower clock passes.
   void fail_by_data(const std::string& text);
-  /// Fails the case unless `reader` sees every record that was acknowledged to `writer`, complete and once.
+  /// Fails the case unless `reader` sees every record that was acknowledged to `writer`, intact and exactly
+  /// once.
   void check_appended(Node& reader, const Appender& writer);
   /// Requests an exclusive lock on `node`, held until the object is destroyed.
   std::unique_ptr<FileLock> lock(Node& node, const std::string& file, LockKind kind = LockKind::flock);
-  /// Waits for a heartbeat write of `node` that starts after this call and that it knows to be complete, from
-  /// when its own write timeout counts and that of the others for it. The kernel arms its write timeout
-  /// only at the first beat after the region is steady (o2hb_arm_timeout, fs/ocfs2/cluster/heartbeat.c), so
-  /// it never notices a disk that hangs earlier.
+  /// Waits for a heartbeat write of `node` that starts after this call, and until the node has seen it
+  /// complete. The node's write timeout and its peers' dead timeout both count from that write. Call this
+  /// before hanging a disk: the kernel arms the write timeout only at the first heartbeat after the region is
+  /// steady (o2hb_arm_timeout, fs/ocfs2/cluster/heartbeat.c), and never notices an earlier hang.
   void wait_heartbeat_write(Node& node, int volume = 0);
 
-  /// Starts a writer on `node` that appends numbered records to `file` and syncs each before it acknowledges
-  /// it. Under TCG a writer takes 6 % of a host CPU with a pause of 100 ms, 22 % with 20 ms. Default:
-  /// usual_pause().
+  /// Starts a writer on `node` that appends numbered records to `file`, and syncs each record before
+  /// acknowledging it. `pause` is the delay between records and defaults to usual_pause(). Under TCG a writer
+  /// uses 6 % of a host CPU with a pause of 100 ms, and 22 % with 20 ms.
   std::unique_ptr<Appender> append(Node& node, const std::string& file, Duration pause = {});
-  /// Pause between two writes: longer with long timeouts, as idle time is skipped but work is not.
+  /// Returns the default delay between two writes. It grows with the timeouts, because the lab can
+  /// fast-forward through idle time but not through work.
   Duration usual_pause() const;
 
-  /// Starts threads on these nodes that write to a volume in several ways. The host records every operation
-  /// (workload/operation_log.h). They run until stop() or until the object is destroyed.
+  /// Starts threads on these nodes that run several kinds of write operations on a volume. The host records
+  /// every operation (workload/operation_log.h). The threads run until stop() is called or the object is
+  /// destroyed.
   std::unique_ptr<History> history(const NodeSet& nodes, const HistoryPlan& plan);
-  /// Fails the case for each violation in the operations that `history` recorded and in what `readers` read
-  /// now.
+  /// Checks the operations that `history` recorded against the data that `readers` read now. Each consistency
+  /// violation fails the case.
   void check_history(History& history, const std::vector<Node*>& readers);
 
  private:
-  /// Makes the guard of a fault. The case fails when `undo` throws, unless the node is gone.
-  Undo undoing(std::function<void()> undo);
+  /// Returns the guard for a fault. If `undo` throws, the case fails, unless the cause is that the node is
+  /// down.
+  Undo fault_guard(std::function<void()> undo);
   Undo set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy);
 
   const CaseSpec& spec_;
@@ -265,7 +283,7 @@ class Lab {
 
 }  // namespace o2lab
 
-// What the cases of several families use.
+// Every case gets the shared steps and time windows through this header.
 #include "caseapi/steps.h"    // IWYU pragma: export
 #include "caseapi/windows.h"  // IWYU pragma: export
 #include "stack/topology_file.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Faults of whole nodes.
+// The methods of Lab that inject faults into a whole node: pause, CPU, memory, clock and crash faults.
 #include "caseapi/lab.h"
 #include "fault/cpu_throttle.h"
 #include "fault/node_fault.h"
@@ -9,7 +9,7 @@ namespace o2lab {
 Undo Lab::pause(Node& node) {
   if (no_faults_) return Undo(nullptr);
   node_fault::pause(node, events_);
-  return undoing([this, &node] { node_fault::resume(node, events_); });
+  return fault_guard([this, &node] { node_fault::resume(node, events_); });
 }
 
 Undo Lab::slow_cpu(Node& node, int percent) {
@@ -18,7 +18,7 @@ Undo Lab::slow_cpu(Node& node, int percent) {
       std::make_unique<CpuThrottle>(node.domain().pid(), percent));
   const nlohmann::json fields{{"percent", percent}};
   events_.add(node.number(), event_type::kCpuSlowOn, fields);
-  return undoing([this, throttle, fields, number = node.number()] {
+  return fault_guard([this, throttle, fields, number = node.number()] {
     throttle->reset();
     events_.add(number, event_type::kCpuSlowOff, fields);
   });
@@ -27,24 +27,24 @@ Undo Lab::slow_cpu(Node& node, int percent) {
 Undo Lab::take_memory(Node& node, int left_mib) {
   if (no_faults_) return Undo(nullptr);
   node_fault::take_memory(node, left_mib, events_);
-  return undoing([this, &node, left_mib, life = node.incarnation()] {
-    if (node.incarnation() == life) node_fault::give_memory(node, left_mib, events_);
+  return fault_guard([this, &node, left_mib, incarnation = node.incarnation()] {
+    if (node.incarnation() == incarnation) node_fault::give_memory(node, left_mib, events_);
   });
 }
 
 Undo Lab::step_clock(Node& node, std::chrono::seconds by) {
   if (no_faults_) return Undo(nullptr);
   node_fault::step_clock(node, by, events_);
-  // A reboot sets the clock anew, so only the same incarnation is stepped back.
-  return undoing([this, &node, by, life = node.incarnation()] {
-    if (node.incarnation() == life) node_fault::step_clock(node, -by, events_);
+  // A reboot resets the clock, so step it back only if the node has not rebooted.
+  return fault_guard([this, &node, by, incarnation = node.incarnation()] {
+    if (node.incarnation() == incarnation) node_fault::step_clock(node, -by, events_);
   });
 }
 
 Undo Lab::drift_clock(Node& node, int percent) {
   if (no_faults_) return Undo(nullptr);
   node_fault::drift_clock(node, percent, events_);
-  return undoing([this, &node] { node_fault::drift_clock(node, 0, events_); });
+  return fault_guard([this, &node] { node_fault::drift_clock(node, 0, events_); });
 }
 
 void Lab::crash(Node& node) {

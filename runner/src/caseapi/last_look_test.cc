@@ -12,11 +12,11 @@ namespace last_look_test {
 
 using testing::ElementsAre;
 
-/// A lab whose nodes are off.
-class LastLook : public testing::Test {
+/// A lab whose nodes are powered off.
+class FailureStateCapture : public testing::Test {
  protected:
-  LastLook() : cluster_({&events_, &hub_, &hypervisor_, &readers_, nullptr}, plan(), nullptr) {}
-  ~LastLook() override {
+  FailureStateCapture() : cluster_({&events_, &hub_, &hypervisor_, &readers_, nullptr}, plan(), nullptr) {}
+  ~FailureStateCapture() override {
     std::error_code ignored;
     fs::remove_all(dir_, ignored);
   }
@@ -52,7 +52,7 @@ class LastLook : public testing::Test {
   Lab lab_{spec_, cluster_, o2cb_, hub_, events_, oracle_, record_};
 };
 
-TEST_F(LastLook, IsWhileTheFaultsHold) {
+TEST_F(FailureStateCapture, HappensBeforeTheFaultsAreRemoved) {
   std::vector<std::vector<std::string>> seen;
   hub_.on_letting_go([&] {
     if (std::uncaught_exceptions() > 0) seen.push_back(faults());

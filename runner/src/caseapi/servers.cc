@@ -14,6 +14,7 @@
 #include "base/line_splitter.h"
 #include "base/paths.h"
 #include "base/process.h"
+#include "base/strings.h"
 #include "console/kernel_report.h"
 #include "judge/audit.h"
 
@@ -21,15 +22,12 @@ namespace o2lab {
 
 namespace {
 
-/// The lab ends a case that takes an hour.
-constexpr Duration kLongest = 58min;
+/// The timeout stays below one hour, after which the lab aborts any case.
+constexpr Duration kServersTimeout = 58min;
 constexpr std::string_view kTwoOf = "TwoOf";
 
 std::string release_of(const CaseSpec& spec) {
-  std::string out = spec.name.substr(spec.name.starts_with(kTwoOf) ? kTwoOf.size() : 0);
-  std::transform(out.begin(), out.end(), out.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return out;
+  return lower_case(spec.name.substr(spec.name.starts_with(kTwoOf) ? kTwoOf.size() : 0));
 }
 
 std::string script(const char* name) {
@@ -42,26 +40,26 @@ std::vector<std::string> test_command(const CaseSpec& spec) {
   return argv;
 }
 
-/// A file that another process writes.
+/// Follows a file that another process appends to, like `tail -f`.
 class GrowingFile {
  public:
   GrowingFile(fs::path file, LineSplitter::Callback on_line)
       : file_(std::move(file)), lines_(std::move(on_line)) {}
 
-  void read_on() {
+  void read_new_lines() {
     std::ifstream in(file_, std::ios::binary);
-    in.seekg(read_);
+    in.seekg(offset_);
     std::array<char, 1 << 16> buffer{};
     while (in.read(buffer.data(), buffer.size()) || in.gcount() > 0) {
       lines_.feed({buffer.data(), static_cast<size_t>(in.gcount())}, Clock::now());
-      read_ += in.gcount();
+      offset_ += in.gcount();
     }
   }
 
  private:
   const fs::path file_;
   LineSplitter lines_;
-  std::streamoff read_ = 0;
+  std::streamoff offset_ = 0;
 };
 
 /// Searches the console of a server for kernel reports.
@@ -71,8 +69,8 @@ class Console {
       : parser_([&record, node](const KernelReport& report) { record.report(node, report); }),
         file_(std::move(file), [this](const StampedLine& line) { parser_.feed(line.text, line.at); }) {}
 
-  void read_on() {
-    file_.read_on();
+  void read_new_lines() {
+    file_.read_new_lines();
     parser_.flush(Clock::now());
   }
 
@@ -81,8 +79,8 @@ class Console {
   GrowingFile file_;
 };
 
-/// The servers of one case. The destructor switches them off and moves their consoles and journals to the
-/// folder of the case.
+/// The servers of one case. The destructor shuts them down and moves their console logs and journals to the
+/// case directory.
 class Servers {
  public:
   explicit Servers(Lab& lab)
@@ -92,7 +90,7 @@ class Servers {
         steps_(state() / "steps", [this](const StampedLine& line) { on_step_time(line.text); }),
         test_(start(test_command(lab.spec()))) {
     for (int node = 1; node <= kServers; ++node)
-      consoles_.push_back(std::make_unique<Console>(lab.record(), node, of_node(node, "console")));
+      consoles_.push_back(std::make_unique<Console>(lab.record(), node, node_file(node, "console")));
   }
   Servers(const Servers&) = delete;
   Servers& operator=(const Servers&) = delete;
@@ -101,7 +99,7 @@ class Servers {
       test_.stop_group(5s);
       for (int node = 1; node <= kServers; ++node)
         for (const char* kind : {"console", "journal"})
-          if (const fs::path file = of_node(node, kind); fs::exists(file))
+          if (const fs::path file = node_file(node, kind); fs::exists(file))
             fs::rename(file, dir_ / file.filename());
       start({script("servers.sh"), "down"}).wait(Deadline::of_host(60s));
     } catch (const std::exception& error) {
@@ -111,20 +109,20 @@ class Servers {
 
   void run_steps() {
     std::optional<ExitStatus> status;
-    lab_.wait_until("servers_test.sh to end", kLongest, [&] {
+    lab_.wait_until("servers_test.sh to end", kServersTimeout, [&] {
       status = test_.poll();
-      output_.read_on();
-      steps_.read_on();
-      for (const auto& console : consoles_) console->read_on();
-      return Seen{status.has_value(), last_};
+      output_.read_new_lines();
+      steps_.read_new_lines();
+      for (const auto& console : consoles_) console->read_new_lines();
+      return Seen{status.has_value(), last_message_};
     });
-    if (!status->ok()) fail(ErrorKind::check, "{}", last_);
+    if (!status->ok()) fail(ErrorKind::check, "{}", last_message_);
   }
 
   void check_volume() {
     const TimePoint begun = Clock::now();
     VolumeFaults faults = o2lab::check_volume(state() / "shared.img");
-    // The servers have shut down cleanly.
+    // The servers have shut down cleanly, so a dirty journal counts as damage.
     if (!faults.dirty_journals.empty())
       faults.damage +=
           fmt::format("the journals of slots {} need a replay", fmt::join(faults.dirty_journals, " "));
@@ -143,23 +141,23 @@ class Servers {
  private:
   fs::path log() const { return dir_ / "servers.log"; }
   fs::path state() const { return dir_ / "servers"; }
-  fs::path of_node(int node, const char* kind) const {
+  fs::path node_file(int node, const char* kind) const {
     return state() / fmt::format("node{}.{}", node, kind);
   }
   Process start(const std::vector<std::string>& argv) const {
     return Process::start({.argv = argv, .env = {{"SERVERS", state().native()}}, .out = log()});
   }
-  /// "[ 458 s] node1 has the volume"
+  /// Parses a progress line of the test script, such as "[ 458 s] node1 has the volume".
   void on_output(const std::string& line) {
     const size_t end = line.find("] ");
     if (!line.starts_with('[') || end == std::string::npos) return;
-    last_ = line.substr(end + 2);
-    if (const std::string failed = "FAILED: "; last_.starts_with(failed))
-      last_.erase(0, failed.size());
+    last_message_ = line.substr(end + 2);
+    if (const std::string failed = "FAILED: "; last_message_.starts_with(failed))
+      last_message_.erase(0, failed.size());
     else
-      lab_.step(last_);
+      lab_.step(last_message_);
   }
-  /// "failover 61": a step that is over, and its seconds.
+  /// Parses the name of a finished step and its duration in seconds, such as "failover 61".
   void on_step_time(const std::string& line) {
     std::istringstream in(line);
     std::string name;
@@ -170,7 +168,7 @@ class Servers {
 
   Lab& lab_;
   const fs::path dir_;
-  std::string last_;
+  std::string last_message_;
   GrowingFile output_;
   GrowingFile steps_;
   std::vector<std::unique_ptr<Console>> consoles_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Cases with Nodes(0): their machines are the plain Debian servers of images/cloud/servers.sh, with the
-// Debian release that the case is named after. There are three of them, or with TwoOf before the name two.
+// Support for cases with Nodes(0), which run on the plain Debian servers of images/cloud/servers.sh instead
+// of lab nodes. The case's name is the Debian release. A case has three servers, or two if its name starts
+// with TwoOf.
 #pragma once
 
 #include <string>
@@ -9,14 +10,17 @@
 
 namespace o2lab {
 
-/// Servers of one case.
+/// The maximum number of servers in a case.
 inline constexpr int kServers = 3;
 
-/// Why the servers of this case cannot run on this host, in one line; empty if they can, or if it has none.
+/// Returns a one-line reason why this host cannot run the servers of the case. The result is empty if it can,
+/// or if the case uses no servers.
 std::string lacks_servers(const CaseSpec& spec);
+//ALIAS /// The name of servers_unavailable_reason() in earlier releases.
+//ALIAS inline std::string lacks_servers(const CaseSpec& spec) { return servers_unavailable_reason(spec); }
 
-/// Runs all steps of images/cloud/servers_test.sh, searches the consoles of the servers for kernel reports,
-/// and checks their volume once they are off.
+/// Runs all steps of images/cloud/servers_test.sh, searches the servers' consoles for kernel reports, and
+/// checks the volume after the servers have shut down.
 void test_servers(Lab& lab);
 
 }  // namespace o2lab

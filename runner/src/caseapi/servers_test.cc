@@ -6,7 +6,7 @@
 namespace o2lab {
 namespace servers_tests {
 
-TEST(ServersTest, OnlyACaseWithoutNodesNeedsThem) {
+TEST(ServersTest, OnlyACaseWithZeroNodesNeedsServers) {
   CaseSpec spec;
   spec.name = "Nowhere";
   EXPECT_EQ(lacks_servers(spec), "");

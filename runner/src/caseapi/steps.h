@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Steps and checks that several families of cases share.
+// Steps and checks that cases of several suites share.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 
 namespace o2lab {
 
-/// Matches console lines that contain `text`, of this node or, with 0, of any node.
+/// Returns a predicate that matches console lines of `node` that contain `text`. Node 0 means any node.
 inline std::function<bool(const Event&)> line_of(int node, std::string text) {
   return [node, text = std::move(text)](const Event& event) {
     return (node == 0 || event.node == node) && event.is(event_type::kConsoleLine) &&
@@ -17,7 +17,8 @@ inline std::function<bool(const Event&)> line_of(int node, std::string text) {
   };
 }
 
-/// Checks that each of these nodes can write to the volume within `limit`, recovery of dead nodes included.
+/// Checks that each of these nodes can write to the volume within `limit`. The limit includes any recovery of
+/// dead nodes.
 inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, Duration limit) {
   for (Node* node : nodes) {
     const auto writer =
@@ -27,7 +28,7 @@ inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, 
     lab.check_appended(*node, *writer);
   }
 }
-/// The same, with time for the nodes to detect a death first.
+/// Like the above, with a limit that also lets the nodes detect a death first.
 inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
   keep_working(lab, nodes, volume, lab.stack().bounds().dead_latest + 30s);
 }
@@ -44,12 +45,12 @@ inline std::map<int, std::unique_ptr<Appender>> write_on_each(Lab& lab, int64_t 
   return writers;
 }
 
-/// Tries to mount the first volume; returns "ok" or the name of the errno.
+/// Tries to mount the first volume. Returns "ok" or the name of the errno.
 inline std::string failed_mount(Lab& lab, Node& node) {
   return lab.calls(node).mount(o2cb_script::device(0), o2cb_script::mount_point(0), 120s);
 }
 
-/// Waits until `observer`, or any node with 0, no longer counts `dead` as a member.
+/// Waits until `observer` has removed `dead` from its membership. Observer 0 means any node.
 inline Event wait_dropped(Lab& lab, int observer, int dead, size_t since, Duration limit) {
   return lab.wait_event(fmt::format("{} to see node {} down",
                                     observer == 0 ? "a survivor" : fmt::format("node {}", observer), dead),
@@ -59,18 +60,19 @@ inline Event wait_dropped(Lab& lab, int observer, int dead, size_t since, Durati
                         });
 }
 
-/// Waits until `observer` has taken `node` in as a member of a volume.
+/// Waits until `observer` reports that `node` has joined the lock domain of a volume.
 inline void wait_joined(Lab& lab, int observer, int node, size_t since, Duration limit) {
   lab.wait_event(fmt::format("node {} to join the domain", node), since, limit, [&](const Event& event) {
     return event.node == observer && lab.stack().joined_in(event) == node;
   });
 }
 
-/// Waits until the journal of node `dead` has been replayed by node `by`, or by any node with 0.
+/// Waits until node `by` has replayed the journal of node `dead`. If `by` is 0, any node may replay it.
 void wait_replayed(Lab& lab, int dead, size_t since, Duration limit, int by = 0);
 
-/// Checks that no node has lost an o2net connection since `position`. Console lines arrive in order: after
-/// the mark, all earlier messages are in the timeline.
+/// Checks that no node has lost an o2net connection since `position`. Each node first prints a marker to its
+/// console. Console lines arrive in order, so the marker proves that all earlier messages are in the
+/// timeline.
 inline void expect_connections_kept(Lab& lab, size_t position) {
   for (Node* node : lab.survivors()) {
     const std::string mark = fmt::format("o2lab: connections looked at after event {}", position);
@@ -80,8 +82,8 @@ inline void expect_connections_kept(Lab& lab, size_t position) {
   EXPECT_EQ(lab.events().since(position, line_of(0, "No longer connected to")).size(), 0u);
 }
 
-/// Whether the o2cb trace events are there: those of the patches, or the kprobe that replaces them. An
-/// unpatched kernel without KPROBE_EVENTS has none.
+/// Returns whether the nodes have the o2cb trace events, either from the patches or from the kprobe that
+/// substitutes for them. An unpatched kernel without KPROBE_EVENTS has neither.
 inline bool has_tracepoints(Lab& lab) {
   const auto running = lab.survivors();
   return !running.empty() && running[0]->run("test -d /sys/kernel/tracing/events/o2cb").ok();
@@ -100,8 +102,8 @@ inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
     return;
   }
   if (!has_tracepoints(lab)) return;
-  // Trace events reach the host by a separate port. Each call ends with a mark in the trace, so all earlier
-  // events have arrived when it returns.
+  // Trace events reach the host through a separate port. Each ConfigCalls call ends with a marker in the
+  // trace, so all earlier events have arrived when the call returns.
   for (Node* node : lab.survivors()) EXPECT_EQ(lab.calls(*node).write("/dev/null", "."), "ok");
   const auto downs = lab.events().since(position, [&](const Event& event) {
     return event.is(event_type::kMembershipChange) && event.fields.value("event", "") == "down" &&
@@ -111,15 +113,15 @@ inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
                              << downs.front().fields.value("node", "");
 }
 
-/// Checks that all nodes run and that none was declared dead since `position`.
+/// Checks that all nodes are running and that none was declared dead since `position`.
 inline void nobody_misses_anybody(Lab& lab, size_t position) {
   EXPECT_EQ(lab.survivors().size(), static_cast<size_t>(lab.cluster().size()));
   nobody_misses(lab, numbers_of(lab.nodes()), position);
 }
 
-/// A lock that `victim` holds and `waiter` waits for. Every failover case records the time from the death to
-/// the grant under the same name, so that the ways to manage membership can be compared (`o2lab history
-/// CASE`).
+/// A file lock that node `victim` holds and node `waiter` waits for. Every failover case records the time
+/// from the victim's death to the grant under the same interval name, so `o2lab history CASE` can compare the
+/// membership methods.
 class LockOfTheDying {
  public:
   LockOfTheDying(Lab& lab, int victim, int waiter)
@@ -141,8 +143,8 @@ class LockOfTheDying {
   std::unique_ptr<FileLock> held_, wanted_;
 };
 
-/// User mode: removes the links to a dead node on all survivors. Only allowed once the host has cut the node
-/// off.
+/// Removes the user-mode membership links of a dead node on all survivors. Call it only after the host has
+/// fenced the node.
 inline void remove_links_of(Lab& lab, int dead) {
   on_each(lab.survivors(), [&](Node& node) {
     EXPECT_EQ(lab.region(node, lab.o2cb().uuid()).unlink(dead),
@@ -150,14 +152,17 @@ inline void remove_links_of(Lab& lab, int dead) {
         << node.name();
   });
 }
+/// Removes the membership links of a dead node, and checks that the survivors can write again.
 inline void recover_in_user_mode(Lab& lab, int dead) {
   remove_links_of(lab, dead);
   keep_working(lab, lab.survivors(), 0, 60s);
 }
 
-/// Kills nodes 4 and 5 of five at once while they write. `tell` informs the survivors; recovery must end
-/// within `recovery` after that. The writer on node 1 may stall for at most `stall`.
-inline void two_of_five_die(Lab& lab, Duration recovery, Duration stall, const std::function<void()>& tell) {
+/// Kills nodes 4 and 5 of a five-node cluster at the same time while they write. `notify_survivors` then
+/// reports the deaths to the survivors, and recovery must finish within `recovery`. The writer on node 1 may
+/// stall for at most `stall`.
+inline void two_of_five_die(Lab& lab, Duration recovery, Duration stall,
+                            const std::function<void()>& notify_survivors) {
   const auto fourth = lab.append(lab.node(4), "/mnt/log4");
   const auto fifth = lab.append(lab.node(5), "/mnt/log5");
   const auto survivor = lab.append(lab.node(1), "/mnt/log1");
@@ -165,7 +170,7 @@ inline void two_of_five_die(Lab& lab, Duration recovery, Duration stall, const s
   fifth->wait_for(20, 60s);
   lab.step("kill nodes 4 and 5");
   const TimePoint killed = lab.kill(lab.nodes({4, 5}));
-  tell();
+  notify_survivors();
   lab.stack().wait_members(lab.nodes({1, 2, 3}), {1, 2, 3}, Deadline::in(recovery));
   survivor->wait_for(20, 60s);
   lab.interval("longest stall of the writer on node1", survivor->longest_stall(killed), within(stall));
@@ -174,5 +179,20 @@ inline void two_of_five_die(Lab& lab, Duration recovery, Duration stall, const s
   lab.check_appended(lab.node(3), *fifth);
   lab.check_appended(lab.node(2), *survivor);
 }
+
+// The names of these helpers in earlier releases.
+//ALIAS using LockOfTheDying = FailoverLock;
+//ALIAS inline void keep_working(Lab& lab) { expect_writable(lab); }
+//ALIAS inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
+//ALIAS   expect_writable(lab, nodes, volume);
+//ALIAS }
+//ALIAS inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, Duration limit) {
+//ALIAS   expect_writable(lab, nodes, volume, limit);
+//ALIAS }
+//ALIAS inline std::string failed_mount(Lab& lab, Node& node) { return try_mount_volume(lab, node); }
+//ALIAS inline void nobody_misses(Lab& lab, const NodeSet& living, size_t position) {
+//ALIAS   expect_not_declared_dead(lab, living, position);
+//ALIAS }
+//ALIAS inline void nobody_misses_anybody(Lab& lab, size_t position) { expect_all_alive(lab, position); }
 
 }  // namespace o2lab

@@ -8,35 +8,35 @@
 namespace o2lab {
 namespace undo_test {
 
-TEST(Undo, WhatItCannotUndoIsTold) {
-  std::vector<std::string> told;
-  const auto tell = [&](const std::exception& error) { told.emplace_back(error.what()); };
+TEST(Undo, DestructorReportsAnErrorToTheHandler) {
+  std::vector<std::string> reported;
+  const auto report = [&](const std::exception& error) { reported.emplace_back(error.what()); };
   {
-    const Undo undo([] { fail(ErrorKind::infra, "the path is gone"); }, tell);
+    const Undo undo([] { fail(ErrorKind::infra, "the path is gone"); }, report);
   }
-  EXPECT_THAT(told, testing::ElementsAre("the path is gone"));
+  EXPECT_THAT(reported, testing::ElementsAre("the path is gone"));
   {
-    Undo undo([] { fail(ErrorKind::infra, "once only"); }, tell);
+    Undo undo([] { fail(ErrorKind::infra, "once only"); }, report);
     EXPECT_THROW(undo.now(), Error);
     const Undo moved(std::move(undo));
   }
-  EXPECT_THAT(told, testing::SizeIs(1)) << "whoever called now() has heard it";
+  EXPECT_THAT(reported, testing::SizeIs(1)) << "now() throws to its caller instead";
 }
 
-TEST(Undo, AMovedOneUndoesAndTellsOnce) {
+TEST(Undo, MovedGuardUndoesAndReportsOnce) {
   int undone = 0;
-  int told = 0;
+  int reported = 0;
   {
     Undo first(
         [&] {
           ++undone;
           fail(ErrorKind::infra, "no");
         },
-        [&](const std::exception&) { ++told; });
+        [&](const std::exception&) { ++reported; });
     const Undo second(std::move(first));
   }
   EXPECT_EQ(undone, 1);
-  EXPECT_EQ(told, 1);
+  EXPECT_EQ(reported, 1);
 }
 
 }  // namespace undo_test

@@ -18,14 +18,16 @@ namespace o2lab {
 
 namespace {
 
-/// Version of the files of a checkpoint.
+/// The version of the checkpoint file format.
 constexpr int kFormat = 4;
 constexpr size_t kDigits = 16;
 
-/// The machine without what differs between runs: paths of files and sockets, port numbers.
-std::string machine(ClusterPlan plan) {
+/// Returns the domain XML of a node, with fixed values for everything that differs between runs: file paths,
+/// sockets and port numbers.
+std::string normalized_domain_xml(ClusterPlan plan) {
   plan.runtime_dir = "/runtime";
-  // A checkpoint can be restored with any clock, unless it was saved with a clock rate of its own.
+  // A checkpoint can be restored with any lab clock, unless its guests were booted with a non-default clock
+  // rate.
   plan.clock = {plan.clock.rate == 1 ? "" : "/clock", "/clock-library", plan.clock.rate};
   NodeSpec spec = spec_of(node_plan(plan, 1));
   spec.name = "node1";
@@ -37,15 +39,16 @@ std::string machine(ClusterPlan plan) {
   spec.cluster_socket = "/switch";
   for (int volume = 0; volume < plan.volumes; ++volume)
     spec.disks.push_back({Disk::Kind::nbd, "/disk", fmt::format("shared{}", volume)});
-  // Its content may differ: all have the same size, and a node reads it only when a case begins.
+  // The content of the suite disk is not part of the key. All suite disks have the same size, and a node
+  // reads the disk only after the case has started.
   if (suite_disk(plan.topology)) spec.disks.push_back({Disk::Kind::raw_file, "/suite", "suite"});
   return domain_xml(spec);
 }
 
-/// Under KVM a node sees the CPU of its host, and a running kernel keeps using the features that it found at
-/// boot. The same host may have another CPU tomorrow: a cloud machine that was moved, a microcode update that
-/// removes TSX.
-std::string host_cpu() {
+/// Returns a hash of the host CPU's model and features. Under KVM a guest sees the host's CPU, and keeps
+/// using the features that it found at boot. A host's CPU can change, for example when a cloud machine is
+/// migrated or a microcode update removes TSX.
+std::string host_cpu_hash() {
   std::ifstream in("/proc/cpuinfo");
   std::string out;
   for (std::string line; std::getline(in, line) && !line.empty();)
@@ -70,9 +73,9 @@ nlohmann::json checkpoint_inputs(const ClusterPlan& plan, Ready ready, const std
                         {"nodes", plan.nodes},
                         {"volumes", plan.volumes},
                         {"disk_size", plan.topology.disk_size},
-                        {"machine", machine(plan)},
+                        {"machine", normalized_domain_xml(plan)},
                         {"steps", sha256_of(json_text(steps))}};
-  if (plan.accel == Accel::kvm) out["cpu"] = host_cpu();
+  if (plan.accel == Accel::kvm) out["cpu"] = host_cpu_hash();
   for (const auto& [node, build] : plan.kernels) {
     const std::string own = build->info.value("hash", "");
     if (own.empty()) return nullptr;

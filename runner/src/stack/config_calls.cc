@@ -13,7 +13,7 @@ namespace {
 
 std::atomic<int> next_mark{1};
 
-std::string told(const Event& event) {
+std::string describe_membership_event(const Event& event) {
   const std::string kind = event.fields.value("class", "");
   return fmt::format(", {} {} {}", kind == "region" ? event.fields.value("region", "") : kind,
                      event.fields.value("node", ""), event.fields.value("event", ""));
@@ -30,7 +30,7 @@ std::string ConfigCalls::call(const std::string& name, const std::string& first,
       fmt::format("o2work call --mark {}{} {} {}", mark, failing, name, shell_quoted(first));
   if (second != nullptr) command += " " + shell_quoted(*second);
   std::string out = without_line_end(node_->sh(command, limit));
-  const auto ours = [&](const Event& event) {
+  const auto is_own_trace = [&](const Event& event) {
     return event.node == node_->number() && event.source == event_source::kTrace;
   };
   const auto is_mark = [&](const Event& event, const char* phase) {
@@ -40,14 +40,15 @@ std::string ConfigCalls::call(const std::string& name, const std::string& first,
   hub_->wait(
       fmt::format("the trace of {} to tell the end of {}", node_->name(), command), Deadline::in(60s), [&] {
         return Seen{
-            !events_->since(before, [&](const Event& e) { return ours(e) && is_mark(e, "end"); }).empty(),
+            !events_->since(before, [&](const Event& e) { return is_own_trace(e) && is_mark(e, "end"); })
+                 .empty(),
             "no mark"};
       });
   bool within = false;
-  for (const Event& event : events_->since(before, ours)) {
+  for (const Event& event : events_->since(before, is_own_trace)) {
     if (is_mark(event, "begin")) within = true;
     if (is_mark(event, "end")) break;
-    if (within && event.is(event_type::kMembershipChange)) out += told(event);
+    if (within && event.is(event_type::kMembershipChange)) out += describe_membership_event(event);
   }
   return out;
 }
@@ -68,7 +69,7 @@ std::string ConfigCalls::read(const std::string& file) {
 }
 
 std::string ConfigCalls::list(const std::string& dir) {
-  // Joins lines instead of splitting words, as names may contain blanks.
+  // Join lines instead of splitting into words, because names may contain spaces.
   return without_line_end(node_->sh(fmt::format("ls -A {} | paste -s -d ' '", shell_quoted(dir))));
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Lets a case run single system calls on a node and see which membership events each call caused.
 #pragma once
 
 #include <string>
@@ -9,13 +10,12 @@
 
 namespace o2lab {
 
-/// Runs single system calls on the configfs and sysfs of a node (o2work call). Each returns its raw errno and
-/// the heartbeat events between its start and its return.
+/// Runs single system calls on the configfs and sysfs of a node, through `o2work call`.
 ///
-/// Every call returns one line: "ok" or the name of the errno, then each o2hb_node_event in order: "ok, UUID
-/// 2 up, global 2 up". "EEXIST" alone means that there was no event. The calling process writes a mark into
-/// the trace before and after the call, and only events between the marks count: ln and rm return after the
-/// events are delivered.
+/// Every call returns one line: "ok" or the name of the errno, followed by each o2hb_node_event in order. An
+/// example is "ok, UUID 2 up, global 2 up", and "EEXIST" alone means that there was no event. The calling
+/// process writes a marker into the trace before and after the call, and only events between the markers
+/// count. That suffices because symlink and unlink return only after their events are delivered.
 class ConfigCalls {
  public:
   ConfigCalls(Node& node, WaitHub& hub, EventLog& events) : node_(&node), hub_(&hub), events_(&events) {}
@@ -24,25 +24,25 @@ class ConfigCalls {
   std::string rm(const std::string& link) { return call("rm", link); }
   std::string mkdir(const std::string& dir) { return call("mkdir", dir); }
   std::string rmdir(const std::string& dir) { return call("rmdir", dir); }
-  /// Writes the text in one write(), with nothing added.
+  /// Writes exactly `text`, without a newline, in one write() call.
   std::string write(const std::string& file, const std::string& text) { return call("write", file, &text); }
-  /// mount(2) of type ocfs2 with heartbeat=local, without the preparations of mount.ocfs2. `limit`: for this
-  /// call.
+  /// Calls mount(2) for ocfs2 with heartbeat=local, without the preparations that mount.ocfs2 makes. `limit`
+  /// is the timeout of the call.
   std::string mount(const std::string& device, const std::string& dir, Duration limit = 60s) {
     return call("mount", device, &dir, limit);
   }
   std::string umount(const std::string& dir) { return call("umount", dir, nullptr, 60s); }
-  /// Contents of a file, every byte.
+  /// Returns the exact contents of a file.
   std::string read(const std::string& file);
-  /// Names in a directory, sorted, in one line: "block_bytes blocks dev", "" when it is empty.
+  /// Returns the sorted names in a directory as one line, such as "block_bytes blocks dev".
   std::string list(const std::string& dir);
 
-  /// The same calls, but the `nth` memory allocation (from 1) that the kernel makes in each fails; the line
-  /// then begins with "injected ". A line without that means that the call made fewer allocations. Needs a
-  /// kernel with fail-nth (Documentation/fault-injection/fault-injection.rst) and allow_failing().
+  /// Returns a copy whose calls have the kernel's `nth` memory allocation (counted from 1) fail. The result
+  /// line then starts with "injected ". Without that prefix, the call made fewer than `nth` allocations.
+  /// Requires allow_failing() and a kernel with fail-nth (Documentation/fault-injection/fault-injection.rst).
   ConfigCalls failing(int nth) const;
-  /// Call this once per node: it lets allocations that may sleep fail as well, and silences the messages
-  /// about it.
+  /// Prepares the node for failing(); call it once per node. It lets sleeping allocations fail too, and
+  /// silences the kernel's fault injection messages.
   void allow_failing();
 
   Node& node() const { return *node_; }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The stack dlm under Pacemaker, as distributions document it: a clone of ocf:pacemaker:controld starts
-// dlm_controld, which asks Pacemaker for its fences, and a clone of ocf:heartbeat:Filesystem mounts each
-// volume.
+// The stack "controld": the stack "dlm" managed by Pacemaker, as distributions document it. A clone of
+// ocf:pacemaker:controld starts dlm_controld, which delegates fencing to Pacemaker. A clone of
+// ocf:heartbeat:Filesystem mounts each volume.
 #include "stack/dlm_stack.h"
 #include "stack/o2cb_script.h"
 #include "stack/pacemaker.h"
@@ -10,7 +10,8 @@ namespace o2lab {
 
 namespace {
 
-stack_config::Clone interleaved(const std::string& id, const std::string& provider, const std::string& type) {
+stack_config::Clone interleaved_clone(const std::string& id, const std::string& provider,
+                                      const std::string& type) {
   constexpr Duration kLimit = Corosync::kCommand;
   return {
       .id = id,
@@ -21,12 +22,13 @@ stack_config::Clone interleaved(const std::string& id, const std::string& provid
           {"start", 0s, kLimit}, {"stop", 0s, kLimit}, {"monitor", 0s, kLimit}, {"monitor", 60s, kLimit}}};
 }
 
-/// In one change, or a volume could be started before its constraints are there.
+/// Returns a script that adds the volumes and their constraints in one CIB update. Otherwise Pacemaker could
+/// start a volume before its constraints exist.
 std::string add_volumes(const ClusterPlan& plan) {
   std::string resources, constraints;
   for (int volume = 0; volume < plan.volumes; ++volume) {
     const std::string id = fmt::format("volume{}", volume);
-    stack_config::Clone clone = interleaved(id, "heartbeat", "Filesystem");
+    stack_config::Clone clone = interleaved_clone(id, "heartbeat", "Filesystem");
     clone.parameters = {{"device", o2cb_script::device(volume)},
                         {"directory", o2cb_script::mount_point(volume)},
                         {"fstype", plan.topology.file_system},
@@ -49,23 +51,23 @@ void wait_resource(const StackParts& parts, const std::string& resource) {
   Pacemaker::running_on(parts.cluster, parts.hub).wait_started_everywhere(resource);
 }
 
-/// The dlm_stonith of Debian 13 loads the library of Pacemaker 2 by name, and without it nobody is recovered.
-/// That of Pacemaker 3 has the same two functions.
-constexpr const char* kMendDlmStonith =
+/// The dlm_stonith of Debian 13 loads the fencing library of Pacemaker 2 by name, and no node is recovered if
+/// that fails. The library of Pacemaker 3 has the same two functions, so a symlink fixes it.
+constexpr const char* kFixDlmStonith =
     "cd /usr/lib/x86_64-linux-gnu\n"
     "[ -e libstonithd.so.26 ] || ln -s libstonithd.so.56 libstonithd.so.26\n"
     "cd /\n";
 
 std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
-  const std::vector<StackStep> of_dlm = dlm_stack().steps(plan);
+  const std::vector<StackStep> dlm_stack_steps = dlm_stack().steps(plan);
   std::vector<StackStep> steps{
-      of_dlm.front(),
+      dlm_stack_steps.front(),
       {.name = "start Pacemaker",
        .scripts = on_nodes(
            1, plan.nodes,
            stack_config::pacemaker_files(stack_config::power_switch(plan.nodes)) + "mkdir -p /etc/dlm\n" +
                fmt::format("echo protocol={} >/etc/dlm/dlm.conf\n", plan.topology.dlm_protocol) +
-               kMendDlmStonith + stack_config::kStartPacemaker),
+               kFixDlmStonith + stack_config::kStartPacemaker),
        .after_every_boot = true,
        .limit = Corosync::kCommand,
        .settle =
@@ -73,18 +75,19 @@ std::vector<StackStep> controld_steps(const ClusterPlan& plan) {
              Pacemaker::running_on(parts.cluster, parts.hub)
                  .wait_online(numbers_of(parts.cluster.running_nodes()), Pacemaker::kFormed);
            }},
-      // dlm_controld asks for a reboot, and Pacemaker joins only requests of one kind. The node stays off all
-      // the same, until the case restarts it.
+      // dlm_controld requests a reboot, and Pacemaker merges only fence requests with the same action, so
+      // stonith-action must be reboot too. pcmk_reboot_action still keeps the node off until the case
+      // restarts it.
       {.name = "the clone of controld",
        .scripts = on_nodes(
            1, 1,
            "set -e\ncrm_attribute --name no-quorum-policy --update freeze\n"
            "crm_attribute --name stonith-action --update reboot\n"
            "crm_resource --resource power --set-parameter pcmk_reboot_action --parameter-value off\n" +
-               stack_config::add_resource(xml_of(interleaved("dlm", "pacemaker", "controld")))),
+               stack_config::add_resource(xml_of(interleaved_clone("dlm", "pacemaker", "controld")))),
        .limit = Corosync::kCommand,
        .settle = [](const StackParts& parts, const std::vector<Node*>&) { wait_resource(parts, "dlm"); }}};
-  for (const StackStep& step : of_dlm)
+  for (const StackStep& step : dlm_stack_steps)
     if (step.leads_to == Ready::configured && !step.after_every_boot) steps.push_back(step);
   steps.push_back({.name = "the clones of Filesystem",
                    .leads_to = Ready::mounted,

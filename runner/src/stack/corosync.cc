@@ -23,7 +23,7 @@ void Corosync::take_over(const std::vector<Node*>& nodes) {
 void Corosync::stop(Node& node) {
   started_.erase(node.number());
   node.sh("corosync-cfgtool -H", kCommand);
-  // The command only requests the shutdown, and a node can run only one corosync at a time.
+  // The command only requests the shutdown. Wait for it, because a node can run only one corosync at a time.
   wait_ended(hub_, node, "corosync", kCommand);
 }
 
@@ -56,7 +56,7 @@ std::vector<Node*> Corosync::started() const {
 
 Node& Corosync::any() const {
   const std::vector<Node*> nodes = started();
-  if (nodes.empty()) fail(ErrorKind::input, "corosync runs on no node");
+  if (nodes.empty()) fail(ErrorKind::input, "corosync is not running on any node");
   return *nodes.front();
 }
 

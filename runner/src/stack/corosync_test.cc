@@ -9,7 +9,7 @@ namespace corosync_test {
 
 using testing::HasSubstr;
 
-TEST(Corosync, KnowsEveryNodeByNumberNameAndAddress) {
+TEST(Corosync, ConfigListsEveryNodeWithNameIdAndAddress) {
   const std::string text = stack_config::corosync(Topology{}, 3, 10s);
   EXPECT_THAT(text, HasSubstr("token: 10000\n"));
   EXPECT_THAT(text, HasSubstr("cluster_name: lab\n"));
@@ -17,12 +17,12 @@ TEST(Corosync, KnowsEveryNodeByNumberNameAndAddress) {
   EXPECT_EQ(text.find("nodeid: 4"), std::string::npos);
 }
 
-TEST(Corosync, OnlyOfTwoNodesEachHasQuorumAlone) {
+TEST(Corosync, TwoNodeOptionIsSetOnlyForTwoNodes) {
   EXPECT_THAT(stack_config::corosync(Topology{}, 2, 10s), HasSubstr("two_node: 1\n"));
   EXPECT_EQ(stack_config::corosync(Topology{}, 3, 10s).find("two_node"), std::string::npos);
 }
 
-TEST(Corosync, ADeathIsKnownAfterTokenAndConsensusOfSoManyNodes) {
+TEST(Corosync, DetectionTimeGrowsWithTheNumberOfNodes) {
   EXPECT_EQ(Corosync::detected_latest(2), 22s);
   EXPECT_EQ(Corosync::detected_latest(3), 23'430ms);
 }

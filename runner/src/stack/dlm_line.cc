@@ -5,6 +5,8 @@
 
 #include <cstdlib>
 
+#include "base/strings.h"
+
 namespace o2lab {
 
 std::optional<DlmLine> dlm_line_of(const Event& event) {
@@ -16,17 +18,17 @@ std::optional<DlmLine> dlm_line_of(const Event& event) {
   const size_t name = at + kPrefix.size();
   const size_t colon = text.find(": ", name);
   if (colon == std::string::npos) return std::nullopt;
-  const std::string said = text.substr(colon + 2);
+  const std::string message = text.substr(colon + 2);
   const auto line = [&](DlmLine::Says says, int member = 0) {
     return DlmLine{says, text.substr(name, colon - name), member};
   };
-  // More may follow the number: "remove member 2 comm_seq 2 3".
-  for (const auto& [words, says] : {std::pair{std::string_view("add member "), DlmLine::Says::added},
-                                    std::pair{std::string_view("remove member "), DlmLine::Says::removed}})
-    if (said.starts_with(words)) return line(says, std::atoi(said.c_str() + words.size()));
-  if (said.starts_with("joining the lockspace group")) return line(DlmLine::Says::joining);
-  if (said.starts_with("leaving the lockspace group")) return line(DlmLine::Says::leaving);
-  if (said.starts_with("dlm_recover ") && said.find(" done: ") != std::string::npos)
+  // Text may follow the node number, as in "remove member 2 comm_seq 2 3".
+  for (const auto& [prefix, says] : {std::pair{std::string_view("add member "), DlmLine::Says::added},
+                                     std::pair{std::string_view("remove member "), DlmLine::Says::removed}})
+    if (message.starts_with(prefix)) return line(says, std::atoi(message.c_str() + prefix.size()));
+  if (message.starts_with("joining the lockspace group")) return line(DlmLine::Says::joining);
+  if (message.starts_with("leaving the lockspace group")) return line(DlmLine::Says::leaving);
+  if (message.starts_with("dlm_recover ") && contains(message, " done: "))
     return line(DlmLine::Says::recovered);
   return std::nullopt;
 }

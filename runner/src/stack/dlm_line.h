@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Parses the console messages of the kernel's fs/dlm.
 #pragma once
 
 #include <optional>
@@ -8,23 +9,24 @@
 
 namespace o2lab {
 
-/// What fs/dlm says on the console about the members of a lockspace (member.c, lockspace.c, recoverd.c).
+/// A console message of fs/dlm about the members of a lockspace (member.c, lockspace.c, recoverd.c).
 struct DlmLine {
   enum class Says {
-    joining,    ///< this node joins
-    leaving,    ///< this node leaves in order
-    added,      ///< `member` is one from now on
-    removed,    ///< `member` is none any more: its locks are recovered next
-    recovered,  ///< locks can be had again
+    joining,    ///< this node is joining the lockspace
+    leaving,    ///< this node is leaving the lockspace cleanly
+    added,      ///< `member` has been added
+    removed,    ///< `member` has been removed, and its locks are recovered next
+    recovered,  ///< recovery is complete, and locks are granted again
   };
   Says says = Says::joining;
-  std::string lockspace;  ///< the UUID of an OCFS2 volume, the name of a GFS2 one
+  std::string lockspace;  ///< the UUID of an OCFS2 volume, or the name of a GFS2 volume
   int member = 0;
 };
 
+/// Returns nothing if the event is not such a console message.
 std::optional<DlmLine> dlm_line_of(const Event& event);
 
-/// The name of a GFS2 volume, and of its lockspace.
+/// Returns the name of a GFS2 volume, which is also the name of its lockspace.
 std::string gfs2_name(int volume);
 
 }  // namespace o2lab

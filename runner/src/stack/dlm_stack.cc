@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Corosync, dlm_controld and the kernel's fs/dlm, under OCFS2 (which calls this stack pcmk) or GFS2.
-// dlm_controld has lost nodes fenced by the lab's power switch.
+// The stack "dlm": corosync, dlm_controld and the kernel's fs/dlm, for GFS2 or OCFS2 (which calls this stack
+// pcmk). dlm_controld fences lost nodes through the lab's power switch.
 #include "stack/dlm_stack.h"
 
 #include <algorithm>
 #include <sstream>
 
+#include "base/strings.h"
 #include "base/toml_reader.h"
 #include "stack/corosync.h"
 #include "stack/dlm_line.h"
@@ -15,12 +16,13 @@ namespace o2lab {
 
 namespace {
 
-/// Nobody is fenced for so long after a node has joined (dlm.conf(5)).
+/// dlm_controld delays fencing for this long after a node has joined (post_join_delay in dlm.conf(5)).
 constexpr Duration kPostJoinDelay = 3s;
-/// dlm_controld looks once a second at what it waits for, and the fence agent takes seconds without KVM.
+/// The time allowed for a fence. dlm_controld polls once a second, and the fence agent takes several seconds
+/// without KVM.
 constexpr Duration kDlmFencing = 8s;
 constexpr uint16_t kDlmPort = 21064;
-/// Protected from the OOM killer, as by Debian's dlm.service.
+/// Starts dlm_controld exempt from the OOM killer, as Debian's dlm.service does.
 constexpr const char* kStartDlmControld = "(echo -1000 >/proc/self/oom_score_adj && exec dlm_controld)\n";
 
 bool is_gfs2(const Topology& topology) {
@@ -29,28 +31,27 @@ bool is_gfs2(const Topology& topology) {
 
 std::string dlm_mount(const Topology& topology, int volume) {
   if (!is_gfs2(topology)) return o2cb_script::mount(volume);
-  // OCFS2 has ACLs unasked.
+  // GFS2 needs -o acl to match OCFS2, which enables ACLs by default.
   return fmt::format("mkdir -p {1} && mount -t gfs2 -o acl {0} {1}", o2cb_script::device(volume),
                      o2cb_script::mount_point(volume));
 }
 
-/// The answer of `dlm_tool status`.
+/// The parsed output of `dlm_tool status`.
 struct DaemonStatus {
   bool quorate = false;
-  bool starting = false;  ///< it does not know yet whether the others still fence somebody
+  bool starting = false;  ///< the daemon does not know yet whether a fence is in progress
   NodeSet members, to_fence;
 };
 
-/// Empty where dlm_controld does not answer.
+/// Returns nothing if dlm_controld does not respond on this node.
 std::optional<DaemonStatus> daemon_status(Node& node) {
   if (!node.running() || node.suspended()) return std::nullopt;
   const CommandResult answer = node.run("timeout 20 dlm_tool status", Corosync::kCommand);
   if (!answer.ok() || !answer.out.starts_with("cluster ")) return std::nullopt;
   DaemonStatus status;
-  status.quorate = answer.out.find(" quorate 1 ") != std::string::npos;
-  status.starting = answer.out.find("fence_init") != std::string::npos;
-  std::istringstream lines(answer.out);
-  for (std::string line; std::getline(lines, line);) {
+  status.quorate = contains(answer.out, " quorate 1 ");
+  status.starting = contains(answer.out, "fence_init");
+  for (const std::string& line : split_lines(answer.out)) {
     std::istringstream words(line);
     std::string what, state;
     int number = 0;
@@ -75,7 +76,7 @@ class DlmStack : public ClusterStack {
             if (!status) continue;
             if (status->members.contains(dead.number()))
               return Seen{false, node->name() + " has not missed it"};
-            // Without quorum nobody is fenced: the node is needed for it.
+            // A cluster without quorum fences no node, and needs this node to regain quorum.
             if (status->quorate && status->to_fence.contains(dead.number()))
               return Seen{false, node->name() + " waits for its fence"};
           }
@@ -112,16 +113,16 @@ class DlmStack : public ClusterStack {
 
  private:
   const Topology& topology() const { return parts_.cluster.topology(); }
-  static std::optional<int> member_in(const Event& event, DlmLine::Says says) {
+  static std::optional<int> member_in(const Event& event, DlmLine::Says wanted) {
     const std::optional<DlmLine> line = dlm_line_of(event);
-    return line && line->says == says ? std::optional(line->member) : std::nullopt;
+    return line && line->says == wanted ? std::optional(line->member) : std::nullopt;
   }
 
   const Duration fencing_;
 };
 
-/// Nodes that boot later than post_join_delay would be fenced at the start; ocf:pacemaker:controld turns that
-/// off as well.
+/// Returns dlm.conf. Startup fencing is off, as with ocf:pacemaker:controld, because it would fence nodes
+/// that boot more slowly than post_join_delay.
 std::string dlm_conf(const ClusterPlan& plan) {
   std::string text = fmt::format(
       "enable_startup_fencing=0\npost_join_delay={}\nprotocol={}\n\ndevice power /usr/sbin/fence_o2lab action=off\n",
@@ -131,8 +132,8 @@ std::string dlm_conf(const ClusterPlan& plan) {
   return text;
 }
 
-/// `nodes`, and the others on which this program runs.
-NodeSet with_those_running(const StackParts& parts, const std::vector<Node*>& nodes, const char* program) {
+/// Returns the numbers of `nodes` and of all other nodes on which `program` runs.
+NodeSet nodes_running_program(const StackParts& parts, const std::vector<Node*>& nodes, const char* program) {
   NodeSet out = numbers_of(nodes);
   for (Node* node : parts.cluster.running_nodes())
     if (!out.contains(node->number()) && !node->suspended() &&
@@ -143,12 +144,12 @@ NodeSet with_those_running(const StackParts& parts, const std::vector<Node*>& no
 
 void wait_corosync(const StackParts& parts, const std::vector<Node*>& nodes) {
   Corosync(parts.cluster, parts.hub)
-      .wait_members(nodes, with_those_running(parts, nodes, "corosync"), parts.cluster.topology().token);
+      .wait_members(nodes, nodes_running_program(parts, nodes, "corosync"), parts.cluster.topology().token);
 }
 
-/// dlm_controld goes into the background before it is ready.
+/// Waits until dlm_controld sees all members. The daemon forks into the background before it is ready.
 void wait_dlm_controld(const StackParts& parts, const std::vector<Node*>& nodes) {
-  const NodeSet expected = with_those_running(parts, nodes, "dlm_controld");
+  const NodeSet expected = nodes_running_program(parts, nodes, "dlm_controld");
   parts.hub.wait(
       fmt::format("dlm_controld to have the members {}", text_of(expected)),
       Deadline::in(Corosync::formed_latest(parts.cluster.size(), parts.cluster.topology().token)),
@@ -166,15 +167,16 @@ void wait_dlm_controld(const StackParts& parts, const std::vector<Node*>& nodes)
 
 std::string dlm_mkfs(const Topology& topology, int volume) {
   if (!is_gfs2(topology)) return o2cb_script::mkfs(topology, volume);
-  // Small journals keep formatting and replay short. Of a repeated option the last one counts.
+  // Small journals keep formatting and replay short. The user's options come last, so they override the
+  // defaults.
   return fmt::format("mkfs.gfs2 -q -O -K -p lock_dlm -t {}:{} -j {} -J 8 {} {} </dev/null", topology.cluster,
                      gfs2_name(volume), topology.slots, topology.format, o2cb_script::device(volume));
 }
 
 std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
-  // The programs of the DLM look for its devices in /dev/misc, and sleep for a second if one is not there
-  // yet. With this link they need not wait for init to link each device.
+  // The DLM tools look for their devices in /dev/misc, and sleep for a second if a device is missing. This
+  // link saves waiting for init to link each device.
   std::string modules = "set -e\n[ -e /dev/misc ] || ln -s . /dev/misc\n";
   modules += is_gfs2(topology)
                  ? "modprobe -a dlm gfs2\n"
@@ -204,17 +206,17 @@ std::vector<StackStep> dlm_steps(const ClusterPlan& plan) {
   return steps;
 }
 
-/// An option of mkfs that would make the volume one of another stack or cluster; empty if there is none.
-std::string foreign_option(const Topology& topology) {
-  std::istringstream words(topology.format);
-  for (std::string word; words >> word;)
+/// Returns the first user option for mkfs that would assign the volume to another stack or cluster, or an
+/// empty string.
+std::string conflicting_mkfs_option(const Topology& topology) {
+  for (const std::string& word : split_words(topology.format))
     if (is_gfs2(topology) ? word.starts_with("-p") || word.starts_with("-t")
                           : word.starts_with("--cluster-") || word.starts_with("--global-heartbeat"))
       return word;
   return "";
 }
 
-std::string dlm_lacks(const ClusterPlan& plan) {
+std::string dlm_requirements_error(const ClusterPlan& plan) {
   const Topology& topology = plan.topology;
   const nlohmann::json packages = plan.image->info.value("packages", nlohmann::json::object());
   for (const char* package : {"dlm-controld", is_gfs2(topology) ? "gfs2-utils" : "ocfs2-tools"})
@@ -225,25 +227,26 @@ std::string dlm_lacks(const ClusterPlan& plan) {
                                                         : "use a topology with node.image = \"stack\"");
   if (!topology.host_power)
     return fmt::format(
-        "topology {}: the stack dlm fences by the lab's power switch: set node.host_power = true",
+        "topology {}: the stack dlm fences through the lab's power switch: set node.host_power = true",
         topology.name);
   for (int node = 1; node <= plan.nodes; ++node) {
     const KernelBuild& kernel = kernel_of(plan, node);
     const std::string config = read_file_or_empty(kernel.dir / "config");
     const char* option = is_gfs2(topology) ? "GFS2_FS_LOCKING_DLM" : "OCFS2_FS_USERSPACE_CLUSTER";
-    if (config.find(fmt::format("\nCONFIG_{}=", option)) == std::string::npos)
+    if (!contains(config, fmt::format("\nCONFIG_{}=", option)))
       return fmt::format(
           "the kernel {} has no CONFIG_{}, which {} needs on the stack dlm: use --kernel stock, or add it to kernel-config/fragments/base.config",
           kernel.flavour, option, topology.file_system);
   }
-  if (const std::string option = foreign_option(topology); !option.empty())
+  if (const std::string option = conflicting_mkfs_option(topology); !option.empty())
     return fmt::format(
-        "format \"{}\": with {} the volume would not belong to the cluster {} on the stack dlm: leave it out",
+        "format \"{}\": with {} the volume would not belong to the cluster {} on the stack dlm: remove that option",
         topology.format, option, topology.cluster);
   return "";
 }
 
-/// dlm_controld tells the kernel the nodes of corosync in comms, and those of a lockspace in its nodes.
+/// dlm_controld configures the kernel through configfs: comms/ lists corosync's members, and
+/// spaces/NAME/nodes/ lists the members of a lockspace.
 constexpr const char* kDlmViews =
     "while read -r d m t o r; do case $t,$o in ocfs2,*cluster_stack=*|gfs2,*) echo mounted $d; esac; "
     "done < /proc/mounts; "
@@ -267,7 +270,7 @@ StackRow dlm_stack() {
       .port = kDlmPort,
       .steps = dlm_steps,
       .make = [](const StackParts& parts) { return make_dlm_stack(parts, kPostJoinDelay + kDlmFencing); },
-      .lacks = dlm_lacks,
+      .lacks = dlm_requirements_error,
       .settings =
           [](const Topology& topology) {
             return fmt::format("{} on {}, token {}, {}", topology.file_system, topology.stack,

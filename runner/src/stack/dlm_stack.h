@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The cluster stack "dlm". The stack "controld" reuses its parts.
 #pragma once
 
 #include "stack/stack.h"
 
 namespace o2lab {
 
-/// The stack dlm on running nodes, whoever starts its daemon. `fencing`: the longest time from corosync's
-/// loss of a node until dlm_controld knows it fenced.
+/// Returns the ClusterStack for nodes that run dlm_controld, whether the lab or Pacemaker started it.
+/// `fencing` is the maximum time from corosync's loss of a node until dlm_controld knows that the node is
+/// fenced.
 std::unique_ptr<ClusterStack> make_dlm_stack(const StackParts& parts, Duration fencing);
 
-/// Its steps begin with the one that starts corosync.
+/// Returns the row of the stack. Its first step starts corosync.
 StackRow dlm_stack();
 
 }  // namespace o2lab

@@ -39,7 +39,7 @@ class DlmPlan : public testing::Test {
   ClusterPlan plan_;
 };
 
-TEST_F(DlmPlan, SaysWhatIsMissingBeforeANodeBoots) {
+TEST_F(DlmPlan, ReportsMissingRequirementsBeforeBoot) {
   EXPECT_EQ(stack_lacks(plan_), "");
   plan_.topology.format = "-b 1024 --cluster-name=other";
   EXPECT_THAT(stack_lacks(plan_), HasSubstr("with --cluster-name=other the volume would not belong"));
@@ -51,7 +51,7 @@ TEST_F(DlmPlan, SaysWhatIsMissingBeforeANodeBoots) {
   EXPECT_THAT(stack_lacks(plan_), HasSubstr("the image stack has no dlm-controld"));
 }
 
-TEST_F(DlmPlan, StepsHaveAllThatTheTopologySays) {
+TEST_F(DlmPlan, StepsUseTheSettingsOfTheTopology) {
   plan_.topology = parse_topology(
       "[cluster]\nnodes = 3\nname = \"c\"\nstack = \"dlm\"\n[disk]\nfile_system = \"gfs2\"\n[dlm]\ntoken = \"3 s\"\n"
       "protocol = \"sctp\"\n",
@@ -61,7 +61,7 @@ TEST_F(DlmPlan, StepsHaveAllThatTheTopologySays) {
     EXPECT_THAT(scripts(), HasSubstr(part));
 }
 
-TEST(DlmTopology, RefusesWhatThereIsNot) {
+TEST(DlmTopology, RejectsUnknownOrIncompatibleValues) {
   const auto refusal = [](const std::string& more) -> std::string {
     try {
       parse_topology("[cluster]\nnodes = 3\n" + more, "x.toml");
@@ -71,7 +71,7 @@ TEST(DlmTopology, RefusesWhatThereIsNot) {
     return "no refusal";
   };
   EXPECT_THAT(refusal("stack = \"cman\"\n"),
-              HasSubstr("x.toml:3: cluster.stack: \"cman\" is no cluster stack"));
+              HasSubstr("x.toml:3: cluster.stack: \"cman\" is not a cluster stack"));
   EXPECT_THAT(refusal("[disk]\nfile_system = \"gfs2\"\n"),
               HasSubstr("x.toml:4: disk.file_system: gfs2 does not run"));
   EXPECT_THAT(refusal("stack = \"dlm\"\n[dlm]\nprotocol = \"udp\"\n"), HasSubstr("x.toml:5: dlm.protocol"));

@@ -27,7 +27,7 @@ std::string file_system_error(const std::string& name) {
   std::set<std::string> names;
   for (const FileSystemRow& row : file_system_rows()) names.insert(row.name);
   if (names.contains(name)) return "";
-  return fmt::format("\"{}\" is no file system of the lab: use {}", name, fmt::join(names, ", "));
+  return fmt::format("\"{}\" is not a supported file system: use {}", name, fmt::join(names, ", "));
 }
 
 const FileSystemRow& file_system_named(const std::string& name) {

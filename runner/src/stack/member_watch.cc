@@ -16,24 +16,24 @@ constexpr const char* kPid = "/run/o2member.pid";
 
 }  // namespace
 
-MemberWatch::MemberWatch(Cluster& cluster, WaitHub& hub, const Patience& patience)
-    : cluster_(cluster), hub_(hub), patience_(patience), corosync_(cluster, hub) {}
+MemberWatch::MemberWatch(Cluster& cluster, WaitHub& hub, const Patience& timeouts)
+    : cluster_(cluster), hub_(hub), timeouts_(timeouts), corosync_(cluster, hub) {}
 
 MemberWatch::~MemberWatch() {
   try {
     corosync_.keep_logs({kLog, "/var/log/corosync/corosync.log"});
   } catch (const std::exception&) {
-    // The nodes are about to end anyway, so missing logs are no failure.
+    // The nodes are about to be powered off, so missing logs are not an error.
   }
 }
 
 Duration MemberWatch::fenced_latest() const {
-  return Corosync::detected_latest(cluster_.size()) + patience_.lost + fencing_takes_;
+  return Corosync::detected_latest(cluster_.size()) + timeouts_.lost + fencing_duration_;
 }
 
-void MemberWatch::set_fencing(std::string command, Duration takes) {
+void MemberWatch::set_fencing(std::string command, Duration duration) {
   fencing_ = std::move(command);
-  fencing_takes_ = takes;
+  fencing_duration_ = duration;
 }
 
 void MemberWatch::start(const std::vector<Node*>& nodes) {
@@ -42,17 +42,17 @@ void MemberWatch::start(const std::vector<Node*>& nodes) {
 }
 
 std::string MemberWatch::options(const Node& node) const {
-  std::string fence = fencing_;  // empty: the default of the watch
+  std::string fence = fencing_;  // empty: o2member's default command
   if (const auto delay = delays_.find(node.number()); delay != delays_.end())
     fence = fmt::format("echo \"{}\" >/dev/kmsg; sleep {}; {}", kDelayed, delay->second / 1s, fence);
   std::string text =
-      fmt::format("--patience {} --startup-patience {}", patience_.lost / 1ms, patience_.startup / 1ms);
-  if (patience_.stall > 0s) text += fmt::format(" --stall-timeout {}", patience_.stall / 1ms);
+      fmt::format("--patience {} --startup-patience {}", timeouts_.lost / 1ms, timeouts_.startup / 1ms);
+  if (timeouts_.stall > 0s) text += fmt::format(" --stall-timeout {}", timeouts_.stall / 1ms);
   if (!fence.empty()) text += fmt::format(" --fence '{}'", fence);
-  const auto of_node = volumes_.find(node.number());
+  const auto node_volumes = volumes_.find(node.number());
   for (int volume = 0; volume < cluster_.plan().volumes; ++volume)
-    if (of_node == volumes_.end() ||
-        std::find(of_node->second.begin(), of_node->second.end(), volume) != of_node->second.end())
+    if (node_volumes == volumes_.end() || std::find(node_volumes->second.begin(), node_volumes->second.end(),
+                                                    volume) != node_volumes->second.end())
       text += " --volume " + o2cb_script::device(volume);
   return text;
 }
@@ -82,13 +82,13 @@ void MemberWatch::wait_watching(Node& node, int times, int volumes) {
             Corosync::formed_latest(cluster_.size()));
 }
 
-void MemberWatch::wait_said(Node& node, const std::string& said, int times, Duration limit) {
+void MemberWatch::wait_said(Node& node, const std::string& text, int times, Duration limit) {
   hub_.wait(
-      fmt::format("the watch on {} to say {} times \"{}\"", node.name(), times, said), Deadline::in(limit),
+      fmt::format("the watch on {} to say {} times \"{}\"", node.name(), times, text), Deadline::in(limit),
       [&] {
         const CommandResult log = node.run(fmt::format("cat {}", kLog));
         int seen = 0;
-        for (size_t at = log.out.find(said); at != std::string::npos; at = log.out.find(said, at + 1)) ++seen;
+        for (size_t at = log.out.find(text); at != std::string::npos; at = log.out.find(text, at + 1)) ++seen;
         return Seen{seen >= times, fmt::format("{} times; it says:\n{}", seen, log.out)};
       },
       500ms, WaitHub::Ask::polled);

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <sstream>
 
+#include "base/strings.h"
 #include "stack/o2cb_script.h"
 
 namespace o2lab {
@@ -50,11 +51,11 @@ void O2cb::unconfigure(const std::vector<Node*>& nodes) {
 void O2cb::format(Node& node) {
   uuids_.clear();
   for (int volume = 0; volume < cluster_.plan().volumes; ++volume) {
-    const CommandResult made = node.run(o2cb_script::mkfs(cluster_.topology(), volume), 60s);
-    // Below the reason, mkfs.ocfs2 prints its usage.
-    if (!made.ok())
+    const CommandResult result = node.run(o2cb_script::mkfs(cluster_.topology(), volume), 60s);
+    // Report only the first line of stderr. mkfs.ocfs2 prints its usage after it.
+    if (!result.ok())
       fail(ErrorKind::check, "{}: {}: {}", node.name(), o2cb_script::mkfs_refusal(cluster_.topology()),
-           made.err.empty() ? made.status_text() : made.err.substr(0, made.err.find('\n')));
+           result.err.empty() ? result.status_text() : first_line(result.err));
     uuid(volume);
   }
 }
@@ -123,7 +124,7 @@ void O2cb::wait_heartbeat_everywhere(const std::vector<Node*>& nodes) {
   wait_live(nodes, all, deadline);
   wait_connected(nodes, all, deadline);
   if (user_mode()) return;
-  // Read now, while every region exists: the recorders need the positions.
+  // Read the region locations now, while all regions exist. The heartbeat records need them later.
   for (int volume = 0; volume < cluster_.plan().volumes; ++volume) heartbeat_region(*nodes[0], volume);
 }
 
@@ -133,15 +134,16 @@ void O2cb::mount_everywhere(const std::vector<Node*>& nodes) {
 }
 
 void O2cb::mount_over_heartbeat(const std::vector<Node*>& nodes) {
-  // The first mount writes the slot map and replays no journal. After it the other nodes do not compete for
-  // the super lock for long.
+  // One node mounts first and writes the slot map. The other nodes can then mount in parallel with little
+  // contention for the super lock.
   const std::vector<Node*> rest(nodes.begin() + 1, nodes.end());
   for (int volume = 0; volume < cluster_.plan().volumes; ++volume) {
     mount(*nodes[0], volume);
     if (!rest.empty()) on_each(rest, [&](Node& node) { mount(node, volume); });
   }
   if (user_mode()) return;
-  // The mount has its own reference. Without this one umount ends the heartbeat, as it does for users.
+  // Drop the heartbeat reference from start_heartbeat(). The mount holds its own, so umount then stops the
+  // heartbeat, as it does in production.
   on_each(nodes, [&](Node& node) { stop_heartbeat(node); });
 }
 
@@ -177,7 +179,7 @@ void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& 
           if (now == expected(*node)) continue;
           seen.done = false;
           seen.last += fmt::format("{}{} sees {}", seen.last.empty() ? "" : ", ", node->name(), text_of(now));
-          if (!deadline.passed()) break;  // the others matter only for the message of a failed wait
+          if (!deadline.passed()) break;  // only a timeout's message needs the remaining views
         }
         return seen;
       },
@@ -221,7 +223,8 @@ HeartbeatRegion O2cb::heartbeat_region(Node& node, int volume) {
     HeartbeatRegion region;
     uint64_t start_block = 0;
     if (!(values >> start_block >> region.block_bytes >> region.blocks))
-      fail(ErrorKind::infra, "{}: {} does not tell where the region lies", node.name(), dir);
+      fail(ErrorKind::infra, "{}: cannot read the location of the heartbeat region from {}", node.name(),
+           dir);
     region.start_byte = start_block * region.block_bytes;
     return region;
   });

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Configures and queries o2cb, the cluster stack of OCFS2, on running nodes.
 #pragma once
 
 #include <map>
@@ -12,14 +13,14 @@
 
 namespace o2lab {
 
-/// Node numbers as a kernel lists them.
+/// A set of node numbers.
 using NodeSet = std::set<int>;
-std::string text_of(const NodeSet& nodes);  ///< "1 2 3", "none"
+std::string text_of(const NodeSet& nodes);  ///< returns "1 2 3" or "none"
 NodeSet numbers_of(const std::vector<Node*>& nodes);
 /// Parses the node numbers at the start of `text`, separated by blanks.
 NodeSet parse_nodes(const std::string& text);
 
-/// Waits until `view` of each of `viewers` is what `expected` says for it.
+/// Waits until view(node) equals expected(node) for every node in `viewers`.
 void wait_view(WaitHub& hub, const std::string& what, const std::vector<Node*>& viewers, Deadline deadline,
                const std::function<NodeSet(Node&)>& view,
                const std::function<NodeSet(const Node&)>& expected);
@@ -31,20 +32,21 @@ class O2cb {
 
   /// Loads the modules and sets up cluster, nodes and timeouts on these nodes, in parallel.
   void configure(const std::vector<Node*>& nodes);
-  /// The same with another dead threshold on one node, which the o2net handshake must refuse.
+  /// Like configure(), but gives one node a different dead threshold, which the o2net handshake must reject.
   void configure_with_threshold(Node& node, unsigned dead_threshold);
   void unconfigure(const std::vector<Node*>& nodes);
-  /// Formats every volume, from this node.
+  /// Formats every volume from this node.
   void format(Node& node);
-  /// Starts heartbeat on all volumes and does not wait for the other nodes. Uses ocfs2_hb_ctl -S, or in user
-  /// mode a region with a link to every node of the cluster, its own last.
+  /// Starts the heartbeat on all volumes and does not wait for the other nodes. In disk mode it runs
+  /// ocfs2_hb_ctl -S. In user mode it creates a region with a link to every node, and the node's own link
+  /// last.
   void start_heartbeat(Node& node);
   void start_heartbeat(Node& node, int volume);
   void stop_heartbeat(Node& node);
   void stop_heartbeat(Node& node, int volume);
   /// Starts heartbeat on all of these nodes and waits until each sees all others and is connected to them.
   void start_heartbeat_everywhere(const std::vector<Node*>& nodes);
-  /// The second half of start_heartbeat_everywhere().
+  /// Waits until each of these nodes sees the heartbeat of all others and is connected to them.
   void wait_heartbeat_everywhere(const std::vector<Node*>& nodes);
   void mount(Node& node, int volume = 0, Duration limit = 120s);
   /// Starts a mount and does not wait for it.
@@ -53,26 +55,29 @@ class O2cb {
   /// Starts heartbeat on all nodes, then mounts all volumes on all of them: the quickest way to a working
   /// cluster.
   void mount_everywhere(const std::vector<Node*>& nodes);
-  /// The second half of mount_everywhere(), when heartbeat already runs.
+  /// Mounts all volumes on these nodes, whose heartbeat must already be running.
   void mount_over_heartbeat(const std::vector<Node*>& nodes);
 
-  /// UUID of the volume, as in the names of its region and domain: 32 upper-case hex digits.
+  /// Returns the volume's UUID as 32 upper-case hex digits, which is also the name of its region and its DLM
+  /// domain.
   std::string uuid(int volume = 0);
-  /// Position of the volume's heartbeat region, from configfs of `node` (start_block, block_bytes, blocks).
-  /// Read only once.
+  /// Returns the location of the volume's heartbeat region, from the configfs of `node`. The result is
+  /// cached.
   HeartbeatRegion heartbeat_region(Node& node, int volume = 0);
-  /// The regions read so far, by volume.
+  /// Returns the cached region locations, by volume.
   std::map<int, HeartbeatRegion> known_regions() const { return regions_.known(); }
-  /// Sets regions that are already known, so that they need not be read.
+  /// Fills the cache of region locations, for example from a checkpoint.
   void know_regions(const std::map<int, HeartbeatRegion>& regions);
-  /// Nodes that `node` sees heartbeat on any region (debugfs o2hb/livenodes).
+  //ALIAS /// The name of set_known_regions() in earlier releases.
+  //ALIAS void know_regions(const std::map<int, HeartbeatRegion>& regions) { set_known_regions(regions); }
+  /// Returns the nodes that `node` sees heartbeating on any region (debugfs o2hb/livenodes).
   NodeSet live_nodes(Node& node);
-  /// Nodes that `node` has an o2net connection to (debugfs o2net/connected_nodes); itself is not among them.
+  /// Returns the other nodes to which `node` has an o2net connection (debugfs o2net/connected_nodes).
   NodeSet connected_nodes(Node& node);
-  /// Members of the volume's DLM domain as `node` sees them (debugfs o2dlm/UUID/dlm_state); empty when not
-  /// joined.
+  /// Returns the members of the volume's DLM domain as `node` sees them (debugfs o2dlm/UUID/dlm_state). The
+  /// set is empty if `node` has not joined.
   NodeSet domain_nodes(Node& node, int volume = 0) { return domain_map(node, "Domain Map", volume); }
-  /// The same for another map of dlm_state: "Exit Domain Map", "Live Map", "Recovery Map".
+  /// Returns any node map of dlm_state, such as "Exit Domain Map", "Live Map" or "Recovery Map".
   NodeSet domain_map(Node& node, const std::string& name, int volume = 0);
 
   /// Waits until each of `viewers` sees exactly `expected`.

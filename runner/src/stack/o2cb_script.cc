@@ -13,19 +13,20 @@ int64_t in_ms(Duration d) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(d).count();
 }
 
-// Writes a value and reads it back, since some attributes ignore bad values without an error.
+// Returns a command that writes a value and reads it back, because some attributes silently ignore bad
+// values.
 std::string set(const std::string& attribute, const std::string& value) {
   return fmt::format("set_to {} {}\n", attribute, value);
 }
 
-/// Raises the limit of two minutes after which the kernel reports a hung task. A task that wants a lock of a
-/// node that was cut off may wait longer: until that node has fenced itself and was declared dead, and its
-/// locks and journal are recovered.
-std::string allow_waits(const Topology& topology) {
-  constexpr Duration kKernels = 120s;
+/// Returns a command that raises the kernel's hung task timeout above its default of two minutes, if needed.
+/// A task that waits for a lock of an isolated node may block for longer: the node must fence itself and be
+/// declared dead, and its locks and journal must be recovered.
+std::string raise_hung_task_timeout(const Topology& topology) {
+  constexpr Duration kDefaultHungTaskTimeout = 120s;
   constexpr Duration kRecovery = 30s;
   const Duration longest = topology.quorum_decision_latest() + topology.dead_latest() + kRecovery;
-  if (longest <= kKernels) return "";
+  if (longest <= kDefaultHungTaskTimeout) return "";
   return fmt::format("[ ! -e {0} ] || echo {1} > {0}\n", "/proc/sys/kernel/hung_task_timeout_secs",
                      in_ms(longest) / 1000);
 }
@@ -67,17 +68,17 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace)
   // An unpatched kernel has no such events; code that needs them reports that itself.
   if (trace)
     script += "[ ! -d /sys/kernel/tracing/events/o2cb ] || echo 1 > /sys/kernel/tracing/events/o2cb/enable\n";
-  script += allow_waits(topology);
+  script += raise_hung_task_timeout(topology);
   script += set("/sys/fs/ocfs2/cluster_stack", "o2cb");
-  // fsck.ocfs2 and tunefs.ocfs2 take their locks there. The image's release-dlmfs recognizes the source
-  // o2lab.
+  // fsck.ocfs2 and tunefs.ocfs2 take their cluster locks in /dlm. The image's release-dlmfs recognizes this
+  // mount by its source name, o2lab.
   script += "mkdir -p /dlm\ngrep -q ' /dlm ' /proc/mounts || mount -t ocfs2_dlmfs o2lab /dlm\n";
   if (topology.heartbeat_mode != HeartbeatMode::disk)
     script += set(kHeartbeatMode, name_of(topology.heartbeat_mode));
   script += fmt::format("mkdir {}\n", cluster);
   script += set(cluster + "/heartbeat/dead_threshold", fmt::format("{}", topology.dead_threshold));
-  // The kernel keeps keepalive below idle at each single write. With a short keepalive first, idle can be
-  // raised or lowered.
+  // The kernel checks keepalive < idle at every write. Setting a very short keepalive first allows any idle
+  // timeout.
   script += set(cluster + "/keepalive_delay_ms", "50");
   script += set(cluster + "/idle_timeout_ms", fmt::format("{}", in_ms(topology.idle_timeout)));
   script += set(cluster + "/keepalive_delay_ms", fmt::format("{}", in_ms(topology.keepalive_delay)));
@@ -139,8 +140,8 @@ std::string mkfs_refusal(const Topology& topology) {
 }
 
 std::string mkfs(const Topology& topology, int volume) {
-  // A small journal keeps formatting and replay short; features are the defaults of the tools. Of a repeated
-  // option the last one counts.
+  // A small journal keeps formatting and replay short. The features are the defaults of the tools. The user's
+  // options come last, so they override these.
   return fmt::format(
       "mkfs.ocfs2 -q -F -b 4096 -C 4096 -J size=8M -N {} -L volume{} --cluster-stack={} --cluster-name={} {} {} </dev/null",
       topology.slots, volume, stack_of(topology).o2cb ? "o2cb" : "pcmk", topology.cluster, topology.format,

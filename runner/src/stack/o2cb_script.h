@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Generates the shell scripts that configure o2cb and mount OCFS2 on a node.
 #pragma once
 
 #include <string>
@@ -7,18 +8,17 @@
 
 namespace o2lab {
 
-/// Shell scripts that set up an o2cb cluster on a node that has booted without its modules, and undo that.
-/// Text only, so that they can be tested without a node. Each script stops at its first failing line and
-/// reports it.
+/// The functions return scripts as text, so that they can be tested without a node. Each script stops at its
+/// first failing command and reports it.
 namespace o2cb_script {
 
 inline constexpr int kPort = 7777;  ///< o2net's TCP port on every node
 
 inline constexpr const char* kHeartbeatMode = "/sys/fs/o2cb/heartbeat_mode";
 
-/// Cluster Ethernet address of a node, 10.77.0.N.
+/// Returns a node's address on the cluster Ethernet, 10.77.0.N.
 std::string address(int node);
-/// configfs folder of the cluster.
+/// Returns the configfs directory of the cluster.
 std::string cluster_dir(const Topology& topology);
 
 /// Loads the modules, mounts dlmfs on /dlm, creates the cluster with `nodes` nodes, sets all timeouts and
@@ -28,16 +28,16 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace 
 /// Undoes configure(): unmounts dlmfs, and removes heartbeat regions and their links, all nodes, the cluster
 /// and the modules. Fails while a volume is mounted.
 std::string unconfigure(const Topology& topology);
-/// User mode: creates a region with links to nodes 1 to `nodes`, named like the nodes, its own last.
+/// For user mode: creates a region with links named node1 to node`nodes`. The link to `self` is created last.
 std::string make_region(const Topology& topology, const std::string& uuid, int nodes, int self);
 /// Removes the node's own link first, then the others, then the region.
 std::string remove_region(const Topology& topology, const std::string& uuid, int self);
-/// Disk mode: takes a reference to the heartbeat of a volume, and drops it.
+/// For disk mode: these scripts take and drop a reference to the heartbeat of a volume.
 std::string start_heartbeat(int volume);
 std::string stop_heartbeat(int volume);
-/// For the stack of the topology, which the superblock names "o2cb" or "pcmk".
+/// Formats a volume for the topology's stack, which the superblock records as "o2cb" or "pcmk".
 std::string mkfs(const Topology& topology, int volume);
-/// What to say when the mkfs of the topology's file system fails.
+/// Returns the error message for a failed mkfs of the topology's file system.
 std::string mkfs_refusal(const Topology& topology);
 std::string mount(int volume);
 std::string device(int volume);       ///< /dev/shared0

@@ -19,7 +19,7 @@ TEST(O2cbScript, ConfiguresEveryNodeAndMakesItselfLocalLast) {
   EXPECT_GT(script.find("node2/local"), script.find("node3/num"));
 }
 
-TEST(O2cbScript, KeepaliveLeavesRoomBeforeIdleIsSet) {
+TEST(O2cbScript, KeepaliveIsLoweredBeforeIdleTimeoutIsSet) {
   Topology topology;
   topology.idle_timeout = 600ms;
   topology.keepalive_delay = 200ms;
@@ -32,12 +32,12 @@ TEST(O2cbScript, KeepaliveLeavesRoomBeforeIdleIsSet) {
   EXPECT_LT(idle, wanted);
 }
 
-TEST(O2cbScript, TracesUnlessToldNotTo) {
+TEST(O2cbScript, EnablesTracingByDefault) {
   EXPECT_THAT(configure(Topology(), 3, 1), HasSubstr("/events/o2cb/enable"));
   EXPECT_THAT(configure(Topology(), 3, 1, false), Not(HasSubstr("tracing")));
 }
 
-TEST(O2cbScript, NoTaskIsHungThatWaitsForAsLongAsTheTimeoutsSay) {
+TEST(O2cbScript, RaisesTheHungTaskTimeoutForLongClusterTimeouts) {
   Topology topology;
   EXPECT_THAT(configure(topology, 3, 1), Not(HasSubstr("hung_task")));
   topology.dead_threshold = 31;
@@ -47,7 +47,7 @@ TEST(O2cbScript, NoTaskIsHungThatWaitsForAsLongAsTheTimeoutsSay) {
   EXPECT_THAT(configure(topology, 3, 1), testing::ContainsRegex("echo 19[0-9] > /proc/sys/kernel/hung_task"));
 }
 
-TEST(O2cbScript, UserModeIsSetBeforeTheClusterIsThere) {
+TEST(O2cbScript, UserModeIsSetBeforeTheClusterIsCreated) {
   Topology topology;
   EXPECT_EQ(configure(topology, 1, 1).find(kHeartbeatMode), std::string::npos);
   topology.heartbeat_mode = HeartbeatMode::user;
@@ -56,7 +56,7 @@ TEST(O2cbScript, UserModeIsSetBeforeTheClusterIsThere) {
             script.find("mkdir /sys/kernel/config/cluster/lab\n"));
 }
 
-TEST(O2cbScript, OwnLinkComesLastAndGoesFirst) {
+TEST(O2cbScript, OwnLinkIsCreatedLastAndRemovedFirst) {
   const std::string make = make_region(Topology(), "AB", 3, 2);
   const size_t own = make.find("/heartbeat/AB/node2\n");
   EXPECT_NE(own, std::string::npos);
@@ -65,7 +65,7 @@ TEST(O2cbScript, OwnLinkComesLastAndGoesFirst) {
   EXPECT_LT(remove.find("rm node2\n"), remove.find("-type l"));
 }
 
-TEST(O2cbScript, UnconfigureTakesEveryNodeThatIsThere) {
+TEST(O2cbScript, UnconfigureRemovesEveryExistingNode) {
   const std::string script = unconfigure(Topology());
   const std::string cluster = "/sys/kernel/config/cluster/lab";
   const size_t nodes = script.find(fmt::format("find {0}/heartbeat {0}/node -mindepth 1", cluster));
@@ -78,7 +78,7 @@ TEST(O2cbScript, UnconfigureTakesEveryNodeThatIsThere) {
 TEST(O2cbScript, EveryValueIsReadBack) {
   const std::string script = configure(Topology(), 1, 1);
   EXPECT_THAT(script, HasSubstr("reads $now after $2 was written"));
-  EXPECT_EQ(script.find("echo 4 >"), std::string::npos) << "a value goes around set_to";
+  EXPECT_EQ(script.find("echo 4 >"), std::string::npos) << "a value is written without set_to";
 }
 
 TEST(O2cbScript, VolumesHaveTheirOwnDeviceAndMountPoint) {

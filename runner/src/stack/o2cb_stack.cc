@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The stack of OCFS2 itself: o2hb, o2net and o2dlm. Its members come from disk heartbeat, or in user mode
-// from links in configfs.
+// The stacks "o2cb" and "o2cb-user": OCFS2's own o2hb, o2net and o2dlm. Membership comes from the disk
+// heartbeat, or in user mode from links in configfs.
 #include <cstdio>
 
 #include "stack/o2cb_script.h"
@@ -44,8 +44,8 @@ class O2cbStack : public ClusterStack {
   }
 };
 
-/// Reads them now, as a case may overwrite a disk.
-void note_uuids(const StackParts& parts, const std::vector<Node*>&) {
+/// Reads and caches the volume UUIDs now, because a case may overwrite a disk later.
+void cache_uuids(const StackParts& parts, const std::vector<Node*>&) {
   for (int volume = 0; volume < parts.cluster.plan().volumes; ++volume) parts.o2cb.uuid(volume);
 }
 
@@ -60,7 +60,7 @@ std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
     steps.push_back({.name = "format",
                      .scripts = on_nodes(1, 1, o2cb_script::mkfs(topology, volume)),
                      .refusal = o2cb_script::mkfs_refusal(topology)});
-  steps.back().settle = note_uuids;
+  steps.back().settle = cache_uuids;
 
   for (int volume = 0; volume < plan.volumes; ++volume) {
     StackStep start{.name = "start heartbeat", .leads_to = Ready::heartbeat};
@@ -75,7 +75,8 @@ std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
   };
 
   for (StackStep& step : mount_steps(plan, o2cb_script::mount)) steps.push_back(std::move(step));
-  // The mount has its own reference. Without this one umount ends the heartbeat, as it does for users.
+  // Drop the heartbeat reference of the step "start heartbeat". The mount holds its own, so umount then stops
+  // the heartbeat, as it does in production.
   for (int volume = 0; volume < plan.volumes && !user; ++volume)
     steps.push_back({.name = "mount everywhere",
                      .leads_to = Ready::mounted,
@@ -109,7 +110,8 @@ StackRow o2cb_stack() {
       .views_script = kO2cbViews,
       .lockspaces_script =
           "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^NAME: $d/locking_state); done",
-      // Not fs_state: while an unmount hangs, kernels without fixes/0046 hit a NULL pointer in it.
+      // fs_state is left out: without fixes/0046, reading it while an unmount hangs dereferences a NULL
+      // pointer.
       .state_script = "files o2dlm/*/* ocfs2/*/locking_state o2net/* o2hb/livenodes"};
 }
 

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "base/error.h"
+#include "base/strings.h"
 #include "cluster/node_name.h"
 
 namespace o2lab {
@@ -16,7 +17,7 @@ namespace {
 
 constexpr Duration kCommand = Corosync::kCommand;
 /// Polling more often would slow down the nodes.
-constexpr Duration kLook = 3s;
+constexpr Duration kCrmPollInterval = 3s;
 
 void read_resource(const pugi::xml_node& resource, PacemakerView& view) {
   if (std::string_view(resource.attribute("role").value()) != "Started") return;
@@ -31,7 +32,7 @@ PacemakerView parse_crm_mon(const std::string& xml) {
   const pugi::xml_parse_result parsed = document.load_string(xml.c_str());
   const pugi::xml_node root = document.child("pacemaker-result");
   if (!parsed || !root)
-    fail(ErrorKind::infra, "crm_mon says something else than XML: {}", xml.substr(0, 300));
+    fail(ErrorKind::infra, "the output of crm_mon is not the expected XML: {}", xml.substr(0, 300));
   PacemakerView view;
   const pugi::xml_node dc = root.child("summary").child("current_dc");
   view.dc = dc.attribute("name").value();
@@ -131,15 +132,15 @@ void Pacemaker::wait_view(const std::string& what, Duration limit,
   hub_.wait(
       what, Deadline::in(limit),
       [&] {
-        // There is no answer until Pacemaker is up.
+        // crm_mon prints no node list until Pacemaker is up.
         const CommandResult answer = any().run("crm_mon -1 --output-as=xml", kCommand);
-        if (answer.out.find("<nodes>") == std::string::npos) return Seen{false, "Pacemaker does not answer"};
+        if (!contains(answer.out, "<nodes>")) return Seen{false, "Pacemaker does not answer"};
         const PacemakerView view = parse_crm_mon(answer.out);
         Seen now = seen(view);
         if (!view.failures.empty()) now.last += fmt::format("; failed: {}", fmt::join(view.failures, "; "));
         return now;
       },
-      kLook, WaitHub::Ask::polled);
+      kCrmPollInterval, WaitHub::Ask::polled);
 }
 
 void Pacemaker::wait_online(const NodeSet& expected, Duration limit) {
@@ -158,24 +159,24 @@ void Pacemaker::wait_online(const NodeSet& expected, Duration limit) {
 }
 
 void Pacemaker::connect_fencer(Node& node) {
-  int ended = 0;  // number of its starts when it was last killed
+  int starts_at_last_kill = 0;  // avoids killing the same fencer twice
   hub_.wait(
       fmt::format("the fencer of {} to know the devices", node.name()), Deadline::in(kCommand),
       [&] {
-        const std::string told = node.sh(
+        const std::string log_state = node.sh(
             "awk '/setup_cib.*Could not connect to the CIB manager/ { lost = 1 } /fencer successfully started/ { state = lost ? \"alone\" : \"connected\"; lost = 0; ++starts } END { print state, starts + 0 }' /var/log/pacemaker/pacemaker.log",
             kCommand);
-        std::istringstream in(told);
+        std::istringstream in(log_state);
         std::string state;
         int starts = 0;
         in >> state >> starts;
-        if (state == "alone" && starts != ended) {
+        if (state == "alone" && starts != starts_at_last_kill) {
           node.sh("kill -9 $(pidof pacemaker-fenced)", kCommand);
-          ended = starts;
+          starts_at_last_kill = starts;
         }
-        return Seen{state == "connected", told};
+        return Seen{state == "connected", log_state};
       },
-      kLook, WaitHub::Ask::polled);
+      kCrmPollInterval, WaitHub::Ask::polled);
 }
 
 void Pacemaker::wait_started(const std::string& resource, const NodeSet& expected, Duration limit) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Configures, starts and queries Pacemaker on the nodes.
 #pragma once
 
 #include <map>
@@ -17,26 +18,28 @@ struct PacemakerView {
     bool unclean = false;  ///< will be fenced
     bool pending = false;
   };
-  std::string dc;  ///< empty: none elected
+  std::string dc;  ///< the designated controller; empty if none is elected
   bool quorate = false;
   std::map<int, Member> nodes;
-  std::map<std::string, NodeSet>
-      started;  ///< by resource; instances of a clone count under the name of the cloned resource
-  std::vector<std::string> failures;  ///< "node2 volume_start_0: message of the agent"
+  /// The nodes on which each resource is started. The instances of a clone are listed under the cloned
+  /// resource.
+  std::map<std::string, NodeSet> started;
+  std::vector<std::string> failures;  ///< each like "node2 volume_start_0: the agent's message"
 };
 
-/// Parses the output of `crm_mon --output-as=xml`; throws infra when it is something else.
+/// Parses the output of `crm_mon --output-as=xml`. Throws an infra error for any other text.
 PacemakerView parse_crm_mon(const std::string& xml);
 
-/// The configuration files of the stack as text, so that they can be tested without a node.
+/// These functions return configuration files and scripts as text, so that they can be tested without a node.
 namespace stack_config {
-/// A cluster information base (CIB) with this fencing resource and no other.
+/// Returns a cluster information base (CIB) whose only resource is `fencing`.
 std::string cib(const std::string& fencing);
-/// A fencing resource for nodes 1 to `nodes` that uses the lab's power switch (host_power.h). `delays`: how
-/// long to wait before a node is switched, in the format of pcmk_delay_base ("node1:60s;node2:0s"); empty:
-/// none.
+/// Returns a fencing resource for nodes 1 to `nodes` that uses the lab's power switch (host_power.h).
+/// `delays` optionally delays the fencing of single nodes, in the format of pcmk_delay_base
+/// ("node1:60s;node2:0s").
 std::string power_switch(int nodes, const std::string& delays = "");
-/// A fencing resource that uses messages on the disk of sbd(8), with the agent that is part of o2member.
+/// Returns a fencing resource that writes poison pills to the sbd(8) disk `device`, through o2member's agent
+/// fence_o2sbd.
 std::string poison_pills(int nodes, const std::string& device);
 /// An OCF resource that runs on every node.
 struct Clone {
@@ -49,16 +52,16 @@ struct Clone {
   std::vector<Operation> operations;
 };
 std::string xml_of(const Clone& clone);
-/// A clone of ocf:o2lab:o2member named `id`, whose instances are notified when another one starts or stops.
-/// It mounts volume `volume` on its mount point, on as many nodes as the volume has slots.
+/// Returns a clone of ocf:o2lab:o2member named `id`, whose instances are notified when another instance
+/// starts or stops. It mounts `volume` on at most as many nodes as the volume has slots.
 std::string membership_clone(const Topology& topology, const std::string& id, int volume = 0);
-/// A script that writes cib() and prepares the directories of Pacemaker.
+/// Returns a script that writes cib() and prepares Pacemaker's directories.
 std::string pacemaker_files(const std::string& fencing);
-/// With sockets: with shared memory, the default, each connection clears up to 1.6 MB, and every command
-/// opens one.
+/// Starts Pacemaker with socket IPC. The default, shared memory, clears up to 1.6 MB per connection, and
+/// every command opens a connection.
 inline constexpr const char* kStartPacemaker =
     "PCMK_ipc_type=socket PCMK_logfile=/var/log/pacemaker/pacemaker.log setsid pacemakerd </dev/null >/dev/null 2>&1 &";
-/// A script that adds a resource to a running cluster.
+/// Returns a script that adds a resource to a running cluster.
 std::string add_resource(const std::string& xml);
 }  // namespace stack_config
 
@@ -66,29 +69,32 @@ std::string add_resource(const std::string& xml);
 /// unexpectedly.
 class Pacemaker {
  public:
-  /// Time limits that stack_config sets: for Pacemaker to elect a controller (property election-timeout) and
-  /// to have a node fenced (stonith-timeout), and for the agent to handle a notification.
+  /// The timeouts that stack_config sets: for electing a controller (election-timeout), for fencing a node
+  /// (stonith-timeout), and for the resource agent to handle a notification.
   static constexpr Duration kElection = 120s;
   static constexpr Duration kFencing = 60s;
   static constexpr Duration kNotify = 180s;
-  /// Time limit until all nodes are online. That takes a chain of programs, each of which needs seconds on a
-  /// busy host without KVM.
+  /// The timeout for all nodes to come online. Startup runs a chain of programs, each of which takes seconds
+  /// on a busy host without KVM.
   static constexpr Duration kFormed = 300s;
   /// The resource that mount_everywhere() adds.
   static constexpr const char* kVolume = "volume";
-  /// Longest time from a death to its confirmed fence, and to the removal of the node's links on all nodes.
+  /// The maximum times from a node's death to its confirmed fence, and to the removal of its membership links
+  /// on all nodes.
   static Duration fenced_latest(int nodes) { return Corosync::detected_latest(nodes) + kElection + kFencing; }
   static Duration unlinked_latest(int nodes) { return fenced_latest(nodes) + kNotify; }
 
-  /// `fencing`: a fencing resource from stack_config.
+  /// `fencing` is the XML of a fencing resource from stack_config.
   Pacemaker(Cluster& cluster, WaitHub& hub, std::string fencing);
 
-  /// Attaches to nodes that already run corosync and Pacemaker. It has no fencing resource for start().
+  /// Attaches to nodes that already run corosync and Pacemaker. The returned object has no fencing resource
+  /// to use in start().
   static Pacemaker running_on(Cluster& cluster, WaitHub& hub);
 
-  /// Starts both on all nodes and waits until they are online. Saves the logs when that fails.
+  /// Starts corosync and Pacemaker on all nodes and waits until they are online. Saves the logs if that
+  /// fails.
   void bring_up();
-  /// For nodes that all run both already, from a checkpoint.
+  /// Records that corosync and Pacemaker already run on all nodes, for example after restoring a checkpoint.
   void take_over() { corosync_.take_over(cluster_.nodes()); }
   /// Starts corosync on these nodes, waits until they are members together with those that already run it,
   /// and starts Pacemaker.
@@ -110,7 +116,7 @@ class Pacemaker {
   /// Waits until exactly these nodes are online, one is elected controller, no node is pending or unclean,
   /// and the fencer of each node knows the devices.
   void wait_online(const NodeSet& expected, Duration limit);
-  /// The same for all nodes of the cluster. Saves the logs when that fails.
+  /// Calls wait_online() for all nodes of the cluster. Saves the logs if that fails.
   void wait_all_online();
   /// Waits until the resource runs on all nodes and Pacemaker is idle.
   void wait_started_everywhere(const std::string& resource);
@@ -118,15 +124,16 @@ class Pacemaker {
   void wait_started(const std::string& resource, const NodeSet& expected, Duration limit);
   void wait_view(const std::string& what, Duration limit,
                  const std::function<Seen(const PacemakerView&)>& seen);
-  /// Copies the logs of the running nodes to the folder with their console logs.
+  /// Copies the logs of the running nodes to the directory of the console logs.
   void keep_logs();
 
  private:
   Node& any() { return corosync_.any(); }
   void keeping_logs_on_error(const std::function<void()>& work);
-  /// Makes sure that the fencer of a node knows the devices. On a busy host it gives up on the CIB manager
-  /// within ten seconds and goes on without a device (Pacemaker 2.1.5, setup_cib() in
-  /// daemons/fenced/pacemaker-fenced.c). Pacemaker restarts it after it is killed.
+  /// Ensures that the node's pacemaker-fenced knows the fence devices. On a busy host the daemon gives up
+  /// connecting to the CIB manager after ten seconds and continues without devices (Pacemaker 2.1.5,
+  /// setup_cib() in daemons/fenced/pacemaker-fenced.c). This function then kills it, and Pacemaker restarts
+  /// it.
   void connect_fencer(Node& node);
 
   Cluster& cluster_;

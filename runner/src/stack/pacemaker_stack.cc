@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2cb in user mode, with corosync and Pacemaker deciding who is a member and the agent o2member telling it.
+// The stack "pacemaker": o2cb in user mode. Corosync and Pacemaker decide the membership, and the resource
+// agent o2member passes it to the kernel.
 #include "stack/pacemaker.h"
 #include "stack/stack.h"
 

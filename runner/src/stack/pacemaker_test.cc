@@ -36,7 +36,7 @@ constexpr const char* kMonitor = R"(<pacemaker-result api-version="2.25" request
  </failures>
 </pacemaker-result>)";
 
-TEST(Pacemaker, ReadsWhatCrmMonShows) {
+TEST(Pacemaker, ParsesCrmMonOutput) {
   const PacemakerView view = parse_crm_mon(kMonitor);
   EXPECT_EQ(view.dc, "node2");
   EXPECT_TRUE(view.quorate);
@@ -49,19 +49,19 @@ TEST(Pacemaker, ReadsWhatCrmMonShows) {
   EXPECT_THAT(view.failures, ElementsAre("node1 volume_start_0: error a link was refused"));
 }
 
-TEST(Pacemaker, NoDcIsNoDc) {
+TEST(Pacemaker, DcIsEmptyIfNoneIsElected) {
   const PacemakerView view = parse_crm_mon(
       "<pacemaker-result><summary><current_dc present=\"false\"/></summary></pacemaker-result>");
   EXPECT_EQ(view.dc, "");
   EXPECT_FALSE(view.quorate);
 }
 
-TEST(Pacemaker, SaysWhenItIsNotCrmMon) {
+TEST(Pacemaker, RejectsOutputThatIsNotCrmMonXml) {
   EXPECT_THROW(parse_crm_mon(""), Error);
   EXPECT_THROW(parse_crm_mon("crm_mon: Connection to cluster failed"), Error);
 }
 
-TEST(Pacemaker, WhatIsConfiguredIsXml) {
+TEST(Pacemaker, GeneratedConfigurationIsValidXml) {
   pugi::xml_document document;
   ASSERT_TRUE(document.load_string(stack_config::cib(stack_config::power_switch(3)).c_str()));
   EXPECT_STREQ(document.select_node("//nvpair[@name='pcmk_host_list']").node().attribute("value").value(),

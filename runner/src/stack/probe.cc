@@ -17,7 +17,7 @@ namespace {
 
 constexpr const char* kDir = "/sys/kernel/debug/o2probe";
 
-/// SEQ TIME_NS up|down NODE UUID|- GLOBAL DEPTH COMM:PID PRIORITY
+/// Parses a line of the form SEQ TIME_NS up|down NODE UUID|- GLOBAL DEPTH COMM:PID PRIORITY.
 ProbeEvent parse_line(const std::string& line) {
   ProbeEvent event;
   std::istringstream in(line);
@@ -25,9 +25,9 @@ ProbeEvent parse_line(const std::string& line) {
   int global = 0;
   in >> event.sequence >> event.time_ns >> what >> event.node >> event.region >> global >> event.depth >>
       event.task >> event.priority;
-  const bool is_whole = !in.fail() && !(in >> rest);
+  const bool is_complete = !in.fail() && !(in >> rest);
   const bool is_global = event.region == Probe::kUnbound;
-  if (!is_whole || (what != "up" && what != "down") || (global != 0) != is_global)
+  if (!is_complete || (what != "up" && what != "down") || (global != 0) != is_global)
     fail(ErrorKind::check, "o2probe: what is \"{}\" among its events?", line);
   event.up = what == "up";
   return event;
@@ -48,8 +48,7 @@ std::string text_of(const std::vector<ProbeEvent>& events) {
 
 std::vector<ProbeEvent> parse_probe_events(const std::string& text) {
   std::vector<ProbeEvent> out;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split_lines(text)) {
     if (line.rfind("# lost", 0) == 0) fail(ErrorKind::check, "o2probe: {}: its list is full", line);
     out.push_back(parse_line(line));
   }
@@ -60,12 +59,12 @@ std::string out_of_turn(const std::vector<ProbeEvent>& events) {
   std::map<std::string, bool> last;
   uint64_t expected = events.empty() ? 0 : events.front().sequence;
   for (const ProbeEvent& event : events) {
-    const std::string who =
+    const std::string description =
         fmt::format("event {}, priority {}: {}", event.sequence, event.priority, text_of(event));
-    if (event.sequence != expected++) return who + ": some are missing before it";
-    if (event.depth != 1) return fmt::format("{}: while {} more were called", who, event.depth - 1);
+    if (event.sequence != expected++) return description + ": some are missing before it";
+    if (event.depth != 1) return fmt::format("{}: while {} more were called", description, event.depth - 1);
     bool& was_up = last[fmt::format("{} {} {}", event.region, event.priority, event.node)];
-    if (was_up == event.up) return who + (event.up ? ": it was up" : ": it was not up");
+    if (was_up == event.up) return description + (event.up ? ": it was up" : ": it was not up");
     was_up = event.up;
   }
   return {};
@@ -77,10 +76,10 @@ Probe::Probe(Node& node) : node_(node) {
 
 Probe::~Probe() {
   try {
-    // Also after a failed case: while the module is loaded, the cluster modules cannot be unloaded.
+    // Unload the module even after a failed case, because it keeps the cluster modules from being unloaded.
     node_.run("[ ! -d /sys/module/o2probe ] || rmmod o2probe");
   } catch (const std::exception&) {
-    // The node is gone, and the module with it.
+    // The node is down, so there is no module to unload.
   }
 }
 
@@ -109,25 +108,26 @@ std::vector<ProbeEvent> Probe::events() {
 std::vector<ProbeEvent> Probe::news() {
   std::vector<ProbeEvent> out;
   for (ProbeEvent& event : events())
-    if (event.sequence > heard_) out.push_back(std::move(event));
-  if (!out.empty()) heard_ = out.back().sequence;
+    if (event.sequence > last_sequence_) out.push_back(std::move(event));
+  if (!out.empty()) last_sequence_ = out.back().sequence;
   return out;
 }
 
-std::string Probe::ask(const std::string& file, const std::string& question) {
-  // The answer must be read from the same open file. The errno comes only from a separate call.
+std::string Probe::query(const std::string& file, const std::string& request) {
+  // The result must be read from the descriptor that the request was written to. A separate write comes
+  // first, because the shell cannot report the errno.
   return without_line_end(node_.sh(
       fmt::format("r=$(o2work call write {0}/{1} {2})\n"
                   "if [ \"$r\" = ok ]; then exec 3<>{0}/{1} && echo {2} >&3 && cat <&3; else echo $r; fi",
-                  kDir, file, shell_quoted(question))));
+                  kDir, file, shell_quoted(request))));
 }
 
 std::string Probe::map(const std::string& region) {
-  return ask("map", region);
+  return query("map", region);
 }
 
 std::string Probe::status(const std::string& region, int node) {
-  return ask("status", fmt::format("{} {}", region, node));
+  return query("status", fmt::format("{} {}", region, node));
 }
 
 std::string Probe::backend(const std::string& request) {

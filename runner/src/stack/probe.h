@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The host side of the test module o2probe (kernel-config/probe), which exposes the kernel's heartbeat API to
+// cases.
 #pragma once
 
 #include <cstdint>
@@ -15,43 +17,48 @@ struct ProbeEvent {
   uint64_t time_ns = 0;   ///< the node's CLOCK_MONOTONIC at the start of the call
   bool up = false;
   int node = 0;
-  std::string region;  ///< region that the callback is bound to; "-": none
+  std::string region;  ///< the region that the callback is bound to, or "-"
   int depth = 0;       ///< calls in progress at that moment, including this one
-  std::string task;    ///< "ln:123": the task that delivered the event
-  int priority = 0;    ///< of the callback
+  std::string task;    ///< the task that delivered the event, such as "ln:123"
+  int priority = 0;    ///< the callback's priority
 };
 
-/// "A 2 up" for a callback bound to region A, "global 2 up" for one bound to none; the format of ConfigCalls.
+/// Formats an event like ConfigCalls does: "A 2 up" for a callback bound to region A, and "global 2 up" for
+/// an unbound callback.
 std::string text_of(const ProbeEvent& event);
-/// The same for several: "global 2 up, A 2 up"; "" for none.
+/// Formats several events, such as "global 2 up, A 2 up". No events give an empty string.
 std::string text_of(const std::vector<ProbeEvent>& events);
 
-/// Parses the probe's list. Throws check for a malformed line, and when the kernel says that events were
-/// lost.
+/// Parses the module's event list. Throws a check error for a malformed line, or if the kernel reports lost
+/// events.
 std::vector<ProbeEvent> parse_probe_events(const std::string& text);
-/// Says in one line what is wrong with the order in which each callback got the events of each node: UP must
-/// come first, then they alternate, one call at a time. Empty when nothing is wrong.
+/// Checks the order of the events for each callback and node: "up" must come first, "up" and "down" must
+/// alternate, and calls must not overlap. Returns a one-line error, or an empty string if the order is
+/// correct.
 std::string out_of_turn(const std::vector<ProbeEvent>& events);
+//ALIAS /// The name of event_order_error() in earlier releases.
+//ALIAS inline std::string out_of_turn(const std::vector<ProbeEvent>& events) {
+//ALIAS   return event_order_error(events);
+//ALIAS }
 
-/// Access to heartbeat functions that only kernel code can call, by the module o2probe (kernel-config/probe).
-/// The module is loaded on the node as long as this object lives. Requests return "ok", or the value asked
-/// for, or the name of the errno.
+/// Gives access to heartbeat functions that only kernel code can call. The module o2probe stays loaded on the
+/// node while this object exists. Requests return "ok", the requested value, or the name of the errno.
 class Probe {
  public:
-  /// Stands for the region of a callback that is bound to none: it gets the first up and the last down of a
-  /// node over all regions.
+  /// The region name for a callback that is not bound to a region. Such a callback gets a node's first "up"
+  /// and last "down" over all regions.
   static constexpr const char* kUnbound = "-";
 
-  /// Throws check when the module cannot be loaded.
+  /// Throws a check error if the module cannot be loaded.
   explicit Probe(Node& node);
   ~Probe();
   Probe(const Probe&) = delete;
   Probe& operator=(const Probe&) = delete;
 
-  /// Registers a callback for up and one for down; the lowest priority is called first. They do not hold the
-  /// region, except before part 10 of the series, where every callback bound to a region does.
+  /// Registers an "up" and a "down" callback. Callbacks with a lower priority are called first. They do not
+  /// pin the region, except before part 10 of the membership patch series, where every bound callback does.
   std::string add(const std::string& region, int priority) { return listen(region, priority, ""); }
-  /// Registers callbacks that depend on the region, as a DLM domain does.
+  /// Registers callbacks that pin the region, as a DLM domain does.
   std::string add_holder(const std::string& region, int priority) {
     return listen(region, priority, " hold");
   }
@@ -59,17 +66,21 @@ class Probe {
   /// Makes every callback sleep for this time from now on, in whole milliseconds.
   void delay(Duration time);
 
-  /// All calls since the module was loaded.
+  /// Returns all callback invocations since the module was loaded.
   std::vector<ProbeEvent> events();
-  /// Calls since the last news() or told().
+  /// Returns the invocations since the last call of new_events() or new_events_text().
   std::vector<ProbeEvent> news();
   std::string told() { return text_of(news()); }
+  //ALIAS std::vector<ProbeEvent> news() { return new_events(); }  ///< name in earlier releases
+  //ALIAS std::string told() { return new_events_text(); }  ///< name in earlier releases
 
-  /// Nodes that are live in a region, or in any: "1 2", "" for none.
+  /// Returns the live nodes of a region, such as "1 2". With kUnbound it returns the nodes that are live in
+  /// any region.
   std::string map(const std::string& region);
-  /// Whether one node is live there: "1" or "0".
+  /// Returns "1" if the node is live in the region, and "0" otherwise.
   std::string status(const std::string& region, int node);
-  /// `request`: "register" or "unregister", for a heartbeat backend named o2probe that creates no regions.
+  /// Registers or unregisters a heartbeat backend named o2probe that creates no regions. `request` is
+  /// "register" or "unregister".
   std::string backend(const std::string& request);
   /// Runs rmmod(8); returns "ok" or its error message.
   std::string unload();
@@ -77,10 +88,10 @@ class Probe {
  private:
   std::string listen(const std::string& region, int priority, const char* how);
   std::string write(const std::string& file, const std::string& text);
-  std::string ask(const std::string& file, const std::string& question);
+  std::string query(const std::string& file, const std::string& request);
 
   Node& node_;
-  uint64_t heard_ = 0;  ///< sequence of the last call that news() returned
+  uint64_t last_sequence_ = 0;  ///< of the last event that new_events() returned
 };
 
 }  // namespace o2lab

@@ -8,7 +8,7 @@
 namespace o2lab {
 namespace probe_test {
 
-TEST(Probe, ReadsWhatTheModuleLists) {
+TEST(Probe, ParsesTheEventList) {
   const auto events = parse_probe_events(
       "7 81234567890 up 2 - 1 1 ln:412 -5\n"
       "8 81234567999 down 254 0123456789ABCDEF0123456789ABCDEF 0 2 o2hb-0123456789:77 10\n");
@@ -28,14 +28,14 @@ TEST(Probe, ReadsWhatTheModuleLists) {
   EXPECT_EQ(text_of(std::vector<ProbeEvent>()), "");
 }
 
-TEST(Probe, RefusesWhatIsNotAnEvent) {
+TEST(Probe, RejectsMalformedLines) {
   for (const char* line :
        {"1 2 up 2 - 1 1 ln:1", "1 2 up 2 - 1 1 ln:1 5 6", "1 2 sideways 2 - 1 1 ln:1 5",
         "1 2 up 2 A 1 1 ln:1 5", "1 2 up 2 - 0 1 ln:1 5", "one 2 up 2 - 1 1 ln:1 5", "", "# lost 3"})
     EXPECT_THROW(parse_probe_events(std::string(line) + "\n"), Error) << line;
 }
 
-TEST(Probe, UpAndDownTakeTurnsForEachCallbackAndNode) {
+TEST(Probe, UpAndDownMustAlternatePerCallbackAndNode) {
   const std::string in_order =
       "3 1 up 2 - 1 1 ln:1 5\n"
       "4 1 up 2 A 0 1 ln:1 6\n"

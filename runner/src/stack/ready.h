@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The states through which a cluster passes during startup.
 #pragma once
 
 #include <optional>
@@ -6,24 +7,25 @@
 
 namespace o2lab {
 
-/// State of the cluster when the body of a case starts. Each comes after those above it on the way of a
-/// stack.
+/// The state of the cluster when the body of a case starts. A stack passes through its states in this order.
 enum class Ready {
-  booted,             ///< nodes answer SSH, no cluster modules loaded
-  o2cb,               ///< cluster, nodes and timeouts in configfs, volumes formatted, no heartbeat
-  configured = o2cb,  ///< the same on any stack: the volumes can be mounted
-  heartbeat,          ///< heartbeat runs on every node and volume, every node sees every other
-  mounted,            ///< every volume mounted on every node
-  pacemaker,  ///< as o2cb, plus corosync and Pacemaker on every node, with the lab's power switch for fencing
-              ///< and no other resource; needs a topology with the image stack
-  managed,    ///< as pacemaker, plus a clone of ocf:o2lab:o2member (Pacemaker::kVolume) that has mounted the
-              ///< first volume on every node
+  booted,             ///< the nodes answer SSH; no cluster modules are loaded
+  o2cb,               ///< o2cb is configured and the volumes are formatted; no heartbeat runs
+  configured = o2cb,  ///< the same state on any stack: the volumes can be mounted
+  heartbeat,          ///< heartbeat runs on every node and volume, and all nodes see each other
+  mounted,            ///< every volume is mounted on every node
+  /// Like o2cb, and corosync and Pacemaker run on every node. The only resource is the lab's power switch,
+  /// for fencing. The topology must use the image `stack`.
+  pacemaker,
+  /// Like pacemaker, and a clone of ocf:o2lab:o2member (Pacemaker::kVolume) has mounted the first volume on
+  /// every node.
+  managed,
 };
 
 const char* name_of(Ready ready);
-/// The state that name_of() calls so, or "configured".
+/// Parses a name that name_of() returns, or "configured".
 std::optional<Ready> ready_named(std::string_view name);
-/// Whether Pacemaker runs on the nodes in this state.
+/// Returns whether Pacemaker runs on the nodes in this state.
 inline bool has_pacemaker(Ready ready) {
   return ready == Ready::pacemaker || ready == Ready::managed;
 }

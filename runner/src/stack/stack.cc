@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/strings.h"
 #include "stack/file_systems.h"
 
 namespace o2lab {
@@ -48,18 +49,18 @@ std::optional<Ready> ready_named(std::string_view name) {
 }
 
 std::string stack_error(const std::string& stack, const std::string& file_system) {
-  std::vector<std::string> names, carriers;
+  std::vector<std::string> names, supporting_stacks;
   for (const StackRow& row : stacks()) {
     names.emplace_back(row.name);
     if (std::count(row.file_systems.begin(), row.file_systems.end(), file_system) > 0)
-      carriers.emplace_back(row.name);
+      supporting_stacks.emplace_back(row.name);
   }
   if (std::count(names.begin(), names.end(), stack) == 0)
-    return fmt::format("\"{}\" is no cluster stack: use {}", stack, fmt::join(names, ", "));
-  if (carriers.empty()) return file_system_error(file_system);
-  if (std::count(carriers.begin(), carriers.end(), stack) == 0)
+    return fmt::format("\"{}\" is not a cluster stack: use {}", stack, fmt::join(names, ", "));
+  if (supporting_stacks.empty()) return file_system_error(file_system);
+  if (std::count(supporting_stacks.begin(), supporting_stacks.end(), stack) == 0)
     return fmt::format("{} does not run on the stack {}: use {}", file_system, stack,
-                       fmt::join(carriers, ", "));
+                       fmt::join(supporting_stacks, ", "));
   return "";
 }
 
@@ -88,7 +89,8 @@ std::map<int, std::string> on_nodes(int first, int last, const std::string& scri
 
 std::vector<StackStep> mount_steps(const ClusterPlan& plan, const std::function<std::string(int)>& script) {
   std::vector<StackStep> steps;
-  // The first mount looks at all journals. After it the other nodes do not compete for locks for long.
+  // Node 1 mounts first, because the first mount checks all journals. The other nodes can then mount in
+  // parallel with little lock contention.
   for (int volume = 0; volume < plan.volumes; ++volume)
     for (const auto& [first, last] : {std::pair{1, 1}, std::pair{2, plan.nodes}})
       steps.push_back({.name = "mount everywhere",
@@ -99,26 +101,26 @@ std::vector<StackStep> mount_steps(const ClusterPlan& plan, const std::function<
 }
 
 void ClusterStack::run(const StackStep& step, const std::vector<Node*>& nodes) {
-  std::vector<Node*> its = nodes;
-  std::erase_if(its, [&](const Node* node) { return !step.scripts.contains(node->number()); });
-  on_each(its, [&](Node& node) {
+  std::vector<Node*> targets = nodes;
+  std::erase_if(targets, [&](const Node* node) { return !step.scripts.contains(node->number()); });
+  on_each(targets, [&](Node& node) {
     std::string script = step.scripts.at(node.number());
     for (int volume = 0; volume < parts_.cluster.plan().volumes; ++volume)
-      if (script.find(fmt::format("$UUID{}", volume)) != std::string::npos)
+      if (contains(script, fmt::format("$UUID{}", volume)))
         script.insert(0, fmt::format("UUID{}={}\n", volume, parts_.o2cb.uuid(volume)));
     if (step.refusal.empty()) {
       node.sh(script, step.limit);
-    } else if (const CommandResult made = node.run(script, step.limit); !made.ok()) {
+    } else if (const CommandResult result = node.run(script, step.limit); !result.ok()) {
       fail(ErrorKind::check, "{}: {}: {}", node.name(), step.refusal,
-           made.err.empty() ? made.status_text() : made.err.substr(0, made.err.find('\n')));
+           result.err.empty() ? result.status_text() : first_line(result.err));
     }
   });
   if (step.settle != nullptr) step.settle(parts_, nodes);
 }
 
-void ClusterStack::bring_up(Ready until, const std::function<void(const std::string&)>& begins) {
+void ClusterStack::bring_up(Ready until, const std::function<void(const std::string&)>& on_step) {
   for (const StackStep& step : steps_until(parts_.cluster.plan(), until)) {
-    begins(step.name);
+    on_step(step.name);
     run(step, parts_.cluster.nodes());
   }
 }

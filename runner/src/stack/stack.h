@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Cluster stacks: what makes nodes one cluster for a file system, with membership, locks and fencing.
+// The interface and the table of cluster stacks. A cluster stack provides membership, distributed locks and
+// fencing to a file system.
 #pragma once
 
 #include <functional>
@@ -15,43 +16,49 @@
 
 namespace o2lab {
 
-/// What a stack works on.
+/// The objects that a stack operates on.
 struct StackParts {
   Cluster& cluster;
   WaitHub& hub;
-  O2cb& o2cb;  ///< knows the UUIDs of OCFS2 volumes, on any stack
+  O2cb& o2cb;  ///< provides the UUIDs of OCFS2 volumes on any stack
 };
 
-/// One step on the way from booted nodes to mounted ones. bring_up() runs these scripts and no others, and
-/// the key of a checkpoint is their hash: who changes a step cannot get an old cluster back.
+/// One step in bringing booted nodes to mounted volumes. bring_up() runs only these scripts, and the
+/// checkpoint key includes their hash. Changing a script therefore invalidates old checkpoints.
 struct StackStep {
   std::string name{};
-  Ready leads_to = Ready::configured;
-  /// By node; they run side by side. $UUID0, $UUID1, … are the UUIDs of OCFS2 volumes.
+  Ready leads_to = Ready::configured;  ///< the state that needs this step
+  /// The script for each node, by node number. The scripts run in parallel. $UUID0, $UUID1, … expand to the
+  /// UUIDs of the OCFS2 volumes.
   std::map<int, std::string> scripts{};
-  bool after_every_boot = false;  ///< also for a node that comes back
+  bool after_every_boot = false;  ///< also run the step when a node has rebooted
   Duration limit = 60s;
-  /// Waits until the step has had its effect on these nodes, and changes nothing on them.
+  /// Waits until the step has taken effect on these nodes. It must not change anything on them.
   void (*settle)(const StackParts&, const std::vector<Node*>&) = nullptr;
-  std::string refusal{};  ///< said with the first line of stderr when a script fails; empty: all is shown
+  /// The error message for a failed script, followed by the first line of its stderr. If the message is
+  /// empty, the error shows the command and its whole output.
+  std::string refusal{};
 };
 
-/// StackStep::scripts with the same script for nodes `first` to `last`.
+/// Returns a value for StackStep::scripts with the same script for nodes `first` to `last`.
 std::map<int, std::string> on_nodes(int first, int last, const std::string& script);
-/// The steps that mount every volume on every node, each by `script` of its number.
+/// Returns the steps that mount every volume on every node. `script` returns the mount command for a volume
+/// number.
 std::vector<StackStep> mount_steps(const ClusterPlan& plan, const std::function<std::string(int)>& script);
 
-/// Times that follow from the configuration of a stack. In user mode, where others decide who is dead, they
-/// are those of disk heartbeat.
+/// The time bounds that follow from a stack's configuration. In user mode a cluster manager decides which
+/// nodes are dead, and the bounds are those of disk heartbeat.
 struct StackBounds {
-  Duration dead_earliest{}, dead_latest{};        ///< from a death until the others begin to recover the node
-  Duration cut_off_earliest{}, cut_off_latest{};  ///< from the loss of all its peers to the end of a node
-  bool fences_itself = false;                     ///< else the others have it powered off
-  Duration harmless_pause{};                      ///< a node may stand still that long and nobody notices
+  /// The time from a node's death until the survivors start its recovery.
+  Duration dead_earliest{}, dead_latest{};
+  /// The time from a node's isolation from all peers until it is fenced.
+  Duration cut_off_earliest{}, cut_off_latest{};
+  bool fences_itself = false;  ///< false: the peers power an isolated node off
+  Duration harmless_pause{};   ///< how long a node can pause without its peers noticing
 };
 
-/// What a case does with the stack of its running nodes. It keeps no state: that is on the nodes. Waits fail
-/// at once when a node dies unexpectedly.
+/// The operations that a case can perform on any cluster stack. The object keeps no state of its own. Waits
+/// fail immediately if a node dies unexpectedly.
 class ClusterStack {
  public:
   explicit ClusterStack(const StackParts& parts) : parts_(parts) {}
@@ -59,11 +66,11 @@ class ClusterStack {
   ClusterStack(const ClusterStack&) = delete;
   ClusterStack& operator=(const ClusterStack&) = delete;
 
-  /// Brings all nodes from booted to `until`. `begins` gets the name of each step.
-  void bring_up(Ready until, const std::function<void(const std::string&)>& begins);
-  /// Brings nodes that have booted again to Ready::configured.
+  /// Brings all booted nodes to the state `until`. `on_step` is called with the name of each step.
+  void bring_up(Ready until, const std::function<void(const std::string&)>& on_step);
+  /// Brings rebooted nodes to Ready::configured.
   void configure(const std::vector<Node*>& nodes);
-  /// Waits until a node that is off can boot without being fenced for its last death.
+  /// Waits until a powered-off node can boot without being fenced for its previous death.
   virtual void wait_may_boot(const Node&) {}
 
   virtual std::string mount_script(int volume) const = 0;
@@ -74,14 +81,16 @@ class ClusterStack {
   }
   void umount(Node& node, int volume = 0) { parts_.o2cb.umount(node, volume); }
 
-  /// The nodes that share the locks of a volume, as `node` sees them; empty when it is not among them.
+  /// Returns the members of the volume's lock domain as `node` sees them. The set is empty if `node` is not a
+  /// member.
   virtual NodeSet members(Node& node, int volume) = 0;
   /// Waits until each of `viewers` sees exactly `expected`.
   void wait_members(const std::vector<Node*>& viewers, const NodeSet& expected, Deadline deadline,
                     int volume = 0);
-  /// The node that the observer of this event no longer counts as a member, if that is what it says.
+  /// Returns the node that this event reports as removed from the membership, or nothing for any other event.
   virtual std::optional<int> dropped_in(const Event& event) const = 0;
-  /// The node that the observer of this event has taken in as a member of a volume.
+  /// Returns the node that this event reports as having joined a volume's lock domain, or nothing for any
+  /// other event.
   virtual std::optional<int> joined_in(const Event& event) const = 0;
 
   virtual StackBounds bounds() const = 0;
@@ -93,44 +102,54 @@ class ClusterStack {
   void run(const StackStep& step, const std::vector<Node*>& nodes);
 };
 
-/// A stack as the rest of the program knows it. A new one is a file that defines its row, and a line in
+/// The description of one cluster stack. To add a stack, define its row in a new file and list it in
 /// stacks().
 struct StackRow {
   const char* name = "";
-  const char* image = "default";                   ///< that its nodes boot
-  std::vector<std::string> file_systems{"ocfs2"};  ///< that it can mount
-  std::optional<HeartbeatMode> o2cb{};             ///< empty: its nodes have no o2cb
-  Ready mounted = Ready::mounted;                  ///< the state in which its volumes are mounted
-  bool runs_any_case = false;                      ///< it notices deaths itself and leaves mounts to cases
-  uint16_t port = 0;                               ///< TCP port of its lock manager
-  std::vector<StackStep> (*steps)(const ClusterPlan&){};  ///< needs no node: a key is wanted before any is
+  const char* image = "default";                   ///< the guest image that the nodes boot
+  std::vector<std::string> file_systems{"ocfs2"};  ///< the file systems that the stack can mount
+  std::optional<HeartbeatMode> o2cb{};             ///< the heartbeat mode; empty: the stack has no o2cb
+  Ready mounted = Ready::mounted;                  ///< the state in which the volumes are mounted
+  /// Whether generic cases can run on the stack: it detects deaths by itself, and no cluster manager controls
+  /// the mounts.
+  bool runs_any_case = false;
+  uint16_t port = 0;  ///< the TCP port of the lock manager
+  /// Returns the startup steps. It must not need running nodes, because the checkpoint key is computed first.
+  std::vector<StackStep> (*steps)(const ClusterPlan&){};
   std::unique_ptr<ClusterStack> (*make)(const StackParts&){};
-  /// Says in one line why such a cluster cannot run this stack; empty when it can. May be null.
+  /// Returns a one-line error if the plan does not meet the stack's requirements, and otherwise an empty
+  /// string. May be null.
   std::string (*lacks)(const ClusterPlan&){};
-  /// The settings that decide its times, for results; null: those of o2cb in the topology.
+  /// Returns the stack's timing settings as text for results. If it is null, results show the topology's o2cb
+  /// settings.
   std::string (*settings)(const Topology&){};
-  /// Prints a node's view of the others, as compare_views() takes it.
+  /// A script that prints a node's view of the membership, in the input format of compare_views().
   const char* views_script = "";
-  /// Prints a line for each domain or lockspace that a node has, with the number of its lock resources.
+  /// A script that prints one line per DLM domain or lockspace of a node, with the number of lock resources.
   const char* lockspaces_script = "";
-  /// What is kept of a node when a case fails: calls of `files GLOB…` below debugfs, and `ask COMMAND…`.
+  /// A script that captures a node's lock state after a failure. It can call `files GLOB…` to dump files
+  /// (relative to debugfs), and `ask COMMAND…` to record a command's output.
   const char* state_script = "";
 };
 
 const std::vector<StackRow>& stacks();
-/// Throws input with the names that there are.
+/// Throws an input error that lists the valid names if `name` is unknown.
 const StackRow& stack_named(const std::string& name);
 inline const StackRow& stack_of(const Topology& topology) {
   return stack_named(topology.stack);
 }
-/// Says in one line why there is no such stack, or why it cannot mount that file system; empty when it can.
+/// Returns a one-line error if the stack is unknown or cannot mount the file system, and otherwise an empty
+/// string.
 std::string stack_error(const std::string& stack, const std::string& file_system);
-/// Why the stack of this plan cannot run on its kernel, image and topology; empty when it can.
+/// Returns a one-line error if the plan's kernel, image or topology cannot run its stack, and otherwise an
+/// empty string.
 std::string stack_lacks(const ClusterPlan& plan);
-/// The steps from booted nodes to `until`.
+//ALIAS /// The name of stack_requirements_error() in earlier releases.
+//ALIAS inline std::string stack_lacks(const ClusterPlan& plan) { return stack_requirements_error(plan); }
+/// Returns the steps that bring booted nodes to the state `until`.
 std::vector<StackStep> steps_until(const ClusterPlan& plan, Ready until);
 
-/// Rows of stacks() that others build on.
+/// Return the rows of the two o2cb stacks, from which other stacks derive theirs.
 StackRow o2cb_stack();
 StackRow o2cb_user_stack();
 

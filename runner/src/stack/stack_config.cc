@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Generates the configuration files of corosync and Pacemaker. The functions are declared in corosync.h and
+// pacemaker.h.
 #include <fmt/format.h>
 
 #include "stack/o2cb_script.h"
@@ -11,7 +13,7 @@ std::string into(const std::string& file, const std::string& text) {
 }
 
 std::string corosync(const Topology& topology, int nodes, Duration token) {
-  // Sockets are cheaper to connect to: see kStartPacemaker.
+  // Socket IPC makes connections cheaper than shared memory does; see kStartPacemaker.
   std::string text = fmt::format(
       "totem {{\n  version: 2\n  cluster_name: {}\n  transport: knet\n  token: {}\n}}\n"
       "quorum {{\n  provider: corosync_votequorum\n{}}}\n"
@@ -32,8 +34,8 @@ std::string start_corosync(const Topology& topology, int nodes, Duration token) 
 }
 
 std::string pacemaker_files(const std::string& fencing) {
-  // Pacemaker's directories must belong to the user that most of it runs as; those of the image belong to
-  // root.
+  // Most Pacemaker daemons run as hacluster and must own their directories, which belong to root in the
+  // image.
   return "set -e\n"
          "mkdir -p /var/log/pacemaker\n"
          "for d in cib pengine cores blackbox; do mkdir -p /var/lib/pacemaker/$d; done\n" +
@@ -78,10 +80,11 @@ std::string poison_pills(int nodes, const std::string& device) {
 }
 
 std::string cib(const std::string& fencing) {
-  // load-threshold: on loaded nodes Pacemaker would do one thing at a time in the whole cluster, but a start
-  // waits for the peers that start with it. A fenced node stays off until the case restores it. An election
-  // need not wait for peers that are already members. Failed fencing is retried for as long as a case makes
-  // it fail.
+  // load-threshold is high because loaded nodes would make Pacemaker run one action at a time cluster-wide,
+  // whereas a volume's start waits for the peers that start with it.
+  // stonith-action "off" keeps a fenced node down until the case restarts it.
+  // dc-deadtime is short because all peers are already corosync members at the election.
+  // stonith-max-attempts lets Pacemaker retry for as long as a case makes fencing fail.
   return fmt::format(
       R"(<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.9">
  <configuration>

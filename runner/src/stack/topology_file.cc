@@ -31,13 +31,13 @@ void read_strings(const TomlReader& in, Topology& out) {
       return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
     });
     if (!plain || name->empty() || name->size() > 16)
-      in.refuse("cluster.name",
-                "\"{}\" is not 1 to 16 letters and digits, which is all the disk format holds", *name);
+      in.refuse("cluster.name", "\"{}\" is not 1 to 16 letters and digits, as the on-disk format requires",
+                *name);
     out.cluster = *name;
   }
   if (const auto method = in.string("cluster.fence_method")) {
     if (*method != "reset" && *method != "panic")
-      in.refuse("cluster.fence_method", "\"{}\" is no fence method; use \"reset\" or \"panic\"", *method);
+      in.refuse("cluster.fence_method", "\"{}\" is not a fence method; use \"reset\" or \"panic\"", *method);
     out.fence_method = *method == "panic" ? FenceMethod::panic : FenceMethod::reset;
   }
   if (const auto image = in.string("node.image")) {
@@ -45,23 +45,25 @@ void read_strings(const TomlReader& in, Topology& out) {
       return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || c == '-';
     });
     if (!plain || image->empty())
-      in.refuse("node.image", "\"{}\" is no flavour of images/build.sh, say \"default\" or \"stack\"",
-                *image);
+      in.refuse(
+          "node.image",
+          "\"{}\" is not an image flavour of images/build.sh; use a name such as \"default\" or \"stack\"",
+          *image);
     out.image = *image;
   }
 }
 
 void read_stack(const TomlReader& in, Topology& out) {
   out.stack = in.string("cluster.stack").value_or(out.stack);
-  if (const std::string wrong = stack_error(out.stack, kDefaultFileSystem); !wrong.empty())
-    in.refuse("cluster.stack", "{}", wrong);
+  if (const std::string message = stack_error(out.stack, kDefaultFileSystem); !message.empty())
+    in.refuse("cluster.stack", "{}", message);
   out.file_system = in.string("disk.file_system").value_or(out.file_system);
-  if (const std::string wrong = stack_error(out.stack, out.file_system); !wrong.empty())
-    in.refuse("disk.file_system", "{}", wrong);
+  if (const std::string message = stack_error(out.stack, out.file_system); !message.empty())
+    in.refuse("disk.file_system", "{}", message);
   in.duration("dlm.token", out.token, 1s, 120s);
   out.dlm_protocol = in.string("dlm.protocol").value_or(out.dlm_protocol);
   if (out.dlm_protocol != "tcp" && out.dlm_protocol != "sctp")
-    in.refuse("dlm.protocol", "\"{}\" is no protocol of the DLM; use \"tcp\" or \"sctp\"", out.dlm_protocol);
+    in.refuse("dlm.protocol", "\"{}\" is not a DLM protocol; use \"tcp\" or \"sctp\"", out.dlm_protocol);
 }
 
 bool is_kernel_name(const std::string& name) {
@@ -79,11 +81,12 @@ void read_kernels(const TomlReader& in, Topology& out) {
   for (const std::string& name : out.kernels)
     if (!is_kernel_name(name))
       in.refuse("node.kernels",
-                "\"{}\" is no kernel: use FLAVOUR, FLAVOUR@PART, @PART or \"\" for that of the run", name);
+                "\"{}\" is not a kernel name: use FLAVOUR, FLAVOUR@PART, @PART or \"\" for the run's kernel",
+                name);
 }
 
-/// Checks that involve two keys.
-void check_together(const TomlReader& in, const Topology& out) {
+/// Checks the constraints between pairs of keys.
+void check_related_keys(const TomlReader& in, const Topology& out) {
   if (out.keepalive_delay >= out.idle_timeout)
     in.refuse("o2net.keepalive_delay",
               "\"{}\" is not below o2net.idle_timeout (\"{}\"), which the kernel refuses",
@@ -92,17 +95,17 @@ void check_together(const TomlReader& in, const Topology& out) {
     in.refuse("disk.slots", "{} slots cannot hold {} nodes; use at least {}", out.slots, out.nodes,
               out.nodes);
   // OCFS2_MIN_JOURNAL_SIZE is 4 MiB per slot; the other 32 MiB are for the allocators and some data.
-  const uint64_t least = (32ULL << 20) + static_cast<uint64_t>(out.slots) * (4ULL << 20);
-  if (out.disk_size < least)
+  const uint64_t min_size = (32ULL << 20) + static_cast<uint64_t>(out.slots) * (4ULL << 20);
+  if (out.disk_size < min_size)
     in.refuse("disk.size",
               "\"{}\" cannot hold the journals of {} slots; use at least \"{} MiB\" or fewer slots",
-              spell_size(out.disk_size), out.slots, least >> 20);
+              spell_size(out.disk_size), out.slots, min_size >> 20);
 }
 
 }  // namespace
 
-Topology parse_topology(std::string_view text, const fs::path& shown) {
-  const TomlReader in(text, shown, sections(), "lab/three-node.toml");
+Topology parse_topology(std::string_view text, const fs::path& display_path) {
+  const TomlReader in(text, display_path, sections(), "lab/three-node.toml");
   in.refuse_unknown();
   Topology out;
   read_stack(in, out);
@@ -113,8 +116,8 @@ Topology parse_topology(std::string_view text, const fs::path& shown) {
          {"heartbeat.dead_threshold", "o2net.idle_timeout", "o2net.keepalive_delay", "o2net.reconnect_delay"})
       in.require(path);
 
-  out.name = shown.stem().native();
-  out.file = shown;
+  out.name = display_path.stem().native();
+  out.file = display_path;
   read_strings(in, out);
   in.integer("cluster.nodes", out.nodes, 1, 16);
   read_kernels(in, out);
@@ -127,15 +130,15 @@ Topology parse_topology(std::string_view text, const fs::path& shown) {
   out.slots = std::max(out.slots, out.nodes);
   in.integer("disk.slots", out.slots, 1, 255);
   if (const auto format = in.string("disk.format")) {
-    if (const std::string wrong = format_error(*format); !wrong.empty())
-      in.refuse("disk.format", "\"{}\": {}", *format, wrong);
+    if (const std::string message = format_error(*format); !message.empty())
+      in.refuse("disk.format", "\"{}\": {}", *format, message);
     out.format = *format;
   }
   in.integer("heartbeat.dead_threshold", out.dead_threshold, 3, 254, " (samples of 2 s); use at least 4");
   in.duration("o2net.idle_timeout", out.idle_timeout, 500ms, 600s);
   in.duration("o2net.keepalive_delay", out.keepalive_delay, 50ms, 600s);
   in.duration("o2net.reconnect_delay", out.reconnect_delay, 50ms, 600s);
-  check_together(in, out);
+  check_related_keys(in, out);
   return out;
 }
 
@@ -169,7 +172,7 @@ Topology find_topology(const std::string& name_or_path) {
   const fs::path lab = repository_root() / "lab";
   const auto names = topology_names(lab);
   if (std::find(names.begin(), names.end(), name_or_path) == names.end())
-    fail(ErrorKind::input, "topology \"{}\": there is no such file in {}; there are {}, or give a path",
+    fail(ErrorKind::input, "topology \"{}\": there is no such file in {}; use one of {}, or give a path",
          name_or_path, lab.native(), fmt::join(names, ", "));
   return load_topology(lab / (name_or_path + ".toml"));
 }

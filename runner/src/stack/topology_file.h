@@ -10,23 +10,23 @@
 
 namespace o2lab {
 
-/// Reads a topology file. Throws input with one line `FILE:LINE: table.key: what is wrong; what to do` for
-/// anything that is missing, unknown, of the wrong type, without its unit or out of range.
+/// Reads a topology file. If a value is missing, unknown, of the wrong type, without its unit or out of
+/// range, throws an input error of the form `FILE:LINE: table.key: cause; remedy`.
 Topology load_topology(const fs::path& file);
 
-/// As load_topology(), for the text of a file. `shown` is the file name in messages and gives the topology
+/// Like load_topology(), for the text of a file. `display_path` appears in messages and gives the topology
 /// its name.
-Topology parse_topology(std::string_view text, const fs::path& shown);
+Topology parse_topology(std::string_view text, const fs::path& display_path);
 
-/// Finds the topology for the value of --topology: a path (with a '/' or ending in .toml), else a name in the
-/// repository's lab/. Throws input that lists the available names.
+/// Loads the topology that a --topology value denotes. A value with a '/' or the suffix .toml is a path, and
+/// any other value is a name in the repository's lab/. For an unknown name, throws an input error that lists
+/// the available ones.
 Topology find_topology(const std::string& name_or_path);
 
-/// Whether lab/ has a topology of this name.
+/// Returns whether lab/ has a topology of this name.
 bool has_topology(const std::string& name);
 
-/// Names of lab/*.toml, sorted. A file of that folder without a [cluster] table is not a topology, e.g. an
-/// example.
+/// Returns the sorted names of the topologies in `lab_dir`. TOML files without a [cluster] table are skipped.
 std::vector<std::string> topology_names(const fs::path& lab_dir);
 
 }  // namespace o2lab

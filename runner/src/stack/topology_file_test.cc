@@ -18,8 +18,8 @@ using testing::HasSubstr;
 
 const fs::path lab_dir = fs::path(O2LAB_TESTDATA) / "../../lab";
 
-/// A good file with one line replaced (or added behind a table header).
-std::string good_but(const std::string& old_line, const std::string& new_line) {
+/// Returns a valid topology file with `old_line` replaced by `new_line`.
+std::string valid_file_with(const std::string& old_line, const std::string& new_line) {
   std::string text =
       "[cluster]\nnodes = 3\n"
       "[node]\nmemory = \"256 MiB\"\n"
@@ -63,7 +63,7 @@ TEST(TopologyFiles, ThreeNodeIsTheDefaultOfTheStruct) {
   EXPECT_EQ(made, read);
 }
 
-TEST(TopologyFiles, KernelDefaultsAreTheKernels) {
+TEST(TopologyFiles, KernelDefaultsFileHasTheKernelsDefaultTimeouts) {
   const Topology t = load_topology(lab_dir / "kernel-defaults.toml");
   EXPECT_EQ(t.dead_threshold, 31U);
   EXPECT_EQ(t.idle_timeout, 30s);
@@ -96,26 +96,27 @@ TEST(Topology, TimerSlackIsTheWheelsGranuleAndATick) {
 }
 
 TEST(Topology, ReadsEveryUnit) {
-  EXPECT_EQ(parse_topology(good_but("\"4 s\"", "\"1 min\""), "x.toml").idle_timeout, 60s);
-  EXPECT_EQ(parse_topology(good_but("\"1 s\"", "\"400 ms\""), "x.toml").keepalive_delay, 400ms);
-  EXPECT_EQ(parse_topology(good_but("\"1 s\"", "\"0.25s\""), "x.toml").keepalive_delay, 250ms);
-  EXPECT_EQ(parse_topology(good_but("256 MiB", "1.5 GiB"), "x.toml").memory, 1536ULL << 20);
+  EXPECT_EQ(parse_topology(valid_file_with("\"4 s\"", "\"1 min\""), "x.toml").idle_timeout, 60s);
+  EXPECT_EQ(parse_topology(valid_file_with("\"1 s\"", "\"400 ms\""), "x.toml").keepalive_delay, 400ms);
+  EXPECT_EQ(parse_topology(valid_file_with("\"1 s\"", "\"0.25s\""), "x.toml").keepalive_delay, 250ms);
+  EXPECT_EQ(parse_topology(valid_file_with("256 MiB", "1.5 GiB"), "x.toml").memory, 1536ULL << 20);
 }
 
 TEST(Topology, SlotsDefaultToWhatTheNodesNeed) {
-  const std::string six = good_but("slots = 4\n", "");
+  const std::string six = valid_file_with("slots = 4\n", "");
   EXPECT_EQ(parse_topology(six, "x.toml").slots, 4);
   EXPECT_EQ(parse_topology("[cluster]\nnodes = 6\n" + six.substr(six.find("[node]")), "x.toml").slots, 6);
 }
 
-TEST(Topology, ThresholdOfThreeIsTaken) {
-  EXPECT_EQ(parse_topology(good_but("dead_threshold = 4", "dead_threshold = 3"), "x.toml").dead_threshold,
-            3U);
+TEST(Topology, AcceptsAThresholdOfThree) {
+  EXPECT_EQ(
+      parse_topology(valid_file_with("dead_threshold = 4", "dead_threshold = 3"), "x.toml").dead_threshold,
+      3U);
 }
 
 TEST(TopologyErrors, NamesFileLineAndKey) {
   EXPECT_EQ(
-      error_of(good_but("dead_threshold = 4", "dead_threshold = 2")),
+      error_of(valid_file_with("dead_threshold = 4", "dead_threshold = 2")),
       "lab/x.toml:9: heartbeat.dead_threshold: 2 is out of range 3..254 (samples of 2 s); use at least 4");
 }
 
@@ -126,7 +127,8 @@ struct Bad {
 };
 class TopologyRefuses : public testing::TestWithParam<Bad> {};
 TEST_P(TopologyRefuses, WithOneLine) {
-  EXPECT_THAT(error_of(good_but(GetParam().old_line, GetParam().new_line)), HasSubstr(GetParam().message));
+  EXPECT_THAT(error_of(valid_file_with(GetParam().old_line, GetParam().new_line)),
+              HasSubstr(GetParam().message));
 }
 INSTANTIATE_TEST_SUITE_P(
     Files, TopologyRefuses,
@@ -148,14 +150,14 @@ INSTANTIATE_TEST_SUITE_P(
             "cluster.name: \"my-lab\" is not 1 to 16 letters and digits"},
         Bad{"nodes = 3", "nodes = 3\nname = \"abcdefghijklmnopq\"", "cluster.name"},
         Bad{"nodes = 3", "nodes = 3\nfence_method = \"stonith\"",
-            "\"stonith\" is no fence method; use \"reset\""},
+            "\"stonith\" is not a fence method; use \"reset\""},
         Bad{"nodes = 3", "nodes = 3\nfence_method = true", "x.toml:3: cluster.fence_method: is a boolean"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nhost_power = 1",
             "node.host_power: is a whole number; write true or false"},
-        Bad{"\"256 MiB\"", "\"256 MiB\"\nimage = \"../x\"", "node.image: \"../x\" is no flavour"},
+        Bad{"\"256 MiB\"", "\"256 MiB\"\nimage = \"../x\"", "node.image: \"../x\" is not an image flavour"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"\", \"../x\"]",
-            "x.toml:5: node.kernels: \"../x\" is no kernel: use FLAVOUR, FLAVOUR@PART"},
-        Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"lab@\"]", "\"lab@\" is no kernel"},
+            "x.toml:5: node.kernels: \"../x\" is not a kernel name: use FLAVOUR, FLAVOUR@PART"},
+        Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"lab@\"]", "\"lab@\" is not a kernel name"},
         Bad{"\"256 MiB\"", "\"256 MiB\"\nkernels = [\"\", \"\", \"\", \"lab\"]", "4 kernels for 3 nodes"},
         Bad{"\"256 MiB\"", "256", "x.toml:4: node.memory: has no unit; write a size with its unit"},
         Bad{"\"256 MiB\"", "\"256 MB\"", "\"256 MB\" is not a size in whole MiB"},
@@ -198,7 +200,7 @@ TEST(TopologyErrors, UnknownNameListsTheKnownOnes) {
     EXPECT_THAT(
         error.what(),
         HasSubstr(
-            "there are dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, rolling-three-node, sixteen-node, stack-five-node, stack-kernel-defaults, stack-three-node, three-node, three-node-idle-first, two-node"));
+            "use one of dlm-three-node, five-node, kernel-defaults, one-node, patient-three-node, rolling-three-node, sixteen-node, stack-five-node, stack-kernel-defaults, stack-three-node, three-node, three-node-idle-first, two-node"));
   }
   ::unsetenv("O2LAB_ROOT");
 }

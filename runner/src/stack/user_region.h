@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Lets a case create a user-mode heartbeat region and edit its members, one system call at a time.
 #pragma once
 
 #include <string>
@@ -8,27 +9,27 @@
 
 namespace o2lab {
 
-/// A heartbeat region of user mode on one node: a directory whose links are the members. For return values
-/// see ConfigCalls.
+/// A user-mode heartbeat region on one node: a configfs directory whose symlinks are the members. ConfigCalls
+/// describes the return values.
 class UserRegion {
  public:
   UserRegion(ConfigCalls calls, const Topology& topology, const std::string& name);
 
-  /// Path of the region, and of a link in it.
+  /// Return the paths of the region and of a link in it.
   const std::string& dir() const { return dir_; }
   std::string path(const std::string& link) const { return dir_ + "/" + link; }
 
   std::string make() { return calls_.mkdir(dir_); }
   std::string remove() { return calls_.rmdir(dir_); }
-  /// Links node `number`, whose directory is nodeN, under the name `as`; empty: the node's name.
+  /// Creates a link to node `number`. The link is named `as`, or nodeN if `as` is empty.
   std::string link(int number, const std::string& as = "");
-  /// Links any other target.
+  /// Creates a link to an arbitrary path.
   std::string link_path(const std::string& target, const std::string& as) {
     return calls_.ln(target, path(as));
   }
   std::string unlink(int number) { return unlink(fmt::format("node{}", number)); }
   std::string unlink(const std::string& link) { return calls_.rm(path(link)); }
-  /// Names of the links, sorted, in one line.
+  /// Returns the sorted names of the links as one line.
   std::string links() { return calls_.list(dir_); }
 
  private:
