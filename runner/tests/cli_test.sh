@@ -183,7 +183,7 @@ refused 'a version that Debian does not have' 2 "debian-5\\.10: no such version 
 refused 'up: a variant of debian' 2 'has no variants: use debian or stock@05' up --kernel debian@05
 refused 'flavour that is not built' 3 'kernel/kasan: not built: run .make kernel KERNEL=kasan.' run --kernel kasan
 refused 'up: flavour that is not built' 3 'not built: run .make kernel KERNEL=kasan.' up --kernel kasan
-refused 'up: a command on a topology that is none' 2 '"nope": .*there are .*one-node' up nope -- true
+refused 'up: a command on a topology that is none' 2 '"nope": .*use one of .*one-node' up nope -- true
 refused 'bench: unknown figure' 2 'FIGURES: speed not in {boot,peers,' bench speed
 VNG=$tmp/none refused 'bench: no such vng' 2 'VNG=.*/none: no such program' bench peers
 tells_of_peers() {
@@ -220,7 +220,7 @@ bundle() {
 }
 bundle changed '{"name":"a","size":1,"sha256":"00"}'
 echo b >"$tmp/changed/a"
-refused 'repro: a piece that has changed' 2 'changed/a: not as it was written' repro "$tmp/changed"
+refused 'repro: a piece that has changed' 2 'changed/a: modified or damaged' repro "$tmp/changed"
 bundle lacking '{"name":"build/kernel/lab/vmlinux","missing":"it was gone"}'
 refused 'repro: without a kernel' 2 'lacks build/kernel/lab/vmlinux, without which nothing runs: it was gone' repro "$tmp/lacking"
 bundle stranger ''
@@ -236,7 +236,7 @@ lab repro "$tmp/own" --repeat 4 --accel tcg --results "$tmp/r" >"$tmp/out" 2>&1 
 check 'repro: the program of the bundle answers' test "$code" = 1
 check 'repro: and is told what this one was' grep -qx "its own: --accel tcg --repeat 4 --results $tmp/r" "$tmp/out"
 sed -i 's/"schema":1/"schema":9/' "$tmp/stranger/MANIFEST.json"
-refused 'repro: of another o2lab' 2 'of another o2lab: schema 9' repro "$tmp/stranger"
+refused 'repro: of another o2lab' 2 'incompatible version of o2lab: schema 9' repro "$tmp/stranger"
 check 'repro: nothing that was extracted is left' test -z "$(ls -A "${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/bundles" 2>/dev/null)"
 check 'repro --help: says whose program runs' grep -q 'program in it runs on this host' <(lab repro --help)
 refused '--bundles -1' 2 '--bundles' run --bundles -1
@@ -248,14 +248,14 @@ topology 'no unit' 'o2net\.idle_timeout: has no unit' 's/^idle_timeout = .*/idle
 topology 'wrong unit' 'node\.memory: "256 MB" is not a size' 's/^memory = .*/memory = "256 MB"/'
 topology 'wrong type' 'cluster\.nodes: is a string' 's/^nodes = .*/nodes = "two"/'
 topology 'not TOML' 'not TOML' 's/^nodes = .*/nodes = = 2/'
-refused 'topology: unknown name' 2 '"nope": .*there are .*three-node' run --topology nope
+refused 'topology: unknown name' 2 '"nope": .*use one of .*three-node' run --topology nope
 refused 'up: unknown mode' 2 '--mode: global not in {disk,user}' up --mode global
-refused 'up: unknown topology' 2 '"nope": .*there are .*three-node' up nope
+refused 'up: unknown topology' 2 '"nope": .*use one of .*three-node' up nope
 refused 'topology: no such file' 2 '/none\.toml: no such topology file' run --topology "$tmp/none.toml"
 
 for command in 'shell node1' 'exec node1 -- true' 'down'; do
   # shellcheck disable=SC2086
-  refused "no lab runs: $command" 2 'no lab runs: start one by .*o2lab up' $command
+  refused "no lab runs: $command" 2 'no lab runs: start one with .*o2lab up' $command
 done
 # These records describe fake labs. They use the pid of this shell, so that the labs appear to be running.
 mkdir -p "$tmp/state/o2lab/labs"
@@ -271,7 +271,7 @@ record fake false "$tree"
 refused 'down: the lab of a run' 2 'lab fake belongs to a run' down --lab fake
 refused 'exec: enters the only lab, of a run too' 2 'node7: lab fake has nodes' exec node7 -- true
 refused 'shell: so does it' 2 'node7: lab fake has nodes' shell node7
-refused 'fault: a case that is under way is left in peace' 2 'no lab of this checkout was left running by .*o2lab up.: choose one by --lab: fake \(run X\.Y\)' \
+refused 'fault: a case that is under way is left in peace' 2 'no lab of this checkout was left running by .*o2lab up.: choose one with --lab: fake \(run X\.Y\)' \
   fault kill node1
 record second false "$tree"
 record other true "$tmp/elsewhere"
@@ -280,7 +280,7 @@ refused 'down: so is it' 2 'no lab of this checkout' down
 record mine true "$tree"
 refused 'exec: unknown node' 2 'node7: lab mine has nodes 1 to 1' exec node7 -- true
 refused 'shell: unknown node' 2 'nodeX: lab mine has nodes' shell nodeX
-refused 'unknown lab' 2 'no lab nope: choose one by --lab: .*mine' exec node1 --lab nope -- true
+refused 'unknown lab' 2 'no lab nope: choose one with --lab: .*mine' exec node1 --lab nope -- true
 refused 'exec: no such time' 2 '--timeout' exec node1 --timeout 0 -- true
 refused 'exec: a node that cannot be reached: as ssh' 255 'node1: ' exec node1 -- true
 rm "$tmp/state/o2lab/labs/"{fake,second,other,mine}.json
@@ -435,7 +435,7 @@ check 'nightly units: no boot waits for a night' boot_waits_for_none
 lab new-bug try-one >"$tmp/out"
 check 'new-bug makes a folder' test -s "$tree/cases/bugs/try-one/bug.toml" -a -s "$tree/cases/bugs/try-one/case.cc"
 refused 'new-bug: there already' 2 'try-one: is there already' new-bug try-one
-refused 'new-bug: a name that is none' 2 'small letters, digits and dashes' new-bug 'Try one'
+refused 'new-bug: a name that is none' 2 'lower-case letters, digits and dashes' new-bug 'Try one'
 refused 'repro: the template as it is' 2 'try-one/bug\.toml:[0-9]+: case: Bug\.TryOne: there is no such case: .make runner.' repro try-one
 sed -i "s/Bug\.TryOne/$any/" "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a symptom that nobody has written' 2 'symptom\.verdict: still TODO' repro try-one

@@ -233,7 +233,7 @@ two_labs() {
     answer=$(lab exec all --lab "$id" -- hostname) || true
     check "exec all in $id" test "$(grep -cE '^node([12]): node\1$' <<<"$answer")" = 2
   done
-  check 'exec without --lab names both' grep -q "several labs run.*$first.*$second" <(lab exec node1 -- true 2>&1)
+  check 'exec without --lab names both' grep -q "several labs are running.*$first.*$second" <(lab exec node1 -- true 2>&1)
   check 'exec: the exit code of the command' test "$(lab exec node1 --lab "$first" -- exit 7 >/dev/null; echo $?)" = 7
 
   check 'forwarded ports listen on 127.0.0.1 only' only_loopback
@@ -477,7 +477,7 @@ bundle() {
   first=$(find "$results/latest/cases" -name bundle.tar.zst -print -quit)
   check "bundle: the first failure leaves one" test -s "$first"
   check "bundle: no further one" test "$(find "$results/latest/" -name "bundle*" | wc -l)" = 1
-  check "bundle: which is said" grep -q "no bundle: this run has left 1 already" "$results.err"
+  check "bundle: which is said" grep -q "no bundle: this run has reached its limit of 1" "$results.err"
   check "bundle: the page links to it" grep -q "href=\"${first#"$results/latest/"}\"" "$results/latest/index.html"
   check "bundle: state and memory of every node are in it" test -z "$(tar --zstd -xOf "$first" --wildcards '*/MANIFEST.json' |
     jq -r '.pieces[] | select(has("missing") and (.name | test("vmcore|locks"))) | .name + ": " + .missing')"
@@ -531,7 +531,7 @@ checkpoint() {
   truncate -s 100000 "$devices"
   run_short 'checkpoint: a damaged one'
   from_checkpoint 'checkpoint: a damaged one is not used' no
-  check 'checkpoint: which is said' grep -q 'nodes boot, as there is no checkpoint to begin from: .*node2' "$results.err"
+  check 'checkpoint: which is said' grep -q 'booting the nodes, because no checkpoint is available: .*node2' "$results.err"
   run_short 'checkpoint: after a damaged one'
   from_checkpoint 'checkpoint: it was made anew' yes
   clean checkpoint

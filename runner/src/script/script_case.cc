@@ -7,7 +7,6 @@
 #include <charconv>
 #include <map>
 #include <set>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/installed.h"
@@ -28,48 +27,49 @@ namespace o2lab {
 
 namespace {
 
-constexpr int kDefaultTimeout = 900;  ///< seconds that a script may take
-/// Later commands are still named in failures, but not in the timeline, which is kept in memory.
+constexpr int kDefaultTimeout = 900;  ///< the default time limit of a script, in seconds
+/// Limits the commands that are added to the timeline, which is kept in memory. Failure messages still name
+/// later commands.
 constexpr int kMaxTimelineSteps = 10000;
 
 /// A setting with the parsers for its value.
 struct Entry : ScriptSetting {
-  int number(int least, int most) const {
+  int number(int min, int max) const {
     int out = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
-    if (error != std::errc() || end != value.data() + value.size() || out < least || out > most)
-      fail(ErrorKind::input, "{}: {}: \"{}\": use a number from {} to {}", place, key, value, least, most);
+    if (error != std::errc() || end != value.data() + value.size() || out < min || out > max)
+      fail(ErrorKind::input, "{}: {}: \"{}\": use a number from {} to {}", place, key, value, min, max);
     return out;
   }
 
   /// Parses "node1=stock node3=@none".
   std::map<int, std::string> kernels() const {
     std::map<int, std::string> out;
-    std::istringstream words(value);
-    for (std::string word; words >> word;) {
+    for (const std::string& word : split_words(value)) {
       const size_t sign = word.find('=');
       const std::string_view node = std::string_view(word).substr(0, sign);
       int number = 0;
       if (node.starts_with("node")) std::from_chars(node.data() + 4, node.data() + node.size(), number);
       if (fmt::format("node{}", number) != node || number < 1 || number > 16 || sign >= word.size() - 1)
-        fail(ErrorKind::input, "{}: {}: \"{}\": write node2=KERNEL, with blanks between several", place, key,
-             word);
+        fail(ErrorKind::input, "{}: {}: \"{}\": write node2=KERNEL, and separate several entries with spaces",
+             place, key, word);
       out[number] = word.substr(sign + 1);
     }
     return out;
   }
 };
 
-/// Settings by their key in lower case. timeout_of() reads the timeout.
-const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
+/// Returns the parser of each setting, by its key in lower case. The timeout is only validated here;
+/// timeout_of() reads it.
+const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& setting_parsers() {
   static const std::map<std::string, void (*)(CaseSpec&, const Entry&)> all{
       {"guards", [](CaseSpec& spec, const Entry& e) { spec.guards = e.value; }},
       {"nodes", [](CaseSpec& spec, const Entry& e) { spec.nodes = e.number(1, 16); }},
       {"volumes", [](CaseSpec& spec, const Entry& e) { spec.volumes = e.number(0, 4); }},
       {"format",
        [](CaseSpec& spec, const Entry& e) {
-         if (const std::string wrong = format_error(e.value); !wrong.empty())
-           fail(ErrorKind::input, "{}: Format: \"{}\": {}", e.place, e.value, wrong);
+         if (const std::string message = format_error(e.value); !message.empty())
+           fail(ErrorKind::input, "{}: Format: \"{}\": {}", e.place, e.value, message);
          spec.format = e.value;
        }},
       {"topology", [](CaseSpec& spec, const Entry& e) { spec.topology = e.value; }},
@@ -96,14 +96,14 @@ const std::map<std::string, void (*)(CaseSpec&, const Entry&)>& keys() {
          spec.any_stack = lower_case(e.value) == "any";
          if (spec.any_stack) return;
          spec.stack = lower_case(e.value);
-         if (const std::string wrong = stack_error(spec.stack, kDefaultFileSystem); !wrong.empty())
-           fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, wrong);
+         if (const std::string message = stack_error(spec.stack, kDefaultFileSystem); !message.empty())
+           fail(ErrorKind::input, "{}: Stack: {}, or any", e.place, message);
        }},
       {"fs",
        [](CaseSpec& spec, const Entry& e) {
          OnFileSystem(lower_case(e.value))(spec);
-         if (const std::string wrong = file_system_error(spec.file_system); !wrong.empty())
-           fail(ErrorKind::input, "{}: Fs: {}", e.place, wrong);
+         if (const std::string message = file_system_error(spec.file_system); !message.empty())
+           fail(ErrorKind::input, "{}: Fs: {}", e.place, message);
        }},
       {"selection",
        [](CaseSpec& spec, const Entry& e) {
@@ -122,7 +122,8 @@ Duration timeout_of(const ScriptHeader& header) {
   return std::chrono::seconds(kDefaultTimeout);
 }
 
-/// Returns the stack of a script. One that names only a file system gets the first stack that mounts it.
+/// Returns the stack of a script. A script that names only a file system gets the first stack that can mount
+/// it.
 std::string stack_of_script(const CaseSpec& spec) {
   if (spec.stack.empty() && spec.file_system != kDefaultFileSystem &&
       spec.heartbeat_mode != HeartbeatMode::user)
@@ -147,10 +148,10 @@ std::vector<RegisteredCase>& invalid_script_list() {
 std::string lab_id() {
   for (const LabRecord& lab : running_labs())
     if (lab.pid == ::getpid()) return lab.id;
-  fail(ErrorKind::infra, "this lab is not published");
+  fail(ErrorKind::infra, "this process is not in the list of running labs");
 }
 
-/// Nodes that died since this position of the timeline.
+/// Returns the nodes that died after this position in the timeline.
 std::set<int> dead_nodes(Lab& lab, size_t since) {
   std::set<int> out;
   for (const Event& death :
@@ -189,15 +190,15 @@ void run_script(Lab& lab) {
 
 std::string camel_case(std::string_view text) {
   std::string out;
-  bool begins = true;
+  bool starts_word = true;
   for (const char c : text) {
     const auto letter = static_cast<unsigned char>(c);
     if (std::isalnum(letter) == 0 || letter >= 0x80) {
-      begins = true;
+      starts_word = true;
       continue;
     }
-    out += begins ? static_cast<char>(std::toupper(letter)) : c;
-    begins = false;
+    out += starts_word ? static_cast<char>(std::toupper(letter)) : c;
+    starts_word = false;
   }
   return out;
 }
@@ -207,7 +208,8 @@ void require_new_name(const char* command, const std::string& name) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
   });
   if (!plain || name.empty() || name.front() < 'a' || name.size() > 48)
-    fail(ErrorKind::input, "{} {}: a name is up to 48 small letters, digits and dashes, a letter first",
+    fail(ErrorKind::input,
+         "{} {}: a name must start with a letter and have at most 48 lower-case letters, digits and dashes",
          command, name);
 }
 
@@ -218,7 +220,7 @@ CaseSpec script_spec(const fs::path& script, std::string_view text) {
   spec.real_time = true;  // the script uses the host's clock
   spec.guards = "the steps of " + script.filename().native() + " succeed";
   for (const ScriptSetting& one : read_header(script, parse_script(text)).settings)
-    keys().at(lower_case(one.key))(spec, Entry{one});
+    setting_parsers().at(lower_case(one.key))(spec, Entry{one});
   if (!spec.stack.empty() || spec.file_system != kDefaultFileSystem) {
     try {
       put_on_stack(spec, stack_of_script(spec), std::string(spec.file_system));
@@ -239,10 +241,11 @@ CaseSpec load_script(const fs::path& script) {
   if (!fs::is_regular_file(script, error)) fail(ErrorKind::input, "{}: no such script", script.native());
   const std::string text = read_text(script);
   if (text.find_first_not_of(" \t\r\n") == std::string::npos)
-    fail(ErrorKind::input, "{}: it is empty", script.native());
-  // With CR alone as line end, bash would take all of it for one comment, and the case would pass.
+    fail(ErrorKind::input, "{}: the script is empty", script.native());
+  // If lines end in CR alone, bash reads the whole file as one comment, and the case would pass.
   if (text.find_first_of(std::string_view("\r\0", 2)) != std::string::npos)
-    fail(ErrorKind::input, "{}: it has a CR within a line, or a NUL: save it as UTF-8 with LF",
+    fail(ErrorKind::input,
+         "{}: the script contains a NUL or a CR within a line: save it as UTF-8 with LF line endings",
          script.native());
   refuse_ignored_negation(script, text);
   for (const ScriptFile& file : files_beside(script, text))
@@ -258,9 +261,9 @@ std::string register_script(const fs::path& script, const std::string& suite, st
   spec.name = name.empty() ? camel_case(script.stem().native()) : std::move(name);
   if (spec.name.empty()) spec.name = "Steps";
   const std::string wanted = spec.name;
-  for (int again = 2; const RegisteredCase* known = find_case(spec.suite + "." + spec.name); ++again) {
+  for (int suffix = 2; const RegisteredCase* known = find_case(spec.suite + "." + spec.name); ++suffix) {
     if (known->spec.file == spec.file) return known->full_name();
-    spec.name = fmt::format("{}{}", wanted, again);
+    spec.name = fmt::format("{}{}", wanted, suffix);
   }
   std::string full_name = spec.suite + "." + spec.name;
   register_case(std::move(spec), run_script, {});
@@ -268,13 +271,13 @@ std::string register_script(const fs::path& script, const std::string& suite, st
 }
 
 void register_scripts_of(const fs::path& repository) {
-  std::vector<std::pair<fs::path, std::string>> found;  // the file, and the suite
-  std::error_code none;
+  std::vector<std::pair<fs::path, std::string>> found;  // pairs of file and suite
+  std::error_code ignored;
   for (const fs::path& cases : case_folders(repository)) {
-    for (const fs::directory_entry& entry : fs::directory_iterator(cases, none))
+    for (const fs::directory_entry& entry : fs::directory_iterator(cases, ignored))
       if (entry.path().extension() == ".sh") found.emplace_back(entry.path(), "Script");
-    for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", none))
-      if (fs::exists(entry.path() / kScriptName, none))
+    for (const fs::directory_entry& entry : fs::directory_iterator(cases / "bugs", ignored))
+      if (fs::exists(entry.path() / kScriptName, ignored))
         found.emplace_back(entry.path() / kScriptName, kBugSuite);
   }
   std::sort(found.begin(), found.end());

@@ -19,14 +19,14 @@ std::string refused(std::string_view text) {
   return refusal_of([&] { script_spec("steps.sh", text); });
 }
 
-TEST(ScriptCase, ManagedBringsItsTopologyAndMode) {
+TEST(ScriptCase, ReadyManagedImpliesTheStackTopologyAndUserMode) {
   const CaseSpec spec = script_spec("a.sh", "# Ready: managed\n");
   EXPECT_EQ(spec.ready, Ready::managed);
   EXPECT_EQ(spec.topology, "stack-three-node");
   EXPECT_EQ(spec.heartbeat_mode, HeartbeatMode::user);
 }
 
-TEST(ScriptCase, HeaderSaysWhatItNeeds) {
+TEST(ScriptCase, HeaderSettingsFillTheSpec) {
   const CaseSpec spec = script_spec("x/lost-append.sh",
                                     "#!/bin/bash\n\n# Reported on the list: it goes like this.\n"
                                     "# Guards: an append is not lost\n#NODES : 5\n# ready: O2CB\n"
@@ -38,7 +38,7 @@ TEST(ScriptCase, HeaderSaysWhatItNeeds) {
   EXPECT_EQ(spec.kernels, (std::map<int, std::string>{{1, "stock"}, {12, "@none"}}));
 }
 
-TEST(ScriptCase, WhatIsWrongInTheHeaderIsNamedWithItsLine) {
+TEST(ScriptCase, HeaderErrorsNameTheLine) {
   EXPECT_THAT(refused("# Nodes: many\n"),
               HasSubstr("steps.sh:1: Nodes: \"many\": use a number from 1 to 16"));
   EXPECT_THAT(refused("#!/bin/sh\n# Node: 3\n"), HasSubstr("steps.sh:2: Node: write Nodes"));
@@ -125,7 +125,7 @@ TEST(ScriptCase, AllShippedScriptsLoad) {
   EXPECT_GT(count, 0);
 }
 
-TEST(ScriptCase, ItsNameComesFromTheFile) {
+TEST(ScriptCase, CaseNameIsDerivedFromTheFileName) {
   EXPECT_EQ(camel_case("lost-append_2"), "LostAppend2");
   EXPECT_EQ(camel_case("gr\xC3\xBC\xC3\x9F.e"), "GrE");
   const TemporaryDir dir(testing::TempDir());

@@ -22,7 +22,7 @@ namespace o2lab {
 
 namespace {
 
-/// The program that this process runs as a case: a case body gets no arguments.
+/// Holds the program that this process runs as a case. It is global because a case body takes no arguments.
 SuiteProgram& program_of_case() {
   static SuiteProgram program;
   return program;
@@ -33,22 +33,23 @@ std::function<void(CaseResult&)>& judge_of_tests() {
   return judge;
 }
 
-std::string own_lab() {
+std::string current_lab_id() {
   for (const LabRecord& lab : running_labs())
     if (lab.pid == ::getpid()) return lab.id;
-  fail(ErrorKind::infra, "this lab is not published");
+  fail(ErrorKind::infra, "this process is not in the list of running labs");
 }
 
-/// The end of a text file that may be large and still grow.
-std::string last_printed(const fs::path& file) {
-  constexpr std::streamoff kEnough = 4096;
+/// Returns the suite's last output line. Only the end of the file is read, because the file may be large and
+/// still growing.
+std::string last_output_line(const fs::path& file) {
+  constexpr std::streamoff kTailBytes = 4096;
   std::ifstream in(file, std::ios::binary | std::ios::ate);
   if (!in) return {};
   const std::streamoff size = in.tellg();
-  in.seekg(std::max<std::streamoff>(0, size - kEnough));
+  in.seekg(std::max<std::streamoff>(0, size - kTailBytes));
   std::string text{std::istreambuf_iterator<char>(in), {}};
   std::string line;
-  // What `o2lab exec` says about the end of the command is not the suite's.
+  // Skip the lines in which `o2lab exec` reports how the command ended.
   do {
     while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back())) != 0) text.pop_back();
     const size_t begin = text.rfind('\n') + 1;
@@ -58,61 +59,61 @@ std::string last_printed(const fs::path& file) {
   return one_line(line);
 }
 
-/// The command of the suite on one node.
+/// The suite's command, running on one node.
 class Command {
  public:
   Command(const SuiteProgram& program, Lab& lab, Node& node)
       : node_(node),
         dir_(program.dir),
-        written_(lab.cluster().plan().log_dir / ("suite-" + node.name())),
-        output_(fs::path(written_) += ".log"),
+        files_dir_(lab.cluster().plan().log_dir / ("suite-" + node.name())),
+        output_(fs::path(files_dir_) += ".log"),
         limit_(program.limit) {
-    std::error_code none;
-    fs::remove(output_, none);
-    process_ =
-        Process::start({.argv = {fs::read_symlink("/proc/self/exe").native(), "exec", "--lab", own_lab(),
-                                 "--timeout", fmt::format("{:.3f}", to_seconds(limit_)), node.name(), "--",
-                                 suite_command(program, lab.cluster().size(), node.number())},
-                        .env = {{"O2LAB_ROOT", repository_root().native()}},
-                        .out = output_});
+    std::error_code ignored;
+    fs::remove(output_, ignored);
+    process_ = Process::start(
+        {.argv = {fs::read_symlink("/proc/self/exe").native(), "exec", "--lab", current_lab_id(), "--timeout",
+                  fmt::format("{:.3f}", to_seconds(limit_)), node.name(), "--",
+                  suite_command(program, lab.cluster().size(), node.number())},
+         .env = {{"O2LAB_ROOT", repository_root().native()}},
+         .out = output_});
   }
   Command(const Command&) = delete;
   Command& operator=(const Command&) = delete;
   ~Command() { process_->stop_group(2s); }
 
-  std::string last_line() const { return last_printed(output_); }
+  std::string last_line() const { return last_output_line(output_); }
   bool ended() {
     if (!status_ && (status_ = process_->poll())) took_ = Clock::now() - begun_;
     return status_.has_value();
   }
   TestReport report() const {
-    const std::string why = fetch_written(node_, written_);
-    TestReport out = read_suite({output_, written_, dir_});
-    if (!why.empty()) out.problems.push_back("the files that it has written are lost: " + why);
-    // `prove` names the programs as they were given.
+    const std::string fetch_error = fetch_written(node_, files_dir_);
+    TestReport out = read_suite({output_, files_dir_, dir_});
+    if (!fetch_error.empty())
+      out.problems.push_back("the files that it has written are lost: " + fetch_error);
+    // `prove` names each test by the path that it was given. Strip the suite's directory.
     for (TestResult& one : out.tests)
       if (one.name.starts_with(dir_.native() + "/")) one.name.erase(0, dir_.native().size() + 1);
     return out;
   }
-  /// Fails the case if the command has timed out, or if it has failed and `tests_failed` does not explain
-  /// that.
+  /// Fails the case if the command timed out, or if it exited with an error although no test failed.
   void judge(CaseRecord& record, bool tests_failed) const {
     if (!status_ || status_->ok()) return;
     const std::string last = last_line();
-    const std::string said = last.empty() ? "it printed nothing" : "its last line: " + last;
+    const std::string last_output = last.empty() ? "it printed nothing" : "its last line: " + last;
     if (status_->code == kTimedOut && took_ >= limit_)
       record.fail(FailureClass::timeout,
                   fmt::format("{}: the command had not ended after {:.0f} s (--timeout); {}", node_.name(),
-                              to_seconds(limit_), said));
+                              to_seconds(limit_), last_output));
     else if (!tests_failed)
-      record.fail(FailureClass::expectation,
-                  fmt::format("{}: the command ended with {}; {}", node_.name(), status_->text(), said));
+      record.fail(FailureClass::expectation, fmt::format("{}: the command ended with {}; {}", node_.name(),
+                                                         status_->text(), last_output));
   }
   const Node& node() const { return node_; }
 
  private:
   Node& node_;
-  const fs::path dir_, written_, output_;
+  const fs::path dir_, files_dir_, output_;
   const Duration limit_;
   const TimePoint begun_ = Clock::now();
   std::optional<Process> process_;
@@ -122,38 +123,38 @@ class Command {
 
 using Commands = std::vector<std::unique_ptr<Command>>;
 
-/// "3 of 40 tests failed: a, b, c"; empty if none did.
+/// Returns a summary such as "3 of 40 tests failed: a, b, c", or an empty string if no test failed.
 std::string failed_tests(const std::vector<TestResult>& tests) {
-  constexpr size_t kNamed = 5;
+  constexpr size_t kMaxNames = 5;
   std::vector<std::string> names;
   for (const TestResult& one : tests)
     if (one.outcome == TestResult::Outcome::fail && one.known.empty()) names.push_back(one.name);
   if (names.empty()) return {};
   const size_t failed = names.size();
-  names.resize(std::min(failed, kNamed));
+  names.resize(std::min(failed, kMaxNames));
   return fmt::format("{} of {} tests failed: {}{}", failed, tests.size(), fmt::join(names, ", "),
-                     failed > kNamed ? ", …" : "");
+                     failed > kMaxNames ? ", …" : "");
 }
 
 /// Reads the results of all commands.
 TestReport report_of(const Commands& commands, const CaseSpec& spec) {
   TestReport out;
   for (const auto& one : commands) {
-    const std::string of = commands.size() > 1 ? one->node().name() : "";
+    const std::string node_name = commands.size() > 1 ? one->node().name() : "";
     TestReport report = one->report();
     for (TestResult& test : report.tests) {
-      if (!of.empty()) test.name = of + "/" + test.name;
+      if (!node_name.empty()) test.name = node_name + "/" + test.name;
       if (judge_of_tests()) judge_test(test, spec.suite, spec.name, judge_of_tests());
       out.tests.push_back(std::move(test));
     }
     for (const std::string& problem : report.problems)
-      out.problems.push_back(of.empty() ? problem : fmt::format("{}: {}", of, problem));
+      out.problems.push_back(node_name.empty() ? problem : fmt::format("{}: {}", node_name, problem));
   }
   return out;
 }
 
 void run_suite(Lab& lab) {
-  constexpr Duration kToEnd = 60s;  // for the connection, and for a command that is told to end
+  constexpr Duration kGracePeriod = 60s;  // time to connect, and to stop a command that timed out
   const SuiteProgram& program = program_of_case();
   const fs::path case_dir = lab.cluster().plan().log_dir;
   bring_suite(lab, program.dir);
@@ -163,16 +164,17 @@ void run_suite(Lab& lab) {
     if (program.everywhere || node->number() == 1)
       commands.push_back(std::make_unique<Command>(program, lab, *node));
   try {
-    lab.wait_until("the suite to end", program.limit + kToEnd, [&] {
+    lab.wait_until("the suite to end", program.limit + kGracePeriod, [&] {
       bool all = true;
       for (const auto& one : commands) all = one->ended() && all;
-      // A failure during this wait is reported with the last line as its step.
+      // If the case fails during this wait, the report shows the suite's last output line as the current
+      // step.
       const std::string last = commands.front()->last_line();
       if (!last.empty()) lab.record().set_step(last);
       return Seen{all, ""};
     });
   } catch (const Error& error) {
-    // The tests so far are results, too.
+    // Keep the results of the tests that have already finished.
     if (error.kind() != ErrorKind::infra) write_tests(report_of(commands, lab.spec()).tests, case_dir);
     throw;
   }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs a user's external test suite (`o2lab run --suite`) as a case, and turns each of its tests into a
+// result.
 #pragma once
 
 #include <functional>
@@ -10,27 +12,28 @@
 
 namespace o2lab {
 
-/// A program of the user that a case runs on its nodes (`o2lab run --suite`).
+/// The external test program that the case runs on its nodes.
 struct SuiteProgram {
-  fs::path dir;                 ///< its folder, the same path on this host and on the nodes
-  std::string command;          ///< for the node's shell, run in that folder
-  bool everywhere = false;      ///< on all nodes at the same time instead of node1 alone
-  Duration limit = kTimeLimit;  ///< that the command may take
+  fs::path dir;                 ///< the suite's directory, at the same path on host and nodes
+  std::string command;          ///< a shell command, run in that directory
+  bool everywhere = false;      ///< run on all nodes in parallel instead of only on node1
+  Duration limit = kTimeLimit;  ///< the time limit of the command
   static constexpr Duration kTimeLimit = 900s;
 };
 
-/// Registers the program as a case and returns its full name: Suite.NAME, with NAME from its folder. The case
-/// has the nodes and volumes of the topology in this file (SuiteImage::topology()). Each test that the
-/// program reports becomes a result of its own: Suite.NAME/TEST (suite/test_result.h). A process has one
-/// program.
+/// Registers the program as a case and returns its full name, Suite.NAME, with NAME derived from its
+/// directory. The file `topology` (SuiteImage::topology()) defines the nodes and volumes. Each test that the
+/// program reports becomes a separate result, Suite.NAME/TEST (suite/test_result.h). A process can register
+/// only one program.
 std::string register_suite(SuiteProgram program, const fs::path& topology);
 
-/// Judges each test by `judge`, as if it were a case, before the case of the program is judged: a test that
-/// fails as expected does not fail it.
+/// Sets a function that can adjust the result of each test before the suite's case is judged. A test that
+/// fails as expected then does not fail the suite.
 void judge_tests_by(std::function<void(CaseResult&)> judge);
 
-/// Takes the result of a case followed by those of its tests. Removes the finding of a suite that only sums
-/// up its tests ("3 of 40 tests failed: a, b, c"), so that the suite itself fails only by its other findings.
+/// Removes the summary finding ("3 of 40 tests failed: a, b, c") from a suite's result, so that only its
+/// other findings can fail the suite itself. `results` holds the suite's result, followed by the results of
+/// its tests.
 std::vector<CaseResult> without_count_of_tests(std::vector<CaseResult> results);
 
 }  // namespace o2lab

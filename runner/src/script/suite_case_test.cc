@@ -19,7 +19,7 @@ std::string refused(const std::string& given) {
   return refusal_of([&] { suite_folder(given); });
 }
 
-TEST(SuiteCase, SaysWhatIsWrongWithAFolder) {
+TEST(SuiteCase, RejectsAnUnusableDirectory) {
   const TemporaryDir dir(testing::TempDir());
   EXPECT_THAT(refused(dir.path()), HasSubstr("the directory is empty"));
   write_file(dir.path() / "run", "");
@@ -29,7 +29,7 @@ TEST(SuiteCase, SaysWhatIsWrongWithAFolder) {
   EXPECT_THAT(refused("/usr/bin"), HasSubstr("copy it to another place"));
 }
 
-TEST(SuiteCase, NodesKeepWhatTheyNeed) {
+TEST(SuiteCase, RejectsPathsThatWouldHideSystemDirectoriesOnNodes) {
   for (const char* taken : {"/", "/root", "/etc", "/usr/lib/ltp", "/dev/shm/x", "/mnt/data/ltp", "/mnt1"})
     EXPECT_NE(refused_on_node(taken), "") << taken;
   for (const char* free :

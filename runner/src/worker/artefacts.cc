@@ -3,9 +3,9 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
-#include <sstream>
 
 #include "base/error.h"
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "cluster/cluster.h"
 #include "disk/disk_log.h"
@@ -16,11 +16,10 @@ namespace o2lab {
 
 namespace {
 
-/// Kernel lines of a console: those with a printk stamp, "[   12.345678] …".
+/// Returns the console lines that have a printk timestamp, such as "[   12.345678] …".
 std::string kernel_lines(const std::string& console) {
-  std::istringstream in(console);
   std::string out;
-  for (std::string line; std::getline(in, line);) {
+  for (std::string line : split_lines(console)) {
     line.erase(std::remove(line.begin(), line.end(), '\r'), line.end());
     const size_t close = line.find(']');
     if (line.rfind('[', 0) == 0 && close != std::string::npos &&
@@ -30,17 +29,18 @@ std::string kernel_lines(const std::string& console) {
   return out;
 }
 
-/// Every heartbeat write of every node to every volume, decoded.
-nlohmann::ordered_json heartbeat_of_all(const fs::path& case_dir, int nodes,
-                                        const std::map<int, HeartbeatRegion>& regions) {
+/// Returns the decoded heartbeat writes of all nodes to all volumes.
+nlohmann::ordered_json all_heartbeat_writes(const fs::path& case_dir, int nodes,
+                                            const std::map<int, HeartbeatRegion>& regions) {
   // A heartbeat takes 2 s of sleep plus the time for its reads and writes.
-  constexpr Duration kLongest = Topology::heartbeat_period + 1s;
+  constexpr Duration kMaxHeartbeatGap = Topology::heartbeat_period + 1s;
   nlohmann::ordered_json out = nlohmann::ordered_json::array();
   for (const auto& [volume, region] : regions)
     for (int node = 1; node <= nodes; ++node) {
       DiskLog log(case_dir / disk_log_name(node, volume));
       log.refresh();
-      out.push_back(heartbeat_json(node, volume, region, heartbeat_writes(log.requests(), region), kLongest));
+      out.push_back(
+          heartbeat_json(node, volume, region, heartbeat_writes(log.requests(), region), kMaxHeartbeatGap));
     }
   return out;
 }
@@ -59,8 +59,8 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     if (fs::exists(case_dir / file))
       result.artefacts.push_back({label, fs::relative(case_dir / file, run_dir).native()});
   };
-  int telling = result.kernel_reports.empty() ? 1 : result.kernel_reports.front().node;
-  if (telling < 1 || telling > nodes) telling = 1;
+  int relevant_node = result.kernel_reports.empty() ? 1 : result.kernel_reports.front().node;
+  if (relevant_node < 1 || relevant_node > nodes) relevant_node = 1;
   for (int node = 1; node <= nodes; ++node) {
     const std::string stem = fmt::format("node{}", node);
     const std::string console = read_file_or_empty(case_dir / (stem + ".console"));
@@ -70,10 +70,11 @@ void collect_artefacts(const fs::path& run_dir, const fs::path& case_dir, int no
     list(stem + " dmesg", stem + ".dmesg");
     list(stem + " locks", lock_state_name(node));
     list(stem + " journal", stem + ".journal");
-    if (node == telling && result.failed()) result.console_tail = tail(console, 4000);
+    if (node == relevant_node && result.failed()) result.console_tail = tail(console, 4000);
   }
   if (!regions.empty()) {
-    write_file(case_dir / "heartbeat.json", json_text(heartbeat_of_all(case_dir, nodes, regions), 0) + "\n");
+    write_file(case_dir / "heartbeat.json",
+               json_text(all_heartbeat_writes(case_dir, nodes, regions), 0) + "\n");
     list("heartbeat writes", "heartbeat.json");
   }
   list("network", "network.pcapng");

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Collects the files that a finished case leaves in its directory.
 #pragma once
 
 #include <map>

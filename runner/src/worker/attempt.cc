@@ -18,23 +18,25 @@ namespace o2lab {
 
 namespace {
 
-/// Returns each death of a program that served a disk to a running node. One may also abort when it answers a
-/// QEMU that is gone (see Cluster::power_on()), which changes no verdict.
-std::vector<Event> lost_disks(const EventLog& events, size_t begun) {
+/// Returns the events in which the nbdkit process of a running node died. nbdkit may also abort when it
+/// replies to a QEMU that has exited (see Cluster::power_on()). Those deaths are left out, because they must
+/// not change the verdict.
+std::vector<Event> disk_path_deaths(const EventLog& events, size_t first_event) {
   std::set<int> off;
-  return events.since(begun, [&](const Event& event) {
+  return events.since(first_event, [&](const Event& event) {
     if (event.is(event_type::kPowerOn)) off.erase(event.node);
     if (event.is(event_type::kPowerOff) || event.is(event_type::kNodeGone)) off.insert(event.node);
     return event.is(event_type::kDiskPathDied) && off.count(event.node) == 0;
   });
 }
 
-/// Returns the end of a program that the nodes depend on. They fail by it, but the lab is to blame.
-std::optional<Finding> trouble_of(LabContext& lab, size_t begun) {
+/// Returns a finding if libvirt or an nbdkit process has died. The nodes fail as a result, but the cause is
+/// the infrastructure.
+std::optional<Finding> infrastructure_failure(LabContext& lab, size_t first_event) {
   Finding finding{"the connection to libvirt has ended, and with it the nodes: was its daemon restarted?"};
   finding.kind = FindingKind::lab;
   if (lab.services().hypervisor->was_disconnected()) return finding;
-  const std::vector<Event> died = lost_disks(lab.events(), begun);
+  const std::vector<Event> died = disk_path_deaths(lab.events(), first_event);
   if (died.empty()) return {};
   finding.text = fmt::format("the program that serves node{} its disk has died: {}{}", died[0].node,
                              died[0].fields.value("how", ""), died[0].fields.value("said", ""));
@@ -43,7 +45,7 @@ std::optional<Finding> trouble_of(LabContext& lab, size_t begun) {
   return finding;
 }
 
-/// Returns the suite in snake_case, which is the name of its source file in cases/.
+/// Returns the suite name in snake_case, for the field "family" of results.
 std::string family_of(const CaseSpec& spec) {
   std::string out;
   for (const char c : spec.suite) {
@@ -60,10 +62,10 @@ Verdict verdict_of(const CaseRecord& record, FailureClass failure) {
   return failure == FailureClass::infra ? Verdict::error : Verdict::fail;
 }
 
-/// Why a case has no audits of its nodes and volumes; empty if it has.
-std::string why_no_audits(const CaseSpec& spec) {
+/// Returns why the nodes and volumes of this case are not audited, or an empty string if they are.
+std::string no_audit_reason(const CaseSpec& spec) {
   if (spec.ready == Ready::booted) return "the case runs no cluster";
-  return spec.umount ? "" : "the case leaves its nodes as they are";
+  return spec.umount ? "" : "the case does not unmount its volumes";
 }
 
 }  // namespace
@@ -72,7 +74,7 @@ CaseAttempt::CaseAttempt(LabContext& lab, LiveCluster& live, CaseEvidence& evide
                          ClusterSource& source)
     : lab_(lab), live_(live), evidence_(evidence), bundle_(bundle), source_(source) {
   lab_.hub().on_letting_go([this] {
-    if (std::uncaught_exceptions() > 0 || evidence_.record.failed()) keep_state();
+    if (std::uncaught_exceptions() > 0 || evidence_.record.failed()) save_failure_state();
   });
 }
 
@@ -80,14 +82,14 @@ CaseAttempt::~CaseAttempt() {
   lab_.hub().on_letting_go({});
 }
 
-void CaseAttempt::begin_evidence() {
+void CaseAttempt::reset_evidence() {
   evidence_.reset();
-  begun_ = lab_.events().position();
-  behind_ = o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu());
+  first_event_ = lab_.events().position();
+  initial_lag_ = o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu());
 }
 
-CaseResult CaseAttempt::begin(const RegisteredCase& wanted, uint64_t seed) {
-  const CaseSpec& spec = wanted.spec;
+CaseResult CaseAttempt::begin(const RegisteredCase& test_case, uint64_t seed) {
+  const CaseSpec& spec = test_case.spec;
   const RunOptions& options = lab_.options();
   CaseResult result;
   result.suite = spec.suite;
@@ -99,12 +101,12 @@ CaseResult CaseAttempt::begin(const RegisteredCase& wanted, uint64_t seed) {
   result.lab = options.lab;
   result.seed = seed;
   result.started = Clock::now();
-  lab_.events().add(0, event_type::kCaseStarted, {{"case", wanted.full_name()}});
+  lab_.events().add(0, event_type::kCaseStarted, {{"case", test_case.full_name()}});
   return result;
 }
 
 Duration CaseAttempt::behind() const {
-  return o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu()) - behind_;
+  return o2lab::behind(lab_.clock(), lab_.accel(), live_.qemu_cpu()) - initial_lag_;
 }
 
 void CaseAttempt::recording_errors(const std::function<void()>& work) {
@@ -117,15 +119,15 @@ void CaseAttempt::recording_errors(const std::function<void()>& work) {
   }
 }
 
-CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_dir, uint64_t seed,
+CaseResult CaseAttempt::run(const RegisteredCase& test_case, const fs::path& case_dir, uint64_t seed,
                             const Schedule* replayed) {
-  const CaseSpec& spec = wanted.spec;
-  begin_evidence();
-  const TimePoint asked = Clock::now();
+  const CaseSpec& spec = test_case.spec;
+  reset_evidence();
+  const TimePoint requested_at = Clock::now();
   const bool ready = source_.get_ready(spec);
-  if (ready) begin_evidence();
-  CaseResult result = begin(wanted, seed);
-  if (!ready) result.started = asked;
+  if (ready) reset_evidence();
+  CaseResult result = begin(test_case, seed);
+  if (!ready) result.started = requested_at;
   const Duration cpu_before = live_.qemu_cpu();
   bool brought_up = false;
   state_dir_ = case_dir;
@@ -143,7 +145,7 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
             evidence_.record, lab_.options().no_faults, seed, replayed);
     evidence_.record.set_step("");
     lab_.events().add(0, event_type::kCaseBody);
-    wanted.body(lab);
+    test_case.body(lab);
     evidence_.record.set_step("");
   });
   const std::map<int, HeartbeatRegion> regions = end(spec, case_dir, brought_up);
@@ -153,30 +155,30 @@ CaseResult CaseAttempt::run(const RegisteredCase& wanted, const fs::path& case_d
   return result;
 }
 
-AuditContext CaseAttempt::scene_of(const CaseSpec& spec, const fs::path& case_dir) {
+AuditContext CaseAttempt::audit_context(const CaseSpec& spec, const fs::path& case_dir) {
   Topology topology;
   try {
     topology = lab_.topology_for(spec);
   } catch (const Error&) {
-    // The attempt has failed by this already.
+    // The attempt has already failed with this error.
   }
   topology.nodes = spec.nodes;
   topology.volumes = spec.volumes;
   Cluster* cluster = live_.is_up() ? &live_.cluster() : nullptr;
-  return {evidence_.record, lab_.events(),      begun_,  &lab_.hub(), cluster,
-          topology,         lab_.runtime_dir(), case_dir};
+  return {evidence_.record, lab_.events(), first_event_,       &lab_.hub(),
+          cluster,          topology,      lab_.runtime_dir(), case_dir};
 }
 
 void CaseAttempt::audit_passed(const CaseSpec& spec, AuditContext& context,
                                const std::function<void()>& release) {
   context.record.set_step("audit");
   live_.cluster().heal();
-  if (const std::string why = why_no_audits(spec); !why.empty()) return skip_audits(context, why);
+  if (const std::string reason = no_audit_reason(spec); !reason.empty()) return skip_audits(context, reason);
   run_audits(context, Audit::When::mounted);
   wait_for_gfs2_deletes(live_.cluster(), lab_.hub());
   unmount_all(live_.cluster());
   run_audits(context, Audit::When::unmounted);
-  // The console line of kmemleak does not say whose memory leaked; the audit does.
+  // kmemleak's console line does not identify the leaking code, so leave the verdict to the leak audit.
   context.record.only_note_reports("kmemleak: ");
   audit_leaks(live_.cluster(), lab_.hub());
   release();
@@ -186,22 +188,22 @@ void CaseAttempt::audit_passed(const CaseSpec& spec, AuditContext& context,
 }
 
 bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool brought_up) {
-  const auto nobody_to_ask = [&]() -> std::string {
+  const auto skip_reason = [&]() -> std::string {
     if (lab_.interrupted()) return "the run was interrupted";
-    if (std::string why = why_no_audits(spec); !why.empty()) return why;
+    if (std::string reason = no_audit_reason(spec); !reason.empty()) return reason;
     CaseResult so_far;
     context.record.into(so_far);
-    if (so_far.failure == FailureClass::infra) return "the lab itself had failed";
+    if (so_far.failure == FailureClass::infra) return "an infrastructure error occurred";
     if (!brought_up || !live_.is_up()) return "the nodes were never brought up";
-    return lab_.options().keep ? "--keep left the nodes to whoever looked at them" : "";
+    return lab_.options().keep ? "the nodes were left to the user with --keep" : "";
   };
-  if (const std::string why = nobody_to_ask(); !why.empty()) {
-    skip_audits(context, why);
+  if (const std::string reason = skip_reason(); !reason.empty()) {
+    skip_audits(context, reason);
     return false;
   }
   context.record.set_step("audit after the failure");
   recording_errors([&] { live_.cluster().heal(); });
-  // The lab's own hub would end every wait because the case has failed.
+  // Use a separate hub. The lab's hub aborts every wait once the case has failed.
   WaitHub hub;
   const WaitHub::Guard stops = hub.add_interrupt([this]() -> std::optional<Error> {
     if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
@@ -213,7 +215,7 @@ bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool
   return true;
 }
 
-void CaseAttempt::note_regions() {
+void CaseAttempt::record_volume_uuids() {
   if (!live_.is_up()) return;
   try {
     for (int volume = 0; volume < live_.cluster().plan().volumes; ++volume)
@@ -227,7 +229,7 @@ void CaseAttempt::note_regions() {
 std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::path& case_dir,
                                                 bool brought_up) {
   CaseRecord& record = evidence_.record;
-  AuditContext context = scene_of(spec, case_dir);
+  AuditContext context = audit_context(spec, case_dir);
   bool released = false;
   const auto release = [&] {
     if (!std::exchange(released, true)) source_.release(spec);
@@ -235,15 +237,15 @@ std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::
   if (!record.failed()) recording_errors([&] { audit_passed(spec, context, release); });
   // Check now, while the disks of the case still exist: they may be what fills the file system.
   if (record.failed()) lab_.check_space();
-  const bool keeps_state = record.failed() && live_.is_up() && !lab_.interrupted();
-  if (keeps_state) keep_state();
+  const bool saves_state = record.failed() && live_.is_up() && !lab_.interrupted();
+  if (saves_state) save_failure_state();
   state_dir_.clear();
   if (record.failed() && lab_.options().keep && !lab_.interrupted() && live_.is_up()) wait_for_user(spec);
   std::map<int, HeartbeatRegion> regions = live_.regions();
-  note_regions();
+  record_volume_uuids();
   const bool fsck_follows = record.failed() && audit_failed(spec, context, brought_up);
   release();
-  if (keeps_state) bundle_.keep_volumes(live_.cluster());
+  if (saves_state) bundle_.keep_volumes(live_.cluster());
   if (fsck_follows) {
     run_late_audits(context, Audit::When::released);
     record.set_step("");
@@ -254,8 +256,8 @@ std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::
 void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
                            const std::map<int, HeartbeatRegion>& regions, CaseResult& result) {
   CaseRecord& record = evidence_.record;
-  for (const Finding& wrong : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, wrong);
-  AuditContext context = scene_of(spec, case_dir);
+  for (const Finding& violation : evidence_.oracle.verdict()) record.fail(FailureClass::kernel, violation);
+  AuditContext context = audit_context(spec, case_dir);
   context.regions = regions;
   if (!record.was_interrupted()) recording_errors([&] { run_audits(context, Audit::When::ended); });
   for (const Finding& missing : record.missing()) record.fail(FailureClass::expectation, missing);
@@ -263,13 +265,14 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
     for (const Finding& lost : record.lost_lines()) record.fail(FailureClass::infra, lost);
   result.ended = Clock::now();
   record.into(result);
-  const std::optional<Finding> trouble = trouble_of(lab_, begun_);
+  const std::optional<Finding> infra_failure = infrastructure_failure(lab_, first_event_);
   if (result.failure != FailureClass::none) {
     lab_.check_space();
-    // It explains no report that a lost disk or node cannot cause.
-    const bool lab_is_to_blame = (trouble || !lab_.broken().empty()) && !reports_kernel_fault(result);
-    if (trouble)
-      result.messages.insert(lab_is_to_blame ? result.messages.begin() : result.messages.end(), *trouble);
+    // An infrastructure failure does not excuse a kernel report that a lost disk or node cannot cause.
+    const bool lab_is_to_blame = (infra_failure || !lab_.broken().empty()) && !reports_kernel_fault(result);
+    if (infra_failure)
+      result.messages.insert(lab_is_to_blame ? result.messages.begin() : result.messages.end(),
+                             *infra_failure);
     if (lab_is_to_blame) result.failure = FailureClass::infra;
   }
   result.verdict = verdict_of(record, result.failure);
@@ -282,7 +285,7 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
   }
 }
 
-void CaseAttempt::keep_state() noexcept {
+void CaseAttempt::save_failure_state() noexcept {
   try {
     const std::lock_guard lock(state_mutex_);
     const fs::path dir = std::exchange(state_dir_, {});
@@ -290,14 +293,15 @@ void CaseAttempt::keep_state() noexcept {
     Cluster& cluster = live_.cluster();
     const TimePoint begun = Clock::now();
     evidence_.oracle.tolerate_deaths(Duration::zero());
-    // Save the memory first: queries may crash a node, and a node with a hung disk soon fences itself.
-    const TimePoint stood = Clock::now();
+    // Dump the memory first. The queries that follow may crash a node, and a node with a hung disk soon
+    // fences itself.
+    const TimePoint paused_at = Clock::now();
     bundle_.keep_memory(cluster);
-    evidence_.oracle.tolerate_deaths(Clock::now() - stood);
-    const std::map<std::string, std::string> lacking = save_lock_state(cluster, dir);
-    bundle_.lacks(cluster, lacking);
+    evidence_.oracle.tolerate_deaths(Clock::now() - paused_at);
+    const std::map<std::string, std::string> missing_files = save_lock_state(cluster, dir);
+    bundle_.lacks(cluster, missing_files);
     lab_.events().add(0, event_type::kStateKept,
-                      {{"seconds", to_seconds(Clock::now() - begun)}, {"lacking", lacking}});
+                      {{"seconds", to_seconds(Clock::now() - begun)}, {"lacking", missing_files}});
   } catch (const std::exception& error) {
     lab_.events().add(0, event_type::kStateLost, {{"error", error.what()}});
   }
@@ -307,14 +311,14 @@ void CaseAttempt::wait_for_user(const CaseSpec& spec) {
   live_.publish(spec, true);
   Lab lab(spec, live_.cluster(), live_.o2cb(), lab_.hub(), lab_.events(), evidence_.oracle, evidence_.record);
   const LabControl control(lab_.runtime_dir(), lab);
-  std::string reach;
+  std::string shell_commands;
   for (const Node* node : live_.cluster().running_nodes())
-    reach += fmt::format("  {} shell node{} --lab {}\n", typed_program(), node->number(), lab_.id());
+    shell_commands += fmt::format("  {} shell node{} --lab {}\n", typed_program(), node->number(), lab_.id());
   CaseResult so_far;
   evidence_.record.into(so_far);
   fmt::print(stderr,
              "\n{}.{} failed and --keep was given: {}\nNodes that still run:\n{}Ctrl-C ends the run.\n",
-             spec.suite, spec.name, so_far.reason(), reach.empty() ? "  none\n" : reach);
+             spec.suite, spec.name, so_far.reason(), shell_commands.empty() ? "  none\n" : shell_commands);
   if (lab_.options().on_stay) lab_.options().on_stay();
   try {
     lab_.hub().wait(

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// One attempt at a case: cluster startup, the case body, the audits and the verdict.
 #pragma once
 
 #include <map>
@@ -21,37 +22,39 @@ class CaseAttempt {
   CaseAttempt(const CaseAttempt&) = delete;
   CaseAttempt& operator=(const CaseAttempt&) = delete;
 
-  /// Never throws. `replayed`: the fault schedule to repeat, for a case that chooses its faults at random;
-  /// null: choose them by the seed.
-  CaseResult run(const RegisteredCase& wanted, const fs::path& case_dir, uint64_t seed,
+  /// Runs the case and never throws. If `replayed` is not null, a case with random faults uses that schedule
+  /// instead of deriving one from the seed.
+  CaseResult run(const RegisteredCase& test_case, const fs::path& case_dir, uint64_t seed,
                  const Schedule* replayed);
-  /// Position of the attempt's first event in the event log.
-  size_t begun() const { return begun_; }
-  /// How far the nodes fell behind because the lab clock ran faster than they could.
+  /// Returns the position of the attempt's first event in the event log.
+  size_t begun() const { return first_event_; }
+  /// Returns how far the nodes have lagged behind the lab clock because the host could not keep up with it.
   Duration behind() const;
 
  private:
-  /// Forgets what came before; what follows counts for the case.
-  void begin_evidence();
-  CaseResult begin(const RegisteredCase& wanted, uint64_t seed);
+  /// Discards the evidence so far. Everything from now on counts for the case.
+  void reset_evidence();
+  CaseResult begin(const RegisteredCase& test_case, uint64_t seed);
   /// Runs the audits, saves the state after a failure, and releases the nodes. Returns the heartbeat regions
   /// of the volumes. Never throws.
   std::map<int, HeartbeatRegion> end(const CaseSpec& spec, const fs::path& case_dir, bool brought_up);
-  AuditContext scene_of(const CaseSpec& spec, const fs::path& case_dir);
-  /// Audits a case that has not failed. `release` makes the nodes release the volumes. Throws.
+  AuditContext audit_context(const CaseSpec& spec, const fs::path& case_dir);
+  /// Audits a case that has not failed so far. `release` makes the nodes release the volumes. May throw.
   void audit_passed(const CaseSpec& spec, AuditContext& context, const std::function<void()>& release);
   /// Audits the nodes of a failed case. Returns true if its volumes may be audited once the nodes are off.
   bool audit_failed(const CaseSpec& spec, AuditContext& context, bool brought_up);
-  /// Records on the timeline which heartbeat region belongs to which volume. Call it while the disks exist.
-  void note_regions();
-  /// Determines the verdict and collects the artefacts. Call it when all reports of the case are in.
+  /// Adds the UUID of each volume to the timeline, to map heartbeat regions to volumes. Call it while the
+  /// disks exist.
+  void record_volume_uuids();
+  /// Determines the verdict and collects the artefacts. Call it after the last kernel report of the case has
+  /// arrived.
   void conclude(const CaseSpec& spec, const fs::path& case_dir, const std::map<int, HeartbeatRegion>& regions,
                 CaseResult& result);
   /// Runs `work` and records any exception.
   void recording_errors(const std::function<void()>& work);
-  /// Saves the memory, the locks and the blocked tasks of the nodes of a failed case. Does so only once,
-  /// before anything that the body holds is released. Thread-safe.
-  void keep_state() noexcept;
+  /// Saves the memory, locks and blocked tasks of the nodes of a failed case. Only the first call has an
+  /// effect, and it happens before the body's faults and locks are released. Thread-safe.
+  void save_failure_state() noexcept;
   void wait_for_user(const CaseSpec& spec);
 
   LabContext& lab_;
@@ -59,10 +62,10 @@ class CaseAttempt {
   CaseEvidence& evidence_;
   CaseBundle& bundle_;
   ClusterSource& source_;
-  size_t begun_ = 0;
-  Duration behind_{};       ///< LabClock::behind() at the start
+  size_t first_event_ = 0;
+  Duration initial_lag_{};  ///< the lab clock's lag when the attempt started
   std::mutex state_mutex_;  ///< the body may use several threads
-  fs::path state_dir_;      ///< folder of the case; empty once the state is saved
+  fs::path state_dir_;      ///< the case directory; cleared once the state is saved
 };
 
 }  // namespace o2lab

@@ -30,7 +30,7 @@ class Checkout {
     options_.flavour = "stock";
     options_.accel = Accel::tcg;
     options_.clock = Pace();
-    options_.naive_disk = true;  // no program serves the disks, and no checkpoint is made
+    options_.naive_disk = true;  // needs no nbdkit and creates no checkpoint
     options_.seed = 7;
   }
   RunOptions& options() { return options_; }
@@ -68,7 +68,7 @@ class OffCluster : public ClusterSource {
 
   std::vector<std::string> calls;
   bool fails = false;
-  std::function<bool()> before;  ///< get_ready()
+  std::function<bool()> before;  ///< if set, get_ready() returns its result
 
  private:
   LabContext& lab_;
@@ -115,7 +115,7 @@ TEST(LabContext, NeedsOnlyTheImageOfItsTopology) {
   EXPECT_EQ(lab.plan_of(CaseSpec(), lab.run_dir()).image->flavour, "stack");
 }
 
-TEST_F(CaseAttemptTest, CaseThatComesToItsEndPasses) {
+TEST_F(CaseAttemptTest, CaseWithoutFindingsPasses) {
   const CaseResult result = run([](Lab& lab) { lab.step("nothing"); });
   EXPECT_EQ(result.verdict, Verdict::pass) << result.reason();
   EXPECT_EQ(result.checkpoint, "key");
@@ -123,7 +123,7 @@ TEST_F(CaseAttemptTest, CaseThatComesToItsEndPasses) {
   EXPECT_THAT(source_.calls, ElementsAre("bring_up", "release", "end"));
 }
 
-TEST_F(CaseAttemptTest, NodesThatEndWithLibvirtAreTroubleOfTheLab) {
+TEST_F(CaseAttemptTest, LostLibvirtConnectionIsAnInfraError) {
   const CaseBody loses_a_node = [](Lab&) { fail(ErrorKind::node_gone, "node1 is gone"); };
   dynamic_cast<FakeHypervisor&>(*lab_.services().hypervisor).disconnect();
   const CaseResult result = run(loses_a_node);
@@ -146,7 +146,7 @@ TEST_F(CaseAttemptTest, WaitThatTimesOutNamesItsStep) {
   EXPECT_THAT(source_.calls, ElementsAre("bring_up", "release", "end"));
 }
 
-TEST_F(CaseAttemptTest, IntervalOutOfItsBoundsIsAFindingWithBoth) {
+TEST_F(CaseAttemptTest, IntervalOutsideItsWindowReportsExpectedAndMeasured) {
   const CaseResult result = run([](Lab& lab) { lab.interval("cut to fence", 3s, between(4s, 6s)); });
   EXPECT_EQ(result.verdict, Verdict::fail);
   ASSERT_EQ(result.messages.size(), 1U);
@@ -155,7 +155,7 @@ TEST_F(CaseAttemptTest, IntervalOutOfItsBoundsIsAFindingWithBoth) {
   EXPECT_EQ(result.messages[0].seen, "3.00 s");
 }
 
-TEST_F(CaseAttemptTest, ExpectedDeathThatNeverComesIsTheKernels) {
+TEST_F(CaseAttemptTest, MissingExpectedDeathIsAKernelFailure) {
   const CaseResult result = run([](Lab& lab) {
     [[maybe_unused]] const auto fence = lab.expect_fence(lab.node(2), Cause::quorum, within(1ms));
   });
@@ -165,7 +165,7 @@ TEST_F(CaseAttemptTest, ExpectedDeathThatNeverComesIsTheKernels) {
   EXPECT_EQ(result.messages[0].nodes, std::vector{2});
 }
 
-TEST_F(CaseAttemptTest, ClusterThatDoesNotComeUpIsAnErrorOfTheLab) {
+TEST_F(CaseAttemptTest, FailedClusterStartIsAnInfraError) {
   source_.fails = true;
   const CaseResult result = run([](Lab&) { FAIL() << "the body must not run"; });
   EXPECT_EQ(result.verdict, Verdict::error);
@@ -187,10 +187,10 @@ TEST_F(CaseAttemptTest, KernelReportBeforeTheCaseBeginsFailsIt) {
   ASSERT_EQ(result.messages.size(), 1U);
   EXPECT_THAT(result.messages[0].text, HasSubstr("use-after-free in ocfs2_fill_super"));
   source_.before = {};
-  EXPECT_EQ(run([](Lab&) {}).verdict, Verdict::pass) << "the next attempt starts anew";
+  EXPECT_EQ(run([](Lab&) {}).verdict, Verdict::pass) << "the next attempt starts without the old report";
 }
 
-TEST_F(CaseAttemptTest, DiskOfARunningNodeThatIsLostIsAnErrorOfTheLab) {
+TEST_F(CaseAttemptTest, LostDiskPathOfARunningNodeIsAnInfraError) {
   const CaseResult result = run([](Lab& lab) {
     lab.events().add(2, "disk", "disk_path_died", {{"how", "signal 6"}});
     fail(ErrorKind::check, "the file is gone");
@@ -199,7 +199,7 @@ TEST_F(CaseAttemptTest, DiskOfARunningNodeThatIsLostIsAnErrorOfTheLab) {
   EXPECT_THAT(result.messages[0].text, HasSubstr("serves node2 its disk has died: signal 6"));
 }
 
-TEST_F(CaseAttemptTest, LostDiskHidesNoReportThatItCannotCause) {
+TEST_F(CaseAttemptTest, LostDiskPathDoesNotExcuseAnUnrelatedKernelReport) {
   const auto run_with = [&](ReportKind kind) {
     static ReportKind reported;
     reported = kind;
@@ -234,10 +234,10 @@ TEST_F(CaseAttemptTest, CaseWhoseConsoleLostLinesHasNoVerdict) {
     lose(lab);
     fail(ErrorKind::check, "the file is gone");
   });
-  EXPECT_EQ(failed.verdict, Verdict::fail) << "another failure is not run again because of it";
+  EXPECT_EQ(failed.verdict, Verdict::fail) << "lost lines do not turn a real failure into an error";
 }
 
-TEST_F(CaseAttemptTest, DiskOfADeadNodeThatIsLostHidesNoFailure) {
+TEST_F(CaseAttemptTest, LostDiskPathOfADeadNodeDoesNotExcuseAFailure) {
   const CaseResult result = run([](Lab& lab) {
     lab.events().add(2, "lab", "power_off");
     lab.events().add(2, "disk", "disk_path_died", {{"how", "signal 6"}});
@@ -254,21 +254,21 @@ TEST_F(CaseAttemptTest, InterruptedCaseHasNoVerdict) {
   EXPECT_EQ(result.verdict, Verdict::skip);
 }
 
-TEST(CaseExecutorTest, LabThatFailsIsTriedOnceMoreInAFolderOfItsOwn) {
+TEST(WorkerTest, InfraErrorIsRetriedOnceInANewDirectory) {
   Checkout checkout;
   const StopFd stop;
-  Worker executor(checkout.options(), stop, [](const fs::path&) {
+  Worker worker(checkout.options(), stop, [](const fs::path&) {
     auto out = std::make_unique<FakeHypervisor>();
     out->before_create([](const NodeSpec&) { fail(ErrorKind::infra, "QEMU did not start"); });
     return out;
   });
-  const CaseResult result = executor.run(one_case([](Lab&) {}));
+  const CaseResult result = worker.run(one_case([](Lab&) {}));
   EXPECT_EQ(result.verdict, Verdict::error);
   EXPECT_EQ(result.attempts, 2);
   ASSERT_EQ(result.retry_reasons.size(), 1U);
   EXPECT_THAT(result.retry_reasons[0], HasSubstr("QEMU did not start"));
   EXPECT_EQ(result.dir, "cases/Suite.Name.2");
-  EXPECT_TRUE(executor.can_go_on());
+  EXPECT_TRUE(worker.can_go_on());
 }
 
 }  // namespace attempt_test

@@ -10,7 +10,7 @@ namespace {
 
 using nlohmann::ordered_json;
 
-/// Content of a piece, or the reason why it is missing.
+/// The content of a bundle file, or the reason why it is missing.
 struct Gathered {
   std::string text;
   bool is_text = false;
@@ -38,17 +38,18 @@ Gathered gather(const BundlePiece& piece) {
   return out;
 }
 
-std::string too_large(uint64_t size, uint64_t so_far, const BundleLimits& limits) {
+std::string size_limit_error(uint64_t size, uint64_t so_far, const BundleLimits& limits) {
   if (size > limits.piece)
-    return fmt::format("{} MiB, more than a piece may have ({} MiB)", size >> 20, limits.piece >> 20);
+    return fmt::format("{} MiB exceeds the limit of {} MiB per file", size >> 20, limits.piece >> 20);
   if (so_far + size > limits.total)
-    return fmt::format("{} MiB, and the bundle has {} of at most {} already", size >> 20, so_far >> 20,
-                       limits.total >> 20);
+    return fmt::format("{} MiB do not fit: the bundle has {} MiB already, and its limit is {} MiB",
+                       size >> 20, so_far >> 20, limits.total >> 20);
   return {};
 }
 
-/// Returns why a file cannot be opened; empty if it can. A file with a known size may still be unreadable.
-std::string unreadable(const fs::path& file) {
+/// Returns why a file cannot be opened, or an empty string if it can. A file whose size is known may still be
+/// unreadable.
+std::string open_error(const fs::path& file) {
   try {
     open_to_read(file);
     return {};
@@ -57,8 +58,8 @@ std::string unreadable(const fs::path& file) {
   }
 }
 
-ordered_json gone(const std::string& name, const std::string& why) {
-  return {{"name", name}, {"missing", why}};
+ordered_json missing_entry(const std::string& name, const std::string& reason) {
+  return {{"name", name}, {"missing", reason}};
 }
 
 ordered_json write_all(TarWriter& tar, const std::vector<BundlePiece>& pieces, const BundleLimits& limits) {
@@ -66,10 +67,10 @@ ordered_json write_all(TarWriter& tar, const std::vector<BundlePiece>& pieces, c
   uint64_t total = 0;
   for (const BundlePiece& piece : pieces) {
     Gathered got = gather(piece);
-    if (got.missing.empty()) got.missing = too_large(got.size, total, limits);
-    if (got.missing.empty() && !got.is_text) got.missing = unreadable(piece.file);
+    if (got.missing.empty()) got.missing = size_limit_error(got.size, total, limits);
+    if (got.missing.empty() && !got.is_text) got.missing = open_error(piece.file);
     if (!got.missing.empty()) {
-      out.push_back(gone(piece.name, got.missing));
+      out.push_back(missing_entry(piece.name, got.missing));
       continue;
     }
     const unsigned mode = piece.name.ends_with(".vmcore") ? 0600 : piece.mode;
@@ -86,16 +87,16 @@ ordered_json write_all(TarWriter& tar, const std::vector<BundlePiece>& pieces, c
 ordered_json write_bundle(const fs::path& file, const std::string& top,
                           const std::vector<BundlePiece>& pieces, ordered_json head,
                           const BundleLimits& limits) {
-  const fs::path part = file.native() + ".part";
+  const fs::path partial = file.native() + ".part";
   try {
-    TarWriter tar(part, top);
+    TarWriter tar(partial, top);
     head["pieces"] = write_all(tar, pieces, limits);
     tar.add_text(kManifestName, json_text(head, 1) + "\n");
     tar.close();
-    fs::rename(part, file);
+    fs::rename(partial, file);
   } catch (const std::exception& error) {
     std::error_code ignored;
-    fs::remove(part, ignored);
+    fs::remove(partial, ignored);
     fail(ErrorKind::infra, "{}", error.what());
   }
   return head;
@@ -107,17 +108,18 @@ nlohmann::json check_bundle(const fs::path& dir) {
   try {
     manifest = nlohmann::json::parse(read_file(file));
     if (manifest.at("schema").get<int>() != 1)
-      fail(ErrorKind::input, "{}: of another o2lab: schema {}", file.native(),
+      fail(ErrorKind::input, "{}: written by an incompatible version of o2lab: schema {}", file.native(),
            json_text(manifest.at("schema")));
     for (const nlohmann::json& piece : manifest.at("pieces")) {
       if (piece.contains("missing")) continue;
       const fs::path name = piece.at("name").get<std::string>();
       if (name.is_absolute() || std::find(name.begin(), name.end(), "..") != name.end())
-        fail(ErrorKind::input, "{}: names a file elsewhere: {}", file.native(), name.native());
+        fail(ErrorKind::input, "{}: lists a file outside the bundle: {}", file.native(), name.native());
       const fs::path path = dir / name;
       const Digest wanted{piece.at("size").get<uint64_t>(), piece.at("sha256").get<std::string>()};
       if (!(digest_of(path) == wanted))
-        fail(ErrorKind::input, "{}: not as it was written: its SHA-256 is another", path.native());
+        fail(ErrorKind::input, "{}: modified or damaged: the SHA-256 does not match the manifest",
+             path.native());
     }
   } catch (const nlohmann::json::exception& error) {
     fail(ErrorKind::input, "{}: {}", file.native(), error.what());

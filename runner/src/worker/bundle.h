@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The archive format of bundles. A bundle holds everything needed to inspect and rerun a failed case on
+// another host.
 #pragma once
 
 #include <functional>
@@ -15,18 +17,18 @@ namespace o2lab {
 inline constexpr const char* kBundleName = "bundle.tar.zst";
 inline constexpr const char* kManifestName = "MANIFEST.json";
 
-/// One file of a bundle. Its content is read or generated when the bundle is written.
+/// A "piece" is one file of a bundle. Its content is read or generated when the bundle is written.
 struct BundlePiece {
-  std::string name;                   ///< path in the bundle's folder
+  std::string name;                   ///< the path within the bundle
   fs::path file;                      ///< source file; unused if `make` is set
   std::function<std::string()> make;  ///< returns the content
-  std::string missing;                ///< reason, if it is known in advance that the file is missing
+  std::string missing;                ///< if not empty, the reason why the file is unavailable
   unsigned mode = 0644;
 };
 
 struct BundleLimits {
-  uint64_t piece = 1ULL << 30;  ///< bytes; larger pieces are left out
-  uint64_t total = 4ULL << 30;  ///< bytes of all pieces; pieces beyond it are left out
+  uint64_t piece = 1ULL << 30;  ///< maximum bytes per file; larger files are left out
+  uint64_t total = 4ULL << 30;  ///< maximum bytes of all files; files that do not fit are left out
 };
 
 /// Writes the archive: all available pieces in the given order, then MANIFEST.json. The manifest is `head`

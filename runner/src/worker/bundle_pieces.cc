@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Contents of a bundle: a folder that O2LAB_ROOT can point to, and case/ with the files of the case.
+// Selects the files of a bundle. The bundle has the layout of a checkout, so O2LAB_ROOT can point to it, plus
+// case/ with the files of the failed case.
 #include <unistd.h>
 
 #include <algorithm>
 #include <set>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/process.h"
+#include "base/strings.h"
 #include "base/user_text.h"
 #include "base/valid_text.h"
 #include "bash/script_files.h"
@@ -29,35 +30,35 @@ namespace {
 /// /proc/PID/exe, which works even if the program was replaced on disk.
 std::string stripped(const fs::path& file, const fs::path& staging) {
   const fs::path to = staging / "stripped";
-  const bool can =
+  const bool is_stripped =
       !find_program("strip").empty() &&
       run_program({"strip", "-o", to.native(), file.native()}, Deadline::of_host(60s)).status.ok();
-  std::string out = read_file(can ? to : file);
+  std::string out = read_file(is_stripped ? to : file);
   std::error_code ignored;
   fs::remove(to, ignored);
   return out;
 }
 
-/// Returns the path of a patch by its name: as listed in the series file, otherwise beside that file.
-fs::path listed_in(const fs::path& series, const std::string& name) {
-  std::istringstream in(unix_text(read_file_or_empty(series)));
-  for (std::string line; std::getline(in, line);)
+/// Returns the path of the patch with this file name, as the series file lists it. An unlisted patch is
+/// assumed to be next to the series file.
+fs::path patch_path_in_series(const fs::path& series, const std::string& name) {
+  for (const std::string& line : split_lines(unix_text(read_file_or_empty(series))))
     if (const fs::path patch = line.substr(0, line.find_first_of(" \t#")); patch.filename() == name)
       return series.parent_path() / patch;
   return series.parent_path() / name;
 }
 
-class Pieces {
+class BundleContents {
  public:
-  Pieces(const BundleSource& source, const fs::path& staging,
-         const std::map<std::string, std::string>& missing)
+  BundleContents(const BundleSource& source, const fs::path& staging,
+                 const std::map<std::string, std::string>& missing)
       : source_(source), staging_(staging), missing_(missing) {}
 
   std::vector<BundlePiece> all() {
     text(
         "repro.sh", [] { return repro_script(); }, 0755);
-    program();
-    script();
+    add_program();
+    add_script();
     file("lab/" + source_.topology.filename().native(), source_.topology);
     std::set<const KernelBuild*> kernels{source_.kernel};
     for (const auto& [node, kernel] : source_.kernels) kernels.insert(kernel);
@@ -66,9 +67,9 @@ class Pieces {
     for (const ImageBuild* image : source_.images)
       for (const char* name : {"image.json", "root.erofs"})
         file(fmt::format("build/image/{}/{}", image->flavour, name), image->dir / name);
-    story();
-    left_by_case();
-    kept();
+    add_results();
+    add_case_files();
+    add_node_state();
     return std::move(out_);
   }
 
@@ -78,13 +79,15 @@ class Pieces {
     out_.push_back({name, {}, std::move(make), "", mode});
   }
   /// Adds a file that several kernels may share, unless it was added already.
-  void once(const std::string& name, const fs::path& from) {
+  void add_once(const std::string& name, const fs::path& from) {
     if (std::none_of(out_.begin(), out_.end(), [&](const BundlePiece& piece) { return piece.name == name; }))
       file(name, from);
   }
-  void gone(const std::string& name, const std::string& why) { out_.push_back({name, {}, {}, why, 0644}); }
+  void add_missing(const std::string& name, const std::string& reason) {
+    out_.push_back({name, {}, {}, reason, 0644});
+  }
 
-  void program() {
+  void add_program() {
     const fs::path staging = staging_;
     text(
         "bin/o2lab", [staging] { return stripped(fmt::format("/proc/{}/exe", ::getpid()), staging); }, 0755);
@@ -96,28 +99,28 @@ class Pieces {
       file("bin/cases/" + library.filename().native(), library);
   }
 
-  /// Adds the script of a script case where register_scripts_of() finds it under the same name, and the files
-  /// beside it that it uses.
-  void script() {
-    const fs::path ran = source_.case_dir / "steps.sh";
+  /// Adds a script case's script at the path where register_scripts_of() gives it the same case name. Also
+  /// adds the neighbouring files that the script uses.
+  void add_script() {
+    const fs::path script_copy = source_.case_dir / "steps.sh";
     const RegisteredCase* known = find_case(source_.result->full_name());
-    std::error_code none;
-    if (known == nullptr || !fs::exists(ran, none)) return;
+    std::error_code ignored;
+    if (known == nullptr || !fs::exists(script_copy, ignored)) return;
     const fs::path from = known->spec.file;
     const fs::path folder = source_.result->suite == kBugSuite ? "bugs" / from.parent_path().filename() : "";
-    file(("cases" / folder / from.filename()).native(), ran);
-    std::string taken;
-    for (const ScriptFile& used : files_beside(from, read_file(ran))) {
+    file(("cases" / folder / from.filename()).native(), script_copy);
+    std::string included;
+    for (const ScriptFile& used : files_beside(from, read_file(script_copy))) {
       const fs::path name = "cases" / folder / used.name, path = from.parent_path() / used.name;
       if (used.missing.empty())
         out_.push_back({name, path, {}, "", ::access(path.c_str(), X_OK) == 0 ? 0755U : 0644U});
       else
-        gone(name, used.missing);
-      if (used.missing.empty()) taken += (taken.empty() ? "" : ", ") + used.name;
+        add_missing(name, used.missing);
+      if (used.missing.empty()) included += (included.empty() ? "" : ", ") + used.name;
     }
-    if (!taken.empty())
+    if (!included.empty())
       fmt::print(stderr, "o2lab: {}: the bundle includes these files beside the script: {}\n",
-                 source_.result->full_name(), taken);
+                 source_.result->full_name(), included);
     file("lab/steps.bash", source_.repository / "lab/steps.bash");
   }
 
@@ -134,12 +137,12 @@ class Pieces {
     for (const fs::directory_entry& entry : fs::recursive_directory_iterator(dir / "modules", error))
       if (entry.is_regular_file()) modules.insert(entry.path());
     for (const fs::path& module : modules) file(to + fs::relative(module, dir).native(), module);
-    if (modules.empty()) gone(to + "modules", "the build kept no modules with debug information");
+    if (modules.empty()) add_missing(to + "modules", "the build kept no modules with debug information");
   }
 
-  /// Adds the patches of a kernel build, but only if they have not changed since the build. build.json has
-  /// only their names and checksums, so this searches all possible places: patches of bugs are in cases/bugs,
-  /// those of planted defects in kernel-config/planted.
+  /// Adds the patches of a kernel build, unless they have changed since the build. build.json has only their
+  /// names and checksums, so all possible locations are searched, including cases/bugs and
+  /// kernel-config/planted.
   void patches(const KernelBuild& build) {
     const std::string series = build.info.value("series", "none");
     bool of_series = false;
@@ -147,46 +150,47 @@ class Pieces {
       const std::string name = patch.value("name", "");
       std::error_code error;
       bool changed = false;
-      std::vector<PatchPlace> places = places_of(series, name);
-      // The build may have converted it (kernel-config/lib/input.sh).
+      std::vector<PatchLocation> places = patch_locations(series, name);
+      // The build may have used a converted copy of the patch (kernel-config/lib/input.sh).
       places.push_back({cache_dir() / "kernel/input" / patch.value("sha256", "").substr(0, 12) / name,
                         "kernel-config/patches/" + name, true});
-      const auto here = std::find_if(places.begin(), places.end(), [&](const PatchPlace& place) {
+      const auto here = std::find_if(places.begin(), places.end(), [&](const PatchLocation& place) {
         if (!fs::exists(place.file, error)) return false;
         const bool same = digest_of(place.file).sha256 == patch.value("sha256", "");
         changed = changed || !same;
         return same;
       });
       if (here == places.end()) {
-        gone("kernel-config/patches/" + name,
-             fmt::format("{}: {}", (fs::path(series).parent_path() / name).native(),
-                         changed ? "has changed since the kernel was built" : "not there any more"));
+        add_missing("kernel-config/patches/" + name,
+                    fmt::format("{}: {}", (fs::path(series).parent_path() / name).native(),
+                                changed ? "has changed since the kernel was built" : "no longer exists"));
         continue;
       }
       of_series = of_series || here->of_series;
-      once(here->to, here->file);
+      add_once(here->to, here->file);
     }
-    if (of_series) once("kernel-config/patches/series", series);
+    if (of_series) add_once("kernel-config/patches/series", series);
   }
 
-  struct PatchPlace {
+  struct PatchLocation {
     fs::path file;
     std::string to;  ///< path in the bundle
     bool of_series = false;
   };
-  /// Returns the places where a patch with this name may be, the folder of the series first.
-  std::vector<PatchPlace> places_of(const fs::path& series, const std::string& name) const {
-    std::vector<PatchPlace> out{{listed_in(series, name), "kernel-config/patches/" + name, true}};
+  /// Returns the possible locations of a patch with this name, starting with the directory of the series.
+  std::vector<PatchLocation> patch_locations(const fs::path& series, const std::string& name) const {
+    std::vector<PatchLocation> out{
+        {patch_path_in_series(series, name), "kernel-config/patches/" + name, true}};
     // The build may come from another checkout that uses the same cache.
     for (const fs::path& root : {source_.repository, series.parent_path().parent_path().parent_path()}) {
       if (root.empty()) continue;
       std::set<fs::path> dirs{"kernel-config/fixes", "kernel-config/patches", "kernel-config/planted"};
-      std::error_code none;
-      for (const fs::directory_entry& bug : fs::directory_iterator(root / "cases/bugs", none))
+      std::error_code ignored;
+      for (const fs::directory_entry& bug : fs::directory_iterator(root / "cases/bugs", ignored))
         dirs.insert(fs::path("cases/bugs") / bug.path().filename());
       // Some patches have a variant for older kernels: 6.12/NAME beside NAME.
       for (const fs::path& dir : std::set<fs::path>(dirs))
-        for (const fs::directory_entry& entry : fs::directory_iterator(root / dir, none))
+        for (const fs::directory_entry& entry : fs::directory_iterator(root / dir, ignored))
           if (entry.is_directory()) dirs.insert(dir / entry.path().filename());
       for (const fs::path& dir : dirs)
         out.push_back(
@@ -195,7 +199,7 @@ class Pieces {
     return out;
   }
 
-  void story() {
+  void add_results() {
     nlohmann::json run = *source_.run;
     run.erase("cases");
     text("case/run.json", [run] { return json_text(run, 1) + "\n"; });
@@ -204,7 +208,7 @@ class Pieces {
     file("case/events.jsonl", staging_ / "events.jsonl");
   }
 
-  void left_by_case() {
+  void add_case_files() {
     std::set<fs::path> files;
     std::error_code error;
     for (const fs::directory_entry& entry : fs::directory_iterator(source_.case_dir, error))
@@ -229,7 +233,7 @@ class Pieces {
   }
 
   /// Adds volume images, memory dumps and lock states. They come last, as they may exceed the size limit.
-  void kept() {
+  void add_node_state() {
     std::vector<std::string> names{"shared0.o2image"};
     std::error_code error;
     for (const fs::directory_entry& entry : fs::directory_iterator(staging_, error))
@@ -239,17 +243,17 @@ class Pieces {
       names.push_back(memory_dump_name(node));
       if (!fs::exists(source_.case_dir / lock_state_name(node))) names.push_back(lock_state_name(node));
     }
-    for (const auto& [name, why] : missing_) names.push_back(name);
+    for (const auto& [name, reason] : missing_) names.push_back(name);
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     for (const std::string& name : names) {
-      const auto why = missing_.find(name);
-      if (why != missing_.end())
-        gone("case/" + name, why->second);
+      const auto reason = missing_.find(name);
+      if (reason != missing_.end())
+        add_missing("case/" + name, reason->second);
       else if (fs::exists(staging_ / name))
         file("case/" + name, staging_ / name);
       else
-        gone("case/" + name, "the case was found to have failed when its nodes had ended");
+        add_missing("case/" + name, "the failure was detected only after the nodes had been powered off");
     }
   }
 
@@ -263,7 +267,7 @@ class Pieces {
 
 std::vector<BundlePiece> bundle_pieces(const BundleSource& source, const fs::path& staging,
                                        const std::map<std::string, std::string>& missing) {
-  return Pieces(source, staging, missing).all();
+  return BundleContents(source, staging, missing).all();
 }
 
 }  // namespace o2lab

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Generates repro.sh, the script in a bundle that reruns the failed case.
 #include "worker/case_bundle.h"
 #include "worker/host_info.h"
 
-// Packages that a lab needs, as listed in the Makefile; empty in a build that was made without it.
+// The Debian packages that a lab needs. The Makefile passes the list; it is empty in a build without the
+// Makefile.
 #ifndef O2LAB_PACKAGES
 #define O2LAB_PACKAGES ""
 #endif
@@ -20,10 +22,10 @@ for package in {1}; do
   [ "$state" = installed ] || missing="$missing $package"
 done
 if [ -n "$missing" ] && command -v dpkg-query >/dev/null; then
-  echo "{0}: packages are missing, as {2} names them: apt-get install --no-install-recommends$missing" >&2
+  echo "{0}: packages are missing (names as in {2}): apt-get install --no-install-recommends$missing" >&2
   exit 3
 fi
-# As root libvirt 9.0 looks this user up before it reads its configuration.
+# When run as root, libvirt 9.0 looks up this user before it reads its configuration.
 if [ "$(id -u)" = 0 ] && ! getent passwd libvirt-qemu >/dev/null; then
   echo "{0}: a user is missing: useradd --system --user-group --no-create-home --shell /usr/sbin/nologin libvirt-qemu" >&2
   exit 3
@@ -35,8 +37,8 @@ fi
 std::string repro_script() {
   return R"sh(#!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Runs the case that left this bundle again, with the kernel, image and program that are in it, and says whether it fails
-# in the same way: exit 0 it does, 1 it does not. Takes the options of `o2lab repro` (--accel, --repeat, --results).
+# Reruns the failed case with the kernel, image and program in this bundle. Exits with 0 if the case fails in the same way,
+# and with 1 if it does not. Takes the options of `o2lab repro` (--accel, --repeat, --results).
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
 )sh" + host_checks("repro.sh") +

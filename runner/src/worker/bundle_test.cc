@@ -27,7 +27,7 @@ class Bundle : public testing::Test {
   const TemporaryDir dir_{testing::TempDir()};
 };
 
-TEST_F(Bundle, HoldsEveryPieceAndItsSum) {
+TEST_F(Bundle, ContainsEveryFileWithItsChecksum) {
   const ordered_json manifest =
       write({a(), {"repro.sh", {}, [] { return std::string("#!/bin/sh\n"); }, "", 0755}});
   ASSERT_EQ(manifest.at("pieces").size(), 2U);
@@ -39,14 +39,14 @@ TEST_F(Bundle, HoldsEveryPieceAndItsSum) {
   EXPECT_FALSE(fs::exists(file().native() + ".part"));
 }
 
-TEST_F(Bundle, KeepsTheMemoryOfNodesForItsOwner) {
+TEST_F(Bundle, MemoryDumpsAreReadableOnlyByTheOwner) {
   write({{"case/node1.vmcore", dir_.path() / "a", {}, "", 0644}});
   EXPECT_EQ(fs::status(file()).permissions(), fs::perms::owner_read | fs::perms::owner_write);
   EXPECT_THAT(run_program({"tar", "-tvf", file(), "top/case/node1.vmcore"}, Deadline::in(60s)).out,
               testing::StartsWith("-rw------- "));
 }
 
-TEST_F(Bundle, APieceThatCannotBeGatheredIsNamedAndStopsNothing) {
+TEST_F(Bundle, UnavailableFileIsListedAsMissing) {
   const ordered_json manifest = write({
       {"case/none", dir_.path() / "none", {}, "", 0644},
       {"case/throws", {}, []() -> std::string { fail(ErrorKind::infra, "it burns"); }, "", 0644},
@@ -67,21 +67,20 @@ TEST_F(Bundle, APieceThatCannotBeGatheredIsNamedAndStopsNothing) {
   check_bundle(top);
 }
 
-TEST_F(Bundle, WhatIsTooLargeIsLeftOut) {
+TEST_F(Bundle, FilesOverTheSizeLimitsAreLeftOut) {
   const ordered_json manifest =
       write({a(), a(), {"case/small", {}, [] { return std::string("x"); }, "", 0644}}, {100, 20});
   EXPECT_TRUE(manifest.at("pieces")[0].contains("sha256"));
   EXPECT_THAT(manifest.at("pieces")[1].at("missing").get<std::string>(), HasSubstr("the bundle has"));
   EXPECT_TRUE(manifest.at("pieces")[2].contains("sha256"));
   const ordered_json other = write({a()}, {5, 1000});
-  EXPECT_THAT(other.at("pieces")[0].at("missing").get<std::string>(),
-              HasSubstr("more than a piece may have"));
+  EXPECT_THAT(other.at("pieces")[0].at("missing").get<std::string>(), HasSubstr("exceeds the limit of"));
 }
 
-TEST_F(Bundle, NothingIsLeftOfOneThatCannotBeWritten) {
+TEST_F(Bundle, FailedWriteLeavesNoPartialFile) {
   const fs::path nowhere = dir_.path() / "nowhere" / kBundleName;
   EXPECT_THROW(write_bundle(nowhere, "top", {a()}, {{"schema", 1}}), Error);
-  // A folder has the archive's name, which causes an error only at the final rename.
+  // A directory with the archive's name makes only the final rename fail.
   fs::create_directories(file() / "x");
   EXPECT_THROW(write({a()}), Error);
   EXPECT_FALSE(fs::exists(file().native() + ".part"));
@@ -110,9 +109,9 @@ class ChangedBundle : public Bundle {
   fs::path top_;
 };
 
-TEST_F(ChangedBundle, IsFoundByItsSums) {
+TEST_F(ChangedBundle, IsDetectedByItsChecksums) {
   write_file(top_ / "case/a", "content of b");
-  refused("case/a: not as it was written");
+  refused("case/a: modified or damaged");
 }
 
 TEST_F(ChangedBundle, LackingAPieceIsRefused) {
@@ -120,22 +119,22 @@ TEST_F(ChangedBundle, LackingAPieceIsRefused) {
   refused("case/a");
 }
 
-TEST_F(ChangedBundle, WithoutAManifestIsNone) {
+TEST_F(ChangedBundle, WithoutAManifestIsRefused) {
   fs::remove(top_ / kManifestName);
   refused(kManifestName);
 }
 
 TEST_F(ChangedBundle, OfAnotherSchemaIsRefused) {
   change_manifest([](nlohmann::json& m) { m["schema"] = 2; });
-  refused("of another o2lab");
+  refused("incompatible version of o2lab");
 }
 
-TEST_F(ChangedBundle, NamingAFileElsewhereIsRefused) {
+TEST_F(ChangedBundle, WithAPathOutsideTheBundleIsRefused) {
   change_manifest([](nlohmann::json& m) { m["pieces"][0]["name"] = "../../a"; });
-  refused("names a file elsewhere");
+  refused("lists a file outside the bundle");
 }
 
-TEST_F(ChangedBundle, WithAManifestThatIsNoneIsRefused) {
+TEST_F(ChangedBundle, WithAnInvalidManifestIsRefused) {
   write_file(top_ / kManifestName, "{\"schema\":1,\"pieces\":[{}]}");
   refused(kManifestName);
   write_file(top_ / kManifestName, "not json");

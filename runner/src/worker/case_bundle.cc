@@ -16,21 +16,21 @@ namespace {
 constexpr uint64_t kReserve = 64 << 20;
 constexpr Duration kImageLimit = 120s;
 constexpr const char* kStagingName = ".bundles";
-/// Link in the folder of a case while its bundle is being made; points to the staging folder.
+/// A symlink in the case directory that points to the staging directory while the bundle is being collected.
 constexpr const char* kClaimName = "bundle.part";
 
-/// Locks the folder, so that only one lab of the run at a time counts the bundles.
+/// Locks the directory, so that only one worker of the run at a time counts the bundles.
 UniqueFd lock_dir(const fs::path& dir) {
   UniqueFd fd(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd || ::flock(fd.get(), LOCK_EX) != 0) fail_errno(fmt::format("lock {}", dir.native()));
   return fd;
 }
 
-std::string no_room(const fs::path& dir, uint64_t need) {
+std::string free_space_error(const fs::path& dir, uint64_t needed_bytes) {
   const uint64_t free = free_bytes(dir);
-  if (free >= need + kReserve) return {};
+  if (free >= needed_bytes + kReserve) return {};
   return fmt::format("{}: {} MiB are free, {} MiB are needed", dir.native(), free >> 20,
-                     (need + kReserve) >> 20);
+                     (needed_bytes + kReserve) >> 20);
 }
 
 }  // namespace
@@ -46,16 +46,17 @@ void CaseBundle::begin(const fs::path& case_dir, const fs::path& cluster_dir, bo
 bool CaseBundle::claim() {
   if (staging_ || refused_) return staging_.has_value();
   const UniqueFd lock = lock_dir(run_dir_ / "cases");
-  // Beside the run directories, so that a later run deletes the folder of a killed runner.
+  // The staging directory is next to the run directories, so that a later run can delete the leftovers of a
+  // killed process.
   staging_.emplace(run_dir_.parent_path() / kStagingName);
-  int there = 0;
+  int existing = 0;
   for (const fs::directory_entry& one : fs::directory_iterator(run_dir_ / "cases"))
-    if (fs::exists(one.path() / kBundleName) || fs::exists(one.path() / kClaimName)) ++there;
-  refused_ = there >= limit_;
+    if (fs::exists(one.path() / kBundleName) || fs::exists(one.path() / kClaimName)) ++existing;
+  refused_ = existing >= limit_;
   if (refused_) {
     staging_.reset();
   } else {
-    fs::remove(case_dir_ / kClaimName);  // left by a killed runner
+    fs::remove(case_dir_ / kClaimName);  // a killed process may have left one
     fs::create_directory_symlink(staging(), case_dir_ / kClaimName);
   }
   return staging_.has_value();
@@ -65,29 +66,29 @@ void CaseBundle::keep_memory(Cluster& cluster) noexcept {
   try {
     if (cluster.plan().log_dir != cluster_dir_ || !claim()) return;
     std::map<int, Domain*> domains;
-    uint64_t need = 0;
+    uint64_t needed_bytes = 0;
     for (Node* node : cluster.nodes()) {
       if (!node->running() && !node->memory_kept()) {
-        missing_[memory_dump_name(node->number())] = "the node was off when the case had failed";
+        missing_[memory_dump_name(node->number())] = "the node was powered off when the case failed";
         continue;
       }
       domains.emplace(node->number(), &node->domain());
-      need += uint64_t{node->plan().memory_mib} << 20;
+      needed_bytes += uint64_t{node->plan().memory_mib} << 20;
     }
     if (domains.empty()) return;
-    if (const std::string why = no_room(staging(), need); !why.empty()) {
-      for (const auto& [node, domain] : domains) missing_[memory_dump_name(node)] = why;
+    if (const std::string reason = free_space_error(staging(), needed_bytes); !reason.empty()) {
+      for (const auto& [node, domain] : domains) missing_[memory_dump_name(node)] = reason;
       return;
     }
     const MemoryDumps dumps = dump_memory(domains, staging(), [&](bool on) { cluster.lift_disks(on); });
-    // A node that has panicked would only restart.
+    // Power off the nodes that were stopped for their memory. They have panicked and would only reboot.
     for (Node* node : cluster.nodes())
       if (node->memory_kept()) node->power_off();
     uint64_t bytes = 0;
     for (const auto& [node, domain] : domains) {
-      const auto why = dumps.missing.find(node);
-      if (why != dumps.missing.end())
-        missing_[memory_dump_name(node)] = why->second;
+      const auto reason = dumps.missing.find(node);
+      if (reason != dumps.missing.end())
+        missing_[memory_dump_name(node)] = reason->second;
       else
         bytes += fs::file_size(staging() / memory_dump_name(node));
     }
@@ -137,7 +138,8 @@ void CaseBundle::leave(const BundleSource& source, CaseResult& result) noexcept 
     if (claim())
       write(source, result);
     else if (refused_ && limit_ > 0)
-      fmt::print(stderr, "o2lab: {}: no bundle: this run has left {} already\n", result.full_name(), limit_);
+      fmt::print(stderr, "o2lab: {}: no bundle: this run has reached its limit of {} (--bundles)\n",
+                 result.full_name(), limit_);
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: {}: no bundle: {}\n", result.full_name(), error.what());
   }
@@ -148,14 +150,15 @@ void CaseBundle::write(const BundleSource& source, CaseResult& result) {
   const TimePoint begun = Clock::now();
   write_events(staging() / "events.jsonl", source.events);
   const std::vector<BundlePiece> pieces = bundle_pieces(source, staging(), missing_);
-  uint64_t need = 0;  // without memory dumps, which are left out if they do not fit
+  uint64_t needed_bytes = 0;  // excludes memory dumps, which are left out if they do not fit
   for (const BundlePiece& piece : pieces) {
     if (piece.file.extension() == ".vmcore") continue;
-    std::error_code none;
-    const uintmax_t size = piece.file.empty() ? 0 : fs::file_size(piece.file, none);
-    if (!none) need += size;
+    std::error_code error;
+    const uintmax_t size = piece.file.empty() ? 0 : fs::file_size(piece.file, error);
+    if (!error) needed_bytes += size;
   }
-  if (const std::string why = no_room(case_dir_, need); !why.empty()) fail(ErrorKind::infra, "{}", why);
+  if (const std::string reason = free_space_error(case_dir_, needed_bytes); !reason.empty())
+    fail(ErrorKind::infra, "{}", reason);
   BundleLimits limits;
   limits.total = std::min(limits.total, free_bytes(case_dir_) - kReserve);
 
@@ -171,13 +174,13 @@ void CaseBundle::write(const BundleSource& source, CaseResult& result) {
   const nlohmann::ordered_json manifest = write_bundle(made, top, pieces, std::move(head), limits);
   fs::rename(made, file);
   result.artefacts.push_back({"bundle", fs::relative(file, run_dir_).native()});
-  size_t lacking = 0;
-  for (const auto& piece : manifest.at("pieces")) lacking += piece.contains("missing") ? 1 : 0;
+  size_t missing_count = 0;
+  for (const auto& piece : manifest.at("pieces")) missing_count += piece.contains("missing") ? 1 : 0;
   events_.add(0, event_type::kBundleWritten,
               {{"case", result.full_name()},
                {"bytes", fs::file_size(file)},
-               {"pieces", pieces.size() - lacking},
-               {"missing", lacking},
+               {"pieces", pieces.size() - missing_count},
+               {"missing", missing_count},
                {"seconds", to_seconds(Clock::now() - begun)}});
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Collects the state of a failed case and writes it as a bundle.
 #pragma once
 
 #include <map>
@@ -15,17 +16,17 @@
 
 namespace o2lab {
 
-/// Input of a bundle besides the collected state.
+/// The inputs of a bundle, other than the state collected from the nodes.
 struct BundleSource {
   const RunResult* run = nullptr;
   const CaseResult* result = nullptr;
-  const KernelBuild* kernel = nullptr;        ///< kernel of the nodes, with the modules they ran
-  std::map<int, const KernelBuild*> kernels;  ///< by node, for nodes with another kernel
-  std::vector<const ImageBuild*>
-      images;                 ///< images of the nodes, and the default image, without which no run can start
+  const KernelBuild* kernel = nullptr;        ///< the nodes' kernel, with the modules that they ran
+  std::map<int, const KernelBuild*> kernels;  ///< per-node overrides of `kernel`
+  /// The nodes' image, and the default image, which every run needs to start.
+  std::vector<const ImageBuild*> images;
   fs::path repository;        ///< checkout with the patches of bugs and planted defects
   fs::path topology;          ///< the TOML file
-  std::vector<Event> events;  ///< of the case
+  std::vector<Event> events;  ///< the timeline of the case
   fs::path case_dir;
   nlohmann::ordered_json repro;  ///< how to run the case again: see commands/repro/repro_bundle.cc
 };
@@ -38,15 +39,15 @@ class CaseBundle {
   CaseBundle(fs::path run_dir, int limit, EventLog& events)
       : run_dir_(std::move(run_dir)), limit_(limit), events_(events) {}
 
-  /// Starts a new attempt at a case. Until the next call, clusters that do not write to `cluster_dir` are
-  /// ignored. `wanted`: false if the case is known to fail; then nothing is saved.
+  /// Starts a new attempt at a case. Until the next call, clusters whose log directory is not `cluster_dir`
+  /// are ignored. If `wanted` is false, as for an expected failure, nothing is saved.
   void begin(const fs::path& case_dir, const fs::path& cluster_dir, bool wanted = true);
-  /// Dumps the memory of all nodes that are still there. Injected faults stay in force, but disk requests
-  /// that they hold are completed.
+  /// Dumps the memory of all nodes whose QEMU still exists. Injected faults stay active, but the disk
+  /// requests that they block are completed.
   void keep_memory(Cluster& cluster) noexcept;
   /// Saves the metadata of each volume with o2image(8). The nodes must be off.
   void keep_volumes(Cluster& cluster) noexcept;
-  /// Adds names of further pieces (below case/) that could not be collected, each with the reason.
+  /// Records files below case/ that could not be collected. `pieces` maps each name to the reason.
   void lacks(Cluster& cluster, const std::map<std::string, std::string>& pieces);
   /// Discards everything that was collected.
   void drop() noexcept;
@@ -54,8 +55,9 @@ class CaseBundle {
   void leave(const BundleSource& source, CaseResult& result) noexcept;
 
  private:
-  /// Returns true if this failure may have a bundle, and creates the staging folder beside the run
-  /// directories. If a runner is killed, its staging folder is deleted when the next one is created.
+  /// Returns true if this failure is within the run's bundle limit, and then creates the staging directory
+  /// next to the run directories. The staging directory of a killed process is deleted when the next one is
+  /// created.
   bool claim();
   const fs::path& staging() const { return staging_->path(); }
   void write(const BundleSource& source, CaseResult& result);
@@ -66,20 +68,20 @@ class CaseBundle {
   fs::path case_dir_, cluster_dir_;
   std::optional<TemporaryDir> staging_;  ///< set if this failure may have a bundle
   bool refused_ = false;
-  std::map<std::string, std::string> missing_;  ///< reason, by name of the piece
+  std::map<std::string, std::string> missing_;  ///< the reason for each missing file, by name
 };
 
-/// Returns all pieces of a bundle, from `staging` and `source`. `missing`: reasons why expected pieces are
-/// missing.
+/// Returns all files of a bundle, from `staging` and `source`. `missing` maps the names of unavailable files
+/// to the reasons.
 std::vector<BundlePiece> bundle_pieces(const BundleSource& source, const fs::path& staging,
                                        const std::map<std::string, std::string>& missing);
 
-/// Returns shell code for the script named `script`. On a host that lacks something this program needs, the
-/// code prints what to do and exits with 3.
+/// Returns shell code that checks the host's prerequisites. If one is missing, the code prints the remedy,
+/// prefixed with the name `script`, and exits with 3.
 std::string host_checks(std::string_view script);
 
-/// Returns repro.sh of a bundle, which lists missing Debian packages or, if there are none, runs the program
-/// in the bundle.
+/// Returns the text of a bundle's repro.sh. The script checks for missing Debian packages and then runs the
+/// bundled program.
 std::string repro_script();
 
 }  // namespace o2lab

@@ -99,7 +99,7 @@ class CaseBundleOfARun : public testing::Test {
   bool wanted_ = true;
 };
 
-TEST_F(CaseBundleOfARun, HoldsWhatRunsTheCaseAndWhatItLeft) {
+TEST_F(CaseBundleOfARun, ContainsTheProgramBuildsAndCaseFiles) {
   CaseBundle bundle(run_dir_, 3, events_);
   const fs::path file = leave(bundle, "One");
   ASSERT_FALSE(file.empty());
@@ -115,9 +115,9 @@ TEST_F(CaseBundleOfARun, HoldsWhatRunsTheCaseAndWhatItLeft) {
         "case/events.jsonl", "case/node1.console", "case/node1.dmesg.decoded"})
     EXPECT_TRUE(fs::exists(top / name)) << name;
   EXPECT_FALSE(fs::exists(top / "case/shared0.img"));
-  EXPECT_THAT(missing(top, "case/node1.vmcore"), HasSubstr("nodes had ended"));
-  EXPECT_THAT(missing(top, "case/shared0.o2image"), HasSubstr("nodes had ended"));
-  EXPECT_THAT(missing(top, "case/node1.locks"), HasSubstr("nodes had ended"));
+  EXPECT_THAT(missing(top, "case/node1.vmcore"), HasSubstr("nodes had been powered off"));
+  EXPECT_THAT(missing(top, "case/shared0.o2image"), HasSubstr("nodes had been powered off"));
+  EXPECT_THAT(missing(top, "case/node1.locks"), HasSubstr("nodes had been powered off"));
   EXPECT_THAT(missing(top, "build/kernel/lab/vmlinux.debug"), HasSubstr("No such file"));
   EXPECT_EQ(nlohmann::json::parse(read_file(top / "case/case.json")).get<CaseResult>().full_name(),
             "Suite.One");
@@ -133,7 +133,7 @@ TEST_F(CaseBundleOfARun, HoldsTheKernelOfEveryNode) {
     EXPECT_TRUE(fs::exists(top / "build/kernel" / kernel / "modules.erofs")) << kernel;
 }
 
-TEST_F(CaseBundleOfARun, TheFirstFewFailuresHaveOneWhicheverLabTheyAreIn) {
+TEST_F(CaseBundleOfARun, LimitAppliesAcrossAllWorkers) {
   CaseBundle lab1(run_dir_, 2, events_);
   CaseBundle lab2(run_dir_, 2, events_);
   EXPECT_FALSE(leave(lab1, "One").empty());
@@ -144,7 +144,7 @@ TEST_F(CaseBundleOfARun, TheFirstFewFailuresHaveOneWhicheverLabTheyAreIn) {
   EXPECT_TRUE(leave(none, "Five").empty());
 }
 
-TEST_F(CaseBundleOfARun, ACaseThatIsKnownToFailTakesNoPlace) {
+TEST_F(CaseBundleOfARun, ExpectedFailureDoesNotCountTowardsTheLimit) {
   CaseBundle bundle(run_dir_, 1, events_);
   wanted_ = false;
   EXPECT_TRUE(leave(bundle, "Known").empty());
@@ -152,7 +152,7 @@ TEST_F(CaseBundleOfARun, ACaseThatIsKnownToFailTakesNoPlace) {
   EXPECT_FALSE(leave(bundle, "New").empty());
 }
 
-TEST_F(CaseBundleOfARun, ACaseAtAPrefixHasAFolderOfItsOwn) {
+TEST_F(CaseBundleOfARun, TopDirectoryIncludesTheSeriesPrefix) {
   CaseBundle bundle(run_dir_, 1, events_);
   const fs::path case_dir = path("cases/Suite.One_05");
   fs::create_directories(case_dir);
@@ -170,7 +170,7 @@ TEST_F(CaseBundleOfARun, ACaseAtAPrefixHasAFolderOfItsOwn) {
   EXPECT_EQ(top.filename(), "Suite.One_05-20261123T000000Z-abcd");
 }
 
-TEST_F(CaseBundleOfARun, HoldsPatchesThatTheSeriesHasFromElsewhere) {
+TEST_F(CaseBundleOfARun, ContainsPatchesListedByAbsolutePath) {
   put("mine/0001.patch", "a patch of mine");
   put("bisect/series-1", path("mine/0001.patch").native() + "\n");
   kernel_.info = {
@@ -181,7 +181,7 @@ TEST_F(CaseBundleOfARun, HoldsPatchesThatTheSeriesHasFromElsewhere) {
   EXPECT_EQ(read_file_or_empty(top / "kernel-config/patches/0001.patch"), "a patch of mine");
 }
 
-TEST_F(CaseBundleOfARun, APatchThatHasChangedIsNotPassedOffAsTheOneThatWasBuilt) {
+TEST_F(CaseBundleOfARun, PatchChangedSinceTheBuildIsListedAsMissing) {
   put("patches/0001.patch", "another patch");
   CaseBundle bundle(run_dir_, 3, events_);
   const fs::path top = extract_tar(leave(bundle, "One"), path("into"));
@@ -209,16 +209,16 @@ TEST_F(CaseBundleOfARun, HoldsThePatchesOfBugsAndPlantedDefectsOfEveryKernel) {
   EXPECT_FALSE(fs::exists(top / "kernel-config/patches/series")) << "neither kernel has a patch of it";
 }
 
-TEST_F(CaseBundleOfARun, WhatAKilledRunnerHadOfOneCountsForNothing) {
+TEST_F(CaseBundleOfARun, StaleClaimOfAKilledProcessDoesNotCount) {
   fs::create_directories(path("cases/Suite.Killed"));
   fs::create_directory_symlink(dir_.path() / ".bundles/gone", path("cases/Suite.Killed/bundle.part"));
   CaseBundle bundle(run_dir_, 1, events_);
   EXPECT_FALSE(leave(bundle, "One").empty());
 }
 
-TEST_F(CaseBundleOfARun, ThatCannotBeWrittenChangesNothing) {
+TEST_F(CaseBundleOfARun, WriteFailureDoesNotChangeTheResult) {
   CaseBundle bundle(run_dir_, 3, events_);
-  // A folder has the archive's name.
+  // A directory with the archive's name makes the write fail.
   fs::create_directories(path("cases/Suite.One/bundle.tar.zst/x"));
   leave(bundle, "One");
   EXPECT_TRUE(result_.artefacts.empty());

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The interface through which an attempt at a case gets its cluster.
 #pragma once
 
 #include <string>
@@ -8,19 +9,19 @@
 
 namespace o2lab {
 
-/// Provides the cluster of a case and decides what happens to it after the case. Attempts at a case differ
-/// only in this.
+/// Provides the cluster for a case and decides what happens to it afterwards. FreshCluster starts new nodes
+/// for each attempt, and SwappedCluster reuses running nodes.
 class ClusterSource {
  public:
   virtual ~ClusterSource() = default;
 
-  /// Prepares what does not count as time of the case. Returns false if nodes failed on the way, which fails
-  /// the case: the evidence has the reason. Never throws.
+  /// Does preparatory work that does not count towards the case's duration. Returns false if nodes failed
+  /// meanwhile; the case then fails with the reason in the evidence. Never throws.
   virtual bool get_ready(const CaseSpec&) { return true; }
-  /// Brings the cluster to the state in which the case starts. `seed`: for random choices on the way. Returns
-  /// the key of the checkpoint that the nodes were restored from; empty if they booted.
+  /// Brings the cluster to the state in which the case starts, using `seed` for random choices. Returns the
+  /// key of the checkpoint that the nodes were restored from, or an empty string if they booted.
   virtual std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) = 0;
-  /// Folder where the nodes of a case write their logs and disks.
+  /// Returns the directory for the logs and disk images of the nodes.
   virtual fs::path log_dir(const fs::path& case_dir) const = 0;
   /// Makes the nodes release the volumes, so that fsck can check them.
   virtual void release(const CaseSpec& spec) = 0;

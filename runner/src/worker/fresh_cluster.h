@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The default source of clusters, which starts new nodes for every attempt at a case.
 #pragma once
 
 #include <optional>
@@ -9,16 +10,16 @@
 
 namespace o2lab {
 
-/// Provides a cluster for one case only. Its nodes boot, or are restored from a checkpoint of an identical
-/// cluster, which is made if there is none.
+/// Provides a cluster for one case only. The nodes are booted, or restored from the checkpoint of an
+/// identical cluster. A missing checkpoint is created first.
 class FreshCluster : public ClusterSource {
  public:
   FreshCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence);
 
-  /// Finds the checkpoint for this case or makes it, which takes as long as bringing up the cluster.
+  /// Finds the checkpoint for this case, or creates it, which takes as long as starting the cluster.
   bool get_ready(const CaseSpec& spec) override;
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
-  /// The same, but with the heartbeat times of the checkpoint instead of random ones.
+  /// Like bring_up(), but resumes the nodes without random delays.
   std::string bring_up_as_saved(const CaseSpec& spec, const fs::path& dir);
   fs::path log_dir(const fs::path& case_dir) const override { return case_dir; }
   void release(const CaseSpec&) override { live_.power_off(); }
@@ -27,19 +28,19 @@ class FreshCluster : public ClusterSource {
 
  private:
   std::optional<CheckpointStore::Found> find_or_make(const CaseSpec& spec);
-  void make(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Making making);
-  std::string bring_up(const CaseSpec& spec, const fs::path& dir, std::optional<uint64_t> drift_seed);
+  void make(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Making writer);
+  std::string bring_up(const CaseSpec& spec, const fs::path& dir, std::optional<uint64_t> delay_seed);
   /// Returns false if the checkpoint is unusable. The nodes are then off and the evidence is reset.
-  bool restore(const CaseSpec& spec, const CheckpointStore::Found& found, std::optional<uint64_t> drift_seed);
-  void do_without_checkpoint(const std::string& why);
+  bool restore(const CaseSpec& spec, const CheckpointStore::Found& found, std::optional<uint64_t> delay_seed);
+  void report_no_checkpoint(const std::string& reason);
 
   LabContext& lab_;
   LiveCluster& live_;
   CaseEvidence& evidence_;
   CheckpointStore store_;
-  std::optional<CheckpointStore::Found> found_;  ///< for the next cluster
-  fs::path failed_consoles_;                     ///< of nodes that failed before the case began
-  bool told_ = false;                            ///< a missing checkpoint was reported
+  std::optional<CheckpointStore::Found> found_;  ///< the checkpoint for the next bring_up()
+  fs::path failed_consoles_;                     ///< console logs of a failed checkpoint creation
+  bool reported_no_checkpoint_ = false;          ///< limits that warning to once per worker
 };
 
 }  // namespace o2lab

@@ -13,7 +13,8 @@ namespace o2lab {
 
 namespace {
 
-/// Value of the first line of `file` that starts with `key`, without blanks, quotes and the separator.
+/// Returns the value in the first line of `file` that starts with `key`, without surrounding spaces and
+/// quotes.
 std::string value_of(const char* file, const std::string& key, char separator) {
   std::ifstream in(file);
   for (std::string line; std::getline(in, line);) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Describes the host and the kernel build for a run's results.
 #pragma once
 
 #include <map>
@@ -9,11 +10,11 @@
 
 namespace o2lab {
 
-/// Name, OS, kernel, CPU, CPUs and memory of this host, for run.json.
+/// Returns the name, OS, kernel, CPU model, CPU count and memory of this host, for run.json.
 std::map<std::string, std::string> host_info();
 /// Returns the value of `key` ("MemTotal", "MemAvailable") in /proc/meminfo, in bytes; 0 if it is missing.
 uint64_t host_memory(const std::string& key);
-/// Load average of the last minute; 0 if it is unknown.
+/// Returns the one-minute load average divided by the number of CPUs, or 0 if it is unknown.
 double load_per_cpu();
 KernelInfo kernel_info(const KernelBuild& build);
 

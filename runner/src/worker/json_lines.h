@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The protocol between the worker pool and its worker processes.
 #pragma once
 
 #include <mutex>
@@ -8,12 +9,14 @@
 
 namespace o2lab {
 
-/// Exchanges messages between Labs and the process of a lab, as lines of JSON over a stream socket.
+/// Exchanges messages as lines of JSON over a stream socket. A worker uses these messages:
 ///
-/// A lab starts with {"ready": RunResult without cases} or {"error": text, "kind": ErrorKind}. It receives
-/// {"trial": Trial} and answers {"result": CaseResult, "broken": reason why no further case can run}. Before
-/// that, it sends {"doing": text} from time to time and, with --keep, {"stays": true} while the user can
-/// inspect a failed case. At the end of the stream, it sends {"totals": RunResult::host}.
+///   at startup      sends {"ready": RunResult without cases} or {"error": text, "kind": ErrorKind}
+///   for each trial  receives {"trial": Trial}
+///                   sends {"doing": progress text} periodically
+///                   sends {"stays": true} when --keep holds a failed case for inspection
+///                   sends {"result": CaseResult, "broken": the reason why no further case can run}
+///   at end of file  sends {"totals": RunResult::host}
 class JsonLines {
  public:
   explicit JsonLines(int fd) : fd_(fd) {}

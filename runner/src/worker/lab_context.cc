@@ -168,10 +168,10 @@ ClusterPlan LabContext::plan_of(const CaseSpec& spec, const fs::path& log_dir, b
 }
 
 void LabContext::check_space() {
-  if (broken_.empty() && free_bytes(run_dir_) < kNearlyFull)
-    broken_ =
-        fmt::format("{}: no space is left for the results: free some, or choose another folder by --results",
-                    run_dir_.native());
+  if (unusable_reason_.empty() && free_bytes(run_dir_) < kNearlyFull)
+    unusable_reason_ = fmt::format(
+        "{}: no space is left for the results: free some, or choose another directory with --results",
+        run_dir_.native());
 }
 
 void LabContext::record(const Error& error, CaseRecord& record) {
@@ -179,7 +179,7 @@ void LabContext::record(const Error& error, CaseRecord& record) {
   // A kernel report or a death is already in the record; the error of the wait that it ended adds nothing.
   if (error.kind() == ErrorKind::kernel && record.failed()) return;
   record.fail(class_of(error), error.what());
-  if (error.kind() == ErrorKind::environment) broken_ = error.what();
+  if (error.kind() == ErrorKind::environment) unusable_reason_ = error.what();
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The resources of a worker that outlive a single case.
 #pragma once
 
 #include <memory>
@@ -23,33 +24,34 @@ namespace o2lab {
 /// Returns a name for a new run directory: UTC start time and four random hex digits.
 std::string new_run_id();
 
-/// What all cases of a lab share: folders, keys, builds, the hypervisor and the timeline.
+/// The resources that all cases of a worker share: directories, SSH keys, builds, the hypervisor and the
+/// timeline.
 class LabContext {
  public:
   using MakeHypervisor = std::function<std::unique_ptr<Hypervisor>(const fs::path& runtime_dir)>;
 
-  /// Finds the builds, probes KVM and creates the run directory. Throws an input or environment error before
-  /// anything is started. `stop` is raised by Ctrl-C and similar signals; it ends a running wait at once.
-  /// `make`: creates the hypervisor; empty: libvirt.
+  /// Finds the builds, probes KVM and creates the run directory. Input and environment errors are thrown
+  /// before anything is started. Ctrl-C and similar signals raise `stop`, which aborts any wait. `make`
+  /// creates the hypervisor; if it is empty, libvirt is used.
   LabContext(const RunOptions& options, const StopFd& stop, const MakeHypervisor& make = {});
-  /// The cluster must have been destroyed before.
+  /// The cluster must be destroyed first.
   ~LabContext();
   LabContext(const LabContext&) = delete;
   LabContext& operator=(const LabContext&) = delete;
 
   const RunOptions& options() const { return options_; }
-  /// The results so far, including cases; for the reports.
+  /// Returns the run's results so far, for the reports.
   RunResult& result() { return result_; }
   const RunResult& result() const { return result_; }
-  /// ID of this lab for commands in other terminals (--lab).
+  /// Returns the ID by which other commands address this lab (--lab).
   std::string id() const;
   const fs::path& run_dir() const { return run_dir_; }
   const fs::path& runtime_dir() const { return runtime_dir_; }
   fs::path events_file() const;
   EventLog& events() { return *events_; }
   WaitHub& hub() { return hub_; }
-  /// Sets the listener for domain events, which is called on a thread of the hypervisor. Empty: none; it is
-  /// not called after this returns.
+  /// Sets the listener for domain events, which is called on a thread of the hypervisor. An empty listener
+  /// removes the old one, which is not called after this function returns.
   void on_domain_event(Hypervisor::Listener listener);
   LeftoverRecord* leftovers() { return leftovers_.get(); }
   const RunKeys& keys() const { return keys_; }
@@ -59,23 +61,23 @@ class LabContext {
   const KernelBuild& kernel(const std::string& flavour);
   const ImageBuild& image(const std::string& flavour);
   Topology topology_for(const CaseSpec& spec) const;
-  /// `record`: see ClusterPlan.
+  /// Returns the plan of the cluster that the case needs. For `record`, see ClusterPlan::record.
   ClusterPlan plan_of(const CaseSpec& spec, const fs::path& log_dir, bool record = true);
 
-  /// Speed of the clock unless a case asks for another.
+  /// Returns the default speed of the lab clock, which a case can override.
   const Pace& usual_pace() const { return usual_pace_; }
   /// Sets the clock for the next cluster. No cluster may be up.
   void set_clock(const Pace& wanted);
-  /// Null: the nodes use the host's clock.
+  /// Returns the lab clock, or null if the nodes use the host's clock.
   const LabClock* clock() const { return clock_.get(); }
-  /// Time since the lab was created, by the host's clock.
-  Duration on_the_wall() const { return HostClock::now() - began_; }
+  /// Returns the real time that has passed since this object was created.
+  Duration on_the_wall() const { return HostClock::now() - created_at_; }
 
   bool interrupted() const { return stop_.raised(); }
-  /// Why no further case can run (a problem of the host); empty if cases can run.
-  const std::string& broken() const { return broken_; }
-  /// Marks the lab as broken if the disk is nearly full. Failures on a full disk vary, and none is the
-  /// kernel's fault.
+  /// Returns the host problem that prevents further cases from running, or an empty string if there is none.
+  const std::string& broken() const { return unusable_reason_; }
+  /// Marks the lab as unusable if the disk is nearly full. A full disk causes all kinds of failures that must
+  /// not be blamed on the kernel.
   void check_space();
   /// Adds an error to the record of the running case. An environment error ends the run.
   void record(const Error& error, CaseRecord& record);
@@ -83,7 +85,7 @@ class LabContext {
  private:
   const RunOptions options_;
   const StopFd& stop_;
-  const HostClock::time_point began_ = HostClock::now();
+  const HostClock::time_point created_at_ = HostClock::now();
   RunResult result_;
   fs::path run_dir_, runtime_dir_;
   std::unique_ptr<LeftoverRecord> leftovers_;
@@ -92,7 +94,7 @@ class LabContext {
   Accel accel_ = Accel::tcg;
   std::unique_ptr<LabClock> clock_;
   Pace usual_pace_;
-  Pace pace_;  ///< of clock_
+  Pace pace_;  ///< the speed of clock_
   std::vector<std::unique_ptr<ImageBuild>> images_;
   std::vector<std::unique_ptr<KernelBuild>> kernels_;
   RunKeys keys_;
@@ -100,7 +102,7 @@ class LabContext {
   std::mutex listener_mutex_;
   Hypervisor::Listener domain_listener_;
   std::unique_ptr<Hypervisor> hypervisor_;
-  std::string broken_;
+  std::string unusable_reason_;
 };
 
 }  // namespace o2lab

@@ -16,13 +16,14 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kName = "control";
-constexpr int kTickMs = 100;  ///< maximum delay in ending a fault with a time limit
+constexpr int kTickMs = 100;  ///< the poll interval for expiring timed faults
 
 }  // namespace
 
-LabControl::LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before, bool mounts)
-    : faults_(lab, mounts),
-      before_(std::move(before)),
+LabControl::LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before_request,
+                       bool remount)
+    : faults_(lab, remount),
+      before_request_(std::move(before_request)),
       file_(runtime_dir / kName),
       socket_(listen_unix(file_)) {
   thread_ = std::thread([this] { serve(); });
@@ -42,7 +43,7 @@ void LabControl::serve() {
     try {
       faults_.end_expired();
     } catch (const std::exception&) {
-      // The error is on the timeline, and the next fault request will show the problem.
+      // The error is recorded in the timeline, and the next fault request will run into it too.
     }
     const UniqueFd peer(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!peer) continue;
@@ -55,7 +56,7 @@ void LabControl::serve() {
 
 nlohmann::json LabControl::answer(const nlohmann::json& request) {
   try {
-    if (before_) before_();
+    if (before_request_) before_request_();
     const Caller caller{request.value("program", "o2lab"), request.value("lab", "")};
     if (request.contains("fault"))
       return {{"lines", {faults_.begin(request["fault"].get<FaultRequest>(), caller)}}};
@@ -71,15 +72,16 @@ nlohmann::json LabControl::answer(const nlohmann::json& request) {
 std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::json& request) {
   std::error_code error;
   if (!fs::exists(runtime_dir / kName, error))
-    fail(ErrorKind::input,
-         "this lab runs a case, whose faults are its own: use one of `{} up`, or that --keep has left",
-         typed_program());
+    fail(
+        ErrorKind::input,
+        "this lab is running a case and does not accept manual faults: use a lab started with `{} up` or held by --keep",
+        typed_program());
   const UniqueFd socket = connect_unix(runtime_dir / kName);
   JsonLines lines(socket.get());
   lines.send(request);
   std::optional<nlohmann::json> answer;
   while (!answer && lines.fill()) answer = lines.next();
-  if (!answer) fail(ErrorKind::infra, "the lab ended before it answered");
+  if (!answer) fail(ErrorKind::infra, "the lab exited before it replied");
   if (answer->contains("error"))
     throw Error(answer->value("kind", ErrorKind::infra), answer->value("error", ""));
   return answer->at("lines").get<std::vector<std::string>>();

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The control socket through which `o2lab fault`, `faults` and `heal` reach a running lab.
 #pragma once
 
 #include <functional>
@@ -10,14 +11,15 @@
 
 namespace o2lab {
 
-/// Accepts requests of `o2lab fault` and similar commands for a running lab, over a unix socket in its
-/// runtime folder that only its user can open. Handles one request per connection, one at a time: {"fault":
-/// FaultRequest}, {"faults": true} or {"heal": number}, each with "program" and "lab" of its Caller. The
-/// answer is {"lines": […]} or {"error": text, "kind": ErrorKind}.
+/// Serves a unix socket in the lab's runtime directory that only the owner can open. Each connection carries
+/// one request, and requests are handled one at a time. A request is {"fault": FaultRequest}, {"faults":
+/// true} or {"heal": number}, plus the fields "program" and "lab" of Caller. The reply is {"lines": […]} or
+/// {"error": text, "kind": ErrorKind}.
 class LabControl {
  public:
-  /// `before`: called before each request; may be empty. `mounts`: see ManualFaults.
-  LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before = {}, bool mounts = false);
+  /// `before_request`, if set, is called before each request. For `remount`, see ManualFaults.
+  LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before_request = {},
+             bool remount = false);
   ~LabControl();
   LabControl(const LabControl&) = delete;
   LabControl& operator=(const LabControl&) = delete;
@@ -27,15 +29,15 @@ class LabControl {
   nlohmann::json answer(const nlohmann::json& request);
 
   ManualFaults faults_;
-  const std::function<void()> before_;
+  const std::function<void()> before_request_;
   const fs::path file_;
   UniqueFd socket_;
   StopFd stop_;
   std::thread thread_;
 };
 
-/// Sends a request to the lab with this runtime folder. Returns the lines of the answer, or throws its error.
-/// Throws an input error if the lab accepts no requests: only labs that are held open for the user do.
+/// Sends a request to the lab with this runtime directory. Returns the lines of the reply, or throws the
+/// error in it. Throws an input error if the lab has no control socket, as while it runs a C++ case.
 std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::json& request);
 
 }  // namespace o2lab

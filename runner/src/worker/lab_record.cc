@@ -77,7 +77,7 @@ std::string setup_of_lab(const LabRecord& lab) {
 }
 
 PublishedLab::PublishedLab(LabRecord record) : file_(published_lab_file(record.id)) {
-  labs_dir();  // creates the folder
+  labs_dir();  // creates the directory
   leave_clean_published(file_);
   record.supervisor = supervisor_pid();
   record.supervisor_start_time = start_time_of(record.supervisor);
@@ -103,7 +103,8 @@ std::vector<LabRecord> running_labs() {
         continue;
       }
     } catch (const std::exception&) {
-      // Deleted since the listing, or truncated by a full disk: the lab cannot be reached in either case.
+      // The file was deleted after the listing, or truncated by a full disk. Either way the lab cannot be
+      // reached.
     }
     std::error_code ignored;
     fs::remove(entry.path(), ignored);
@@ -121,7 +122,7 @@ bool is_of(const LabRecord& lab, const fs::path& repository) {
 
 LabRecord find_lab(const std::string& id, const fs::path& repository) {
   const std::vector<LabRecord> labs = running_labs();
-  if (labs.empty()) fail(ErrorKind::input, "no lab runs: start one by `{} up three-node`", typed_program());
+  if (labs.empty()) fail(ErrorKind::input, "no lab runs: start one with `{} up three-node`", typed_program());
   std::vector<LabRecord> open;
   std::string all;
   for (const LabRecord& lab : labs) {
@@ -131,11 +132,11 @@ LabRecord find_lab(const std::string& id, const fs::path& repository) {
     all += fmt::format("{} {} ({}{})", all.empty() ? "" : ",", lab.id, lab.what,
                        here ? "" : " of " + lab.repository.native());
   }
-  if (!id.empty()) fail(ErrorKind::input, "no lab {}: choose one by --lab:{}", id, all);
+  if (!id.empty()) fail(ErrorKind::input, "no lab {}: choose one with --lab:{}", id, all);
   if (open.empty())
-    fail(ErrorKind::input, "no lab of this checkout was left running by `{} up`: choose one by --lab:{}",
+    fail(ErrorKind::input, "no lab of this checkout was left running by `{} up`: choose one with --lab:{}",
          typed_program(), all);
-  if (open.size() > 1) fail(ErrorKind::input, "several labs run: choose one by --lab:{}", all);
+  if (open.size() > 1) fail(ErrorKind::input, "several labs are running: choose one with --lab:{}", all);
   return open.front();
 }
 
@@ -155,7 +156,7 @@ LabRecord::NodeEntry find_node(const LabRecord& lab, const std::string& name) {
 fs::path ssh_config(const LabRecord& lab) {
   const fs::path dir = lab.user_key.parent_path();
   fs::path config = dir / "ssh_config";
-  // ssh_config(5): quotes allow blanks, and % starts a token.
+  // In ssh_config(5), quotes protect spaces, and a literal % must be doubled.
   const auto quoted = [](const fs::path& file) {
     std::string out = "\"";
     for (const char c : file.native()) out += c == '%' ? "%%" : std::string(1, c);

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The registry of running labs, through which commands such as `o2lab shell` find the nodes.
 #pragma once
 
 #include <sys/types.h>
@@ -11,37 +12,37 @@
 
 namespace o2lab {
 
-/// What commands in other terminals need to reach a running lab. Stored in $XDG_STATE_HOME/o2lab/labs/ID.json
-/// while its nodes are up.
+/// The information that other commands need to reach a running lab. It is stored in
+/// $XDG_STATE_HOME/o2lab/labs/ID.json while the nodes are up.
 struct LabRecord {
   struct NodeEntry {
     int number = 0;
     uint16_t ssh_port = 0;  ///< on 127.0.0.1
   };
   std::string id;
-  pid_t pid = 0;  ///< of the runner
+  pid_t pid = 0;  ///< the worker process
   unsigned long long start_time = 0;
-  pid_t supervisor =
-      0;  ///< supervisor of the runner, set by PublishedLab; when it has exited, nothing of the lab is left
+  /// The worker's supervisor process, set by PublishedLab. Once it has exited, no process of the lab is left.
+  pid_t supervisor = 0;
   unsigned long long supervisor_start_time = 0;
   std::string started;   ///< wall time
-  std::string what;      ///< "up three-node", "run Fencing.DiskHung"
+  std::string what;      ///< such as "up three-node" or "run Fencing.DiskHung"
   std::string kernel;    ///< name and description; empty if an older o2lab wrote the record
-  std::string cluster;   ///< ClusterSettings::setup(); empty likewise
+  std::string cluster;   ///< ClusterSettings::setup(); empty in older records
   bool by_hand = false;  ///< started by `o2lab up`, so `o2lab down` may end it
   bool kept = false;     ///< a case has failed, and the nodes stay up for inspection (--keep)
   fs::path repository;   ///< checkout of the lab; empty if an older o2lab wrote the record
-  fs::path events;       ///< its timeline
+  fs::path events;       ///< the file with the lab's timeline
   fs::path run_dir;
   fs::path user_key;
   std::string host_public;
   std::vector<NodeEntry> nodes;
 };
 
-/// The lines of `o2lab up` and `o2lab status` with the kernel and the cluster set-up of the lab.
+/// Returns the lines about the lab's kernel and cluster settings that `o2lab up` and `o2lab status` print.
 std::string setup_of_lab(const LabRecord& lab);
 
-/// Writes the record atomically; the destructor deletes it.
+/// Registers a lab: the constructor writes the record atomically, and the destructor deletes it.
 class PublishedLab {
  public:
   explicit PublishedLab(LabRecord record);
@@ -53,14 +54,15 @@ class PublishedLab {
   fs::path file_;
 };
 
-/// Returns the labs whose runner is alive, oldest first, and deletes the records of dead ones.
+/// Returns the labs whose worker is alive, oldest first, and deletes the records of dead workers.
 std::vector<LabRecord> running_labs();
-/// Returns the lab named `id`. Empty: the only lab of this checkout that is open to the user, that is, which
-/// `o2lab up` or --keep has left running. Throws an input error that lists the existing labs.
+/// Returns the lab named `id`. If `id` is empty, returns the only lab of this checkout that `o2lab up` or
+/// --keep has left running. If there is no unique match, throws an input error that lists the running labs.
 LabRecord find_lab(const std::string& id, const fs::path& repository);
-/// As find_lab(), for a look at the nodes: if this checkout has only one lab, it may also be that of a run.
+/// Like find_lab(), for commands that only inspect nodes. If this checkout has exactly one lab, it is chosen
+/// even while it runs a case.
 LabRecord lab_to_enter(const std::string& id, const fs::path& repository);
-/// True if the lab belongs to this checkout, or its record does not name one.
+/// Returns whether the lab belongs to this checkout. A record without a checkout matches any.
 bool is_of(const LabRecord& lab, const fs::path& repository);
 /// Finds a node by "node2" or "2"; throws an input error if the lab has no such node.
 LabRecord::NodeEntry find_node(const LabRecord& lab, const std::string& name);

@@ -17,7 +17,7 @@ namespace {
 /// On the gcov kernel, saves the line counters of the cluster modules of each running node as
 /// coverage-nodeN.tar.gz in `case_dir` (kernel-config/coverage.sh adds them up). Does nothing on other
 /// kernels.
-void keep_coverage(Cluster& cluster, const fs::path& case_dir) {
+void save_coverage(Cluster& cluster, const fs::path& case_dir) {
   if (cluster.plan().kernel->release.find("-gcov") == std::string::npos) return;
   // Copy the files before tar reads them: debugfs reports a size of 0 until a file is read.
   constexpr const char* kGather =
@@ -50,7 +50,7 @@ LiveCluster::~LiveCluster() {
 
 void LiveCluster::make(const ClusterPlan& plan) {
   drop();
-  if (const std::string why = stack_lacks(plan); !why.empty()) fail(ErrorKind::environment, "{}", why);
+  if (const std::string error = stack_lacks(plan); !error.empty()) fail(ErrorKind::environment, "{}", error);
   cluster_ = std::make_unique<Cluster>(lab_.services(), plan, lab_.leftovers());
   o2cb_ = std::make_unique<O2cb>(*cluster_, lab_.hub());
   if (plan.record) cluster_->network().start_capture(plan.log_dir / "network.pcapng");
@@ -112,7 +112,7 @@ void LiveCluster::publish(const CaseSpec& spec, bool kept) {
   record.user_key = lab_.runtime_dir() / "user_key";
   record.host_public = lab_.keys().host_public;
   for (const Node* node : cluster_->nodes()) record.nodes.push_back({node->number(), node->ssh_port()});
-  published_.reset();  // its destructor would delete the file of the new one
+  published_.reset();  // otherwise its destructor would delete the new record
   published_ = std::make_unique<PublishedLab>(record);
 }
 
@@ -120,7 +120,7 @@ void LiveCluster::power_off() {
   if (!cluster_) return;
   try {
     cluster_->heal();
-    keep_coverage(*cluster_, cluster_->plan().log_dir);
+    save_coverage(*cluster_, cluster_->plan().log_dir);
   } catch (const Error& error) {
     lab_.record(error, evidence_.record);
   }
@@ -156,7 +156,7 @@ std::vector<SbdMessage> LiveCluster::sbd_messages_so_far(const fs::path& dir, in
     std::vector<std::string> gaps;
     return sbd_messages(read_disk_record(dir, nodes, volumes, gaps));
   } catch (const Error& error) {
-    // The cause of death then comes only from the node's own messages. The audits report the same error.
+    // The cause of death is then derived from the node's console alone. The audits report the same error.
     lab_.events().add(0, event_type::kRecordUnreadable, {{"error", error.what()}});
     return {};
   }

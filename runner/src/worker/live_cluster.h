@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Owns a worker's current cluster and connects it to the judge.
 #pragma once
 
 #include <memory>
@@ -12,8 +13,8 @@
 
 namespace o2lab {
 
-/// The running cluster of a lab, at most one at a time. Adds deaths and kernel reports of its nodes to the
-/// evidence of the running case; unexpected ones end every wait.
+/// Holds at most one running cluster. Node deaths and kernel reports are added to the evidence of the running
+/// case, and unexpected ones abort every wait.
 class LiveCluster {
  public:
   LiveCluster(LabContext& lab, CaseEvidence& evidence);
@@ -21,32 +22,33 @@ class LiveCluster {
   LiveCluster(const LiveCluster&) = delete;
   LiveCluster& operator=(const LiveCluster&) = delete;
 
-  /// Replaces the cluster by a new one according to the plan. Its nodes are off.
+  /// Replaces the cluster with a new one built from the plan. The new nodes are powered off.
   void make(const ClusterPlan& plan);
   bool is_up() const { return cluster_ != nullptr; }
   Cluster& cluster() { return *cluster_; }
   O2cb& o2cb() { return *o2cb_; }
-  /// Known heartbeat regions, by volume.
+  /// Returns the known heartbeat regions, by volume.
   std::map<int, HeartbeatRegion> regions() const;
-  /// Forgets the cached state of o2cb. Call it when the nodes got other modules.
+  /// Discards the cached o2cb state. Call it after the nodes' modules have been replaced.
   void reset_o2cb();
 
   /// Boots the nodes that are off and brings all nodes to the state in which the case starts.
   void prepare(const CaseSpec& spec);
-  /// Makes the nodes available to other terminals (o2lab shell, exec, status). `kept`: they stay up for
-  /// inspection.
+  /// Registers the lab, so that `o2lab shell`, `exec` and `status` can reach it. `kept` means that a failed
+  /// case holds the nodes for inspection.
   void publish(const CaseSpec& spec, bool kept = false);
   void unpublish() { published_.reset(); }
   /// Powers off the running nodes, so that all kernel reports are complete before the verdict.
   void power_off();
   /// Destroys the cluster.
   void drop();
-  /// CPU time of all QEMUs so far.
+  /// Returns the CPU time that all QEMU processes have used so far.
   Duration qemu_cpu() const { return qemu_cpu_ + (cluster_ ? cluster_->cpu_time() : Duration::zero()); }
 
  private:
   std::vector<SbdMessage> sbd_messages_so_far(const fs::path& dir, int nodes, int volumes);
-  /// `since` and `messages`: as for death_of(). Returns true if the case has failed.
+  /// Records a node's death, and returns true if it fails the case. For `since` and `messages`, see
+  /// death_of().
   bool node_gone(const NodeGone& gone, TimePoint since,
                  const std::function<std::vector<SbdMessage>()>& messages);
   void domain_event(const DomainEvent& event);
@@ -59,7 +61,7 @@ class LiveCluster {
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<O2cb> o2cb_;
   std::unique_ptr<PublishedLab> published_;
-  Duration qemu_cpu_ = Duration::zero();  ///< of earlier clusters
+  Duration qemu_cpu_ = Duration::zero();  ///< the CPU time of earlier clusters
 };
 
 }  // namespace o2lab

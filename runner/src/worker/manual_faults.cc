@@ -14,7 +14,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kDies = 60s;  ///< time limit for a node to die when told to
+constexpr Duration kDeathTimeout = 60s;  ///< how long a node may take to die after a fatal fault
 
 Cause cause_named(const std::string& name) {
   for (const Cause cause :
@@ -34,16 +34,16 @@ void require_audit(const std::string& name) {
     fail(ErrorKind::input, "no audit \"{}\": use {}", name, fmt::join(names, ", "));
 }
 
-/// How nodes that are off come back.
-std::string back_of(const std::vector<int>& nodes, const Caller& caller) {
+/// Returns the hint that shows the command to power these nodes on again.
+std::string power_on_hint(const std::vector<int>& nodes, const Caller& caller) {
   return "back: " + caller.command("fault " + text_of(FaultRequest{.what = "power-on", .nodes = nodes}));
 }
 
 }  // namespace
 
-void ManualFaults::strike(const FaultRequest& request, Node& node) {
+void ManualFaults::inject_instant(const FaultRequest& request, Node& node) {
   const auto expecting = [&](Cause cause, void (Lab::*fault)(Node&)) {
-    [[maybe_unused]] const auto death = lab_.expect_fence(node, cause, within(kDies));
+    [[maybe_unused]] const auto death = lab_.expect_fence(node, cause, within(kDeathTimeout));
     (lab_.*fault)(node);
   };
   if (request.what == "kill") {
@@ -62,7 +62,7 @@ void ManualFaults::strike(const FaultRequest& request, Node& node) {
   }
 }
 
-std::vector<Undo> ManualFaults::set(const FaultRequest& request, const FaultKind& kind) {
+std::vector<Undo> ManualFaults::inject_lasting(const FaultRequest& request, const FaultKind& kind) {
   std::vector<Undo> out;
   if (kind.hits == FaultKind::Hits::disk) {
     out.push_back(lab_.fault_disk(lab_.nodes(NodeSet(request.nodes.begin(), request.nodes.end())),
@@ -106,17 +106,17 @@ std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
   std::string mounts;
   for (int volume = 0; volume < spec.volumes; ++volume)
     mounts += (mounts.empty() ? "" : " && ") + lab_.stack().mount_script(volume);
-  const std::string by_hand = caller.command("exec " + node.name()) + " -- " + shell_quoted(mounts);
-  // A mount would wait for a member that it cannot reach, and fail.
-  for (const Held& one : held_)
+  const std::string mount_command = caller.command("exec " + node.name()) + " -- " + shell_quoted(mounts);
+  // During a network fault or a pause, the mount would wait for an unreachable member and then fail.
+  for (const ActiveFault& one : active_)
     if (check(one.request).hits == FaultKind::Hits::link || one.request.what == "pause")
       return fmt::format("; {} has not mounted, as fault {} holds: {} && {}", node.name(), one.number,
-                         caller.command("heal"), by_hand);
+                         caller.command("heal"), mount_command);
   try {
     node.sh(mounts, lab_.topology().dead_latest() + 120s);
   } catch (const Error& error) {
     fail(error.kind(), "{} is on, but has not mounted: {}; try again: {}", node.name(), error.what(),
-         by_hand);
+         mount_command);
   }
   return fmt::format("; {} has mounted again", node.name());
 }
@@ -127,7 +127,7 @@ std::string ManualFaults::begin(const FaultRequest& request, const Caller& calle
   if (request.what == "power-cut") {
     const NodeSet on = numbers_of(lab_.survivors());
     lab_.cut_power(request.percent.value_or(100) / 100);
-    return text_of(request) + "; " + back_of({on.begin(), on.end()}, caller);
+    return text_of(request) + "; " + power_on_hint({on.begin(), on.end()}, caller);
   }
   if (request.what == "expect-report") {
     lab_.record().expect_report(std::nullopt, request.text);
@@ -156,22 +156,22 @@ std::string ManualFaults::begin(const FaultRequest& request, const Caller& calle
       if (boots)
         lab_.restart(lab_.node(number));
       else
-        strike(request, lab_.node(number));
+        inject_instant(request, lab_.node(number));
     }
     std::string out = text_of(request);
     if (request.what == "expect-death") return out;
-    if (!boots && request.what != "reset") return out + "; " + back_of(request.nodes, caller);
-    if (mounts_ && !request.no_mount)
+    if (!boots && request.what != "reset") return out + "; " + power_on_hint(request.nodes, caller);
+    if (remount_ && !request.no_mount)
       for (const int number : request.nodes) out += rejoin(lab_.node(number), caller);
     return out;
   }
-  std::vector<Undo> undo = set(request, kind);
-  held_.push_back({++last_, request, std::move(undo), {}});
-  if (request.lasts) held_.back().until = Clock::now() + *request.lasts;
-  return line_of(held_.back(), caller);
+  std::vector<Undo> undo = inject_lasting(request, kind);
+  active_.push_back({++last_number_, request, std::move(undo), {}});
+  if (request.lasts) active_.back().until = Clock::now() + *request.lasts;
+  return status_line(active_.back(), caller);
 }
 
-std::string ManualFaults::line_of(const Held& one, const Caller& caller) {
+std::string ManualFaults::status_line(const ActiveFault& one, const Caller& caller) {
   const std::string ends =
       one.until
           ? fmt::format("ends in {}", human(std::max<Duration>(Duration::zero(), *one.until - Clock::now())))
@@ -182,29 +182,29 @@ std::string ManualFaults::line_of(const Held& one, const Caller& caller) {
 std::vector<std::string> ManualFaults::held(const Caller& caller) {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
-  for (const Held& one : held_) out.push_back(line_of(one, caller));
+  for (const ActiveFault& one : active_) out.push_back(status_line(one, caller));
   return out;
 }
 
 std::vector<std::string> ManualFaults::heal(int number, const Caller& caller) {
   const std::lock_guard lock(mutex_);
   std::vector<std::string> out;
-  for (auto one = held_.begin(); one != held_.end();) {
+  for (auto one = active_.begin(); one != active_.end();) {
     if (number != 0 && one->number != number) {
       ++one;
       continue;
     }
     out.push_back(fmt::format("ended: {}", text_of(one->request)));
-    one = held_.erase(one);
+    one = active_.erase(one);
   }
   if (out.empty() && number != 0)
-    fail(ErrorKind::input, "no fault {} holds: see {}", number, caller.command("faults"));
+    fail(ErrorKind::input, "no fault {} is active: see {}", number, caller.command("faults"));
   return out;
 }
 
 void ManualFaults::end_expired() {
   const std::lock_guard lock(mutex_);
-  std::erase_if(held_, [](const Held& one) { return one.until && *one.until <= Clock::now(); });
+  std::erase_if(active_, [](const ActiveFault& one) { return one.until && *one.until <= Clock::now(); });
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Executes the fault requests of `o2lab fault` and of script cases.
 #pragma once
 
 #include <list>
@@ -9,24 +10,24 @@
 
 namespace o2lab {
 
-/// How the user reaches a lab, for the commands that its answers suggest.
+/// How the user invoked o2lab. Replies use it to suggest commands that can be pasted.
 struct Caller {
   std::string program = "o2lab";
   std::string lab = {};  ///< as given by --lab
-  /// "build/o2lab heal 1 --lab ID"
-  std::string command(const std::string& words) const {
-    return program + " " + words + (lab.empty() ? "" : " --lab " + lab);
+  /// Returns a command line such as "build/o2lab heal 1 --lab ID".
+  std::string command(const std::string& arguments) const {
+    return program + " " + arguments + (lab.empty() ? "" : " --lab " + lab);
   }
 };
 
 /// Faults that users and scripts inject into a running lab and remove later. All methods are thread-safe.
 class ManualFaults {
  public:
-  /// The destructor ends the remaining faults; `lab` must outlive this object.
-  /// `mounts`: a node that boots again goes on to where the lab had brought it.
-  ManualFaults(Lab& lab, bool mounts) : lab_(lab), mounts_(mounts) {}
+  /// `lab` must outlive this object, whose destructor removes the remaining faults. With `remount`, a
+  /// restarted node is brought back to the lab's Ready state, so it mounts its volumes again.
+  ManualFaults(Lab& lab, bool remount) : lab_(lab), remount_(remount) {}
 
-  /// Injects a fault. Returns one line that says what is in force and how it ends. Throws an input error if
+  /// Injects a fault. Returns one line that describes the fault and how to end it. Throws an input error if
   /// the node is off or does not exist.
   std::string begin(const FaultRequest& request, const Caller& caller);
   /// Returns a line for each active fault.
@@ -38,23 +39,23 @@ class ManualFaults {
   void end_expired();
 
  private:
-  struct Held {
+  struct ActiveFault {
     int number;
     FaultRequest request;
     std::vector<Undo> undo;
     std::optional<TimePoint> until;
   };
-  std::vector<Undo> set(const FaultRequest& request, const FaultKind& kind);
-  void strike(const FaultRequest& request, Node& node);
-  /// For a node that has booted again. Returns what the user has to know of it.
+  std::vector<Undo> inject_lasting(const FaultRequest& request, const FaultKind& kind);
+  void inject_instant(const FaultRequest& request, Node& node);
+  /// Brings a restarted node back to the lab's Ready state. Returns a note for the user about the outcome.
   std::string rejoin(Node& node, const Caller& caller);
-  static std::string line_of(const Held& one, const Caller& caller);
+  static std::string status_line(const ActiveFault& one, const Caller& caller);
 
   Lab& lab_;
-  const bool mounts_;
+  const bool remount_;
   std::mutex mutex_;
-  std::list<Held> held_;
-  int last_ = 0;
+  std::list<ActiveFault> active_;
+  int last_number_ = 0;
 };
 
 }  // namespace o2lab

@@ -5,7 +5,7 @@ namespace o2lab {
 
 namespace {
 
-/// Real time unless asked: a person types in this lab, or its figures are of the host's time.
+/// Makes real time the default, because this lab is used interactively or for measurements in host time.
 RunOptions in_real_time(RunOptions options) {
   if (!options.clock) options.clock = Pace();
   return options;
@@ -28,7 +28,7 @@ void ManualLab::open_to_requests(const CaseSpec& spec) {
   spec_ = spec;
   lab_ = std::make_unique<Lab>(spec_, live_.cluster(), live_.o2cb(), context_.hub(), context_.events(),
                                evidence_.oracle, evidence_.record);
-  // Forget earlier deaths before each request: they are for the user to look at and must not block a fault.
+  // Clear the evidence before each request, so that an earlier node death does not abort the next fault.
   control_ = std::make_unique<LabControl>(
       context_.runtime_dir(), *lab_, [this] { evidence_.reset(); }, true);
 }

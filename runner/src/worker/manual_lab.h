@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A lab that runs no cases, for `o2lab up` and `o2lab bench`.
 #pragma once
 
 #include "worker/fresh_cluster.h"
@@ -6,16 +7,15 @@
 
 namespace o2lab {
 
-/// A lab without cases, for `o2lab up` and `o2lab bench`. Has one cluster at a time, which ends with the
-/// object.
+/// Holds one cluster at a time. The destructor powers it off.
 class ManualLab {
  public:
-  /// Throws as LabContext does.
+  /// Throws the same errors as the constructor of LabContext.
   ManualLab(const RunOptions& options, const StopFd& stop);
 
-  /// `record`: see ClusterPlan.
+  /// Boots a cluster and brings it to the Ready state of `spec`. For `record`, see ClusterPlan::record.
   Cluster& boot(const CaseSpec& spec, bool record = true);
-  /// The same, but from a checkpoint if there is one or one can be made.
+  /// Like boot(), but restores a checkpoint if one exists or can be created.
   Cluster& restore(const CaseSpec& spec);
   /// True if the current cluster was restored from a checkpoint.
   bool came_from_checkpoint() const { return from_checkpoint_; }
@@ -26,7 +26,7 @@ class ManualLab {
   LabContext& context() { return context_; }
 
  private:
-  /// Destroys the cluster. Returns the folder for the logs of the next one.
+  /// Destroys the cluster. Returns the directory for the logs of the next one.
   fs::path clear();
 
   LabContext context_;
@@ -34,7 +34,7 @@ class ManualLab {
   LiveCluster live_;
   FreshCluster source_;
   bool from_checkpoint_ = false;
-  CaseSpec spec_;  ///< of the cluster that accepts requests
+  CaseSpec spec_;  ///< must outlive lab_
   std::unique_ptr<Lab> lab_;
   std::unique_ptr<LabControl> control_;
 };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Runs a shell command on several nodes in parallel, for `o2lab exec`.
 #pragma once
 
 #include <map>
@@ -13,7 +14,7 @@
 
 namespace o2lab {
 
-/// Exit codes of ssh(1) if the connection fails, and of timeout(1).
+/// The exit codes that ssh(1) uses for a failed connection, and timeout(1) for a timeout.
 constexpr int kNoConnection = 255;
 constexpr int kTimedOut = 124;
 
@@ -23,18 +24,18 @@ struct NodeCommand {
   std::string command;
   std::optional<Duration> limit;
   bool input = true;      ///< send stdin of this process to all nodes
-  bool prefixed = false;  ///< lines begin with the name of their node even if there is only one
+  bool prefixed = false;  ///< prefix lines with the node name even for a single node
 };
 
-/// Runs the command on all nodes at the same time and prints their output as it arrives; with several nodes,
-/// each line starts with the name of its node. Returns the exit code of each node by its number: that of the
-/// command, kNoConnection (the node died or cannot be reached, or a signal ended the command), or kTimedOut.
-std::map<int, int> exec_on_nodes(const NodeCommand& wanted, const StopFd& gone);
+/// Runs the command on all nodes in parallel and prints their output as it arrives. With several nodes, each
+/// line starts with the node's name. Returns the exit code for each node number: the command's own code,
+/// kTimedOut, or kNoConnection if the node is unreachable or a signal killed the command.
+std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone);
 
 /// Splits a stream into lines and puts `prefix` before each.
 class PrefixedLines {
  public:
-  /// A line is held in memory until it is complete, so it is broken once it has reached this length.
+  /// An incomplete line is buffered in memory, so it is split when it reaches this length.
   static constexpr size_t kMaxLine = 1 << 20;
 
   explicit PrefixedLines(std::string prefix) : prefix_(std::move(prefix)) {}
@@ -45,7 +46,7 @@ class PrefixedLines {
 
  private:
   std::string prefix_;
-  std::string open_;
+  std::string partial_line_;
 };
 
 }  // namespace o2lab

@@ -15,7 +15,7 @@
 namespace o2lab {
 namespace node_exec_test {
 
-TEST(PrefixedLines, EachLineSaysItsNodeWhateverPiecesItCameIn) {
+TEST(PrefixedLines, PrefixesEachLineRegardlessOfChunkBoundaries) {
   PrefixedLines lines("node1: ");
   EXPECT_EQ(lines.feed("a\nb"), "node1: a\n");
   EXPECT_EQ(lines.feed("c"), "");
@@ -31,7 +31,7 @@ TEST(PrefixedLines, EndlessLineIsNotHeldInMemory) {
   EXPECT_TRUE(lines.feed(half) == "node1: " + half + half + "\n");
 }
 
-/// Against a real Dropbear on loopback.
+/// These tests use a real Dropbear server on loopback.
 class SshStreamTest : public testing::Test {
  protected:
   void SetUp() override {

@@ -13,7 +13,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr uint64_t kLeastSpace = 256ULL << 20;
+constexpr uint64_t kMinResultsSpace = 256ULL << 20;
 
 void require_programs() {
   std::string missing;
@@ -26,15 +26,16 @@ void require_programs() {
 void require_mtab() {
   if (!fs::exists("/etc/mtab"))
     fail(ErrorKind::environment,
-         "/etc/mtab is missing, where fsck.ocfs2 looks for mounts: ln -s /proc/self/mounts /etc/mtab");
+         "/etc/mtab is missing, and fsck.ocfs2 needs it: ln -s /proc/self/mounts /etc/mtab");
 }
 
 void require_space(const fs::path& dir) {
   const uint64_t free = free_bytes(dir);
-  if (free < kLeastSpace)
-    fail(ErrorKind::environment,
-         "{}: no space: {} MiB free, {} MiB are needed: free some, or choose another folder by --results",
-         dir.native(), free >> 20, kLeastSpace >> 20);
+  if (free < kMinResultsSpace)
+    fail(
+        ErrorKind::environment,
+        "{}: no space: {} MiB free, {} MiB are needed: free some, or choose another directory with --results",
+        dir.native(), free >> 20, kMinResultsSpace >> 20);
 }
 
 }  // namespace

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Quick checks of the host before a run starts.
 #pragma once
 
 #include "base/fd.h"
 
 namespace o2lab {
 
-/// Throws an environment error with the remedy in one line if a quick check shows that this host cannot run
-/// cases: a program or /etc/mtab is missing, or the file system of `results` has less than 256 MiB free (one
-/// case with three nodes has taken 40 MiB).
+/// Throws an environment error with a one-line remedy if a required program or /etc/mtab is missing, or if
+/// the file system of `results` has less than 256 MiB free. For scale, one case with three nodes has used 40
+/// MiB.
 void require_host(const fs::path& results);
 
 }  // namespace o2lab

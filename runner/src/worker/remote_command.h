@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Builds the command line that `o2lab exec` and `o2lab shell` send to a node.
 #pragma once
 
 #include <string>
@@ -6,7 +7,7 @@
 
 namespace o2lab {
 
-/// Joins the words that the user typed after -- to a command for the node's shell.
+/// Joins the arguments after -- with spaces, without quoting them, as ssh(1) does.
 std::string remote_command(const std::vector<std::string>& words);
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The options that a run passes to each of its workers.
 #pragma once
 
 #include <functional>
@@ -13,7 +14,7 @@
 
 namespace o2lab {
 
-/// Value of --topology that stands for an empty RunOptions::topology.
+/// The value of --topology that selects each case's own topology, which has short timeouts.
 inline constexpr const char* kShortTimeouts = "short";
 
 /// Options of a run, as chosen by the user.
@@ -24,22 +25,22 @@ struct RunOptions {
   Accel accel = Accel::automatic;
   std::optional<Pace> clock;  ///< speed of the lab's clock relative to the host's; empty: default_pace()
   std::string connect;        ///< libvirt URI; empty: embedded
-  fs::path results;           ///< folder for run directories
+  fs::path results;           ///< the parent directory of run directories
   std::string command;        ///< command line that repeats this run
   uint64_t seed = 0;
   std::optional<Schedule> schedule;  ///< faults to inject; empty: each case derives them from the seed
   int shrink = 8;                    ///< maximum tries to find a smaller failing schedule; 0: none
   bool keep = false;                 ///< stop at the first failure and keep its nodes up
-  bool naive_disk = false;           ///< use cache=none on the image itself, to see the storage case fail
+  bool naive_disk = false;           ///< see ClusterPlan::naive_disk
   bool fresh = false;                ///< boot nodes for every case; neither use nor make a checkpoint
-  bool no_faults = false;            ///< inject no faults, to see that the cases then fail
+  bool no_faults = false;            ///< inject no faults, to verify that the cases then fail
   std::string run_id;                ///< run that this lab belongs to; empty: a run of its own
   int lab = 0;                       ///< number of this lab in the run, from 1
   int bundles = 3;                   ///< maximum number of failures in the run that get a bundle
-  /// Returns true if a case failed as expected by cases/expected.toml; then it gets no bundle. Empty: no
-  /// failure is expected.
+  /// Returns true if cases/expected.toml expects this failure, in which case no bundle is written. May be
+  /// empty.
   std::function<bool(const CaseResult&)> as_expected;
-  std::function<void()> on_stay;  ///< called when `keep` holds a failed case
+  std::function<void()> on_stay;  ///< called when `keep` holds a failed case for inspection
 };
 
 }  // namespace o2lab

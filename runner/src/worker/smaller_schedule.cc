@@ -7,8 +7,8 @@
 
 namespace o2lab {
 
-bool still_fails(const CaseResult& again, const FailureSignature& first) {
-  return again.verdict == Verdict::fail && shows_failure(signature_of(again), with_any_text(first));
+bool still_fails(const CaseResult& retry, const FailureSignature& first) {
+  return retry.verdict == Verdict::fail && shows_failure(signature_of(retry), with_any_text(first));
 }
 
 std::string command_of(const ScheduleRun& run) {
@@ -18,7 +18,7 @@ std::string command_of(const ScheduleRun& run) {
   return out;
 }
 
-std::string text_of_smallest(const Schedule& whole, const Schedule& smallest, bool repeatable, int tries,
+std::string text_of_smallest(const Schedule& original, const Schedule& smallest, bool repeatable, int tries,
                              const std::string& command) {
   if (!repeatable)
     return fmt::format(
@@ -27,7 +27,7 @@ std::string text_of_smallest(const Schedule& whole, const Schedule& smallest, bo
   std::string rounds;
   for (const ScheduleRound& round : smallest.rounds) rounds += (rounds.empty() ? "" : "; ") + describe(round);
   return fmt::format("of {} rounds of faults {} still fail in the same way after {} tries: {}; again: {}",
-                     whole.rounds.size(), smallest.rounds.size(), tries, rounds, command);
+                     original.rounds.size(), smallest.rounds.size(), tries, rounds, command);
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Helpers for shrinking the fault schedule of a failed case to a minimal reproducer.
 #pragma once
 
 #include <cstdint>
@@ -10,26 +11,26 @@
 
 namespace o2lab {
 
-/// True if a case that was repeated with fewer faults failed in the same way as at first. Another failure is
-/// another bug, so its schedule is not a smaller one for this bug.
-bool still_fails(const CaseResult& again, const FailureSignature& first);
+/// Returns whether a rerun with fewer faults failed in the same way as the first run. A different failure
+/// indicates a different bug and does not count.
+bool still_fails(const CaseResult& retry, const FailureSignature& first);
 
-/// A fault schedule with everything that its effect depends on. The seed determines jitter, packet losses and
-/// the times at which nodes wake.
+/// A fault schedule with the other inputs needed to reproduce its run. The seed determines jitter, packet
+/// loss and the delays of restored nodes.
 struct ScheduleRun {
-  std::string name;  ///< of the case
+  std::string name;  ///< the full name of the case
   fs::path schedule;
   uint64_t seed = 0;
-  std::string flavour;   ///< of the kernel
-  std::string topology;  ///< as given by the user; empty: that of the case
+  std::string flavour;   ///< the kernel flavour
+  std::string topology;  ///< the value of --topology; empty: the case's own
 };
 
 /// Returns the command that repeats the run: "o2lab run NAME --schedule FILE --seed N --kernel FLAVOUR".
 std::string command_of(const ScheduleRun& run);
 
-/// Returns the message for a failed case after `tries` repetitions with fewer faults. `repeatable`:
-/// `smallest` failed in the same way as the first run of `whole`.
-std::string text_of_smallest(const Schedule& whole, const Schedule& smallest, bool repeatable, int tries,
+/// Returns the message that reports the outcome of shrinking after `tries` reruns. `repeatable` means that
+/// `smallest` failed in the same way as the first run with `original`.
+std::string text_of_smallest(const Schedule& original, const Schedule& smallest, bool repeatable, int tries,
                              const std::string& command);
 
 }  // namespace o2lab

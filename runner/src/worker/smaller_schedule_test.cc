@@ -16,7 +16,7 @@ CaseResult failed(const char* text, FailureClass failure = FailureClass::expecta
   return out;
 }
 
-TEST(SmallerSchedule, OnlyTheSameFailureIsStillThere) {
+TEST(SmallerSchedule, OnlyTheSameFailureCountsAsReproduced) {
   const FailureSignature first = signature_of(failed("record 1234 of node2 is lost after 3.25 s"));
   EXPECT_TRUE(still_fails(failed("record 777 of node2 is lost after 0.50 s"), first));
   EXPECT_FALSE(still_fails(failed("node2 did not mount"), first));
@@ -32,7 +32,7 @@ TEST(SmallerSchedule, OnlyTheSameFailureIsStillThere) {
       << "a report that did not fail the case was expected, or is only noted";
 }
 
-TEST(SmallerSchedule, TheCommandHasAllThatTheCourseDependsOn) {
+TEST(SmallerSchedule, CommandIncludesScheduleSeedKernelAndTopology) {
   ScheduleRun run{"Nemesis.RandomFaults", "/r/schedule-smallest.json", 42, "debug", ""};
   EXPECT_EQ(command_of(run),
             typed_program() +
@@ -41,7 +41,7 @@ TEST(SmallerSchedule, TheCommandHasAllThatTheCourseDependsOn) {
   EXPECT_TRUE(command_of(run).ends_with(" --kernel debug --topology five-node"));
 }
 
-TEST(SmallerSchedule, SaysWhetherTheFailureCameBack) {
+TEST(SmallerSchedule, MessageStatesWhetherTheFailureReproduced) {
   const Schedule whole = make_schedule(7, 3, 3);
   Schedule smallest = whole;
   smallest.rounds.resize(1);

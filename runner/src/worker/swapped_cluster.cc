@@ -13,36 +13,37 @@ namespace o2lab {
 
 namespace {
 
-/// Content of /proc/sys/kernel/tainted while nothing has gone wrong: in-tree modules do not taint the kernel.
+/// The content of /proc/sys/kernel/tainted on a healthy node. In-tree modules do not taint the kernel.
 constexpr const char* kUntainted = "0\n";
 
-/// Makes the disk all holes again, as at first. Truncates the file in place, as every disk path has it open.
-/// No node may be using it.
-void make_new(const SharedDisk& disk) {
+/// Erases the disk by making the file fully sparse. The file is truncated in place, because every disk path
+/// has it open. No node may be using the disk.
+void erase_disk(const SharedDisk& disk) {
   if (::truncate(disk.path().c_str(), 0) != 0 ||
       ::truncate(disk.path().c_str(), static_cast<off_t>(disk.size())) != 0)
     fail_errno(fmt::format("truncate {}", disk.path().native()));
 }
 
-/// Lockdep does not taint the kernel, but is off after its first report.
-constexpr const char* kIsClean =
+/// Prints the taint flags, and a line if lockdep is off. Lockdep turns itself off after its first report
+/// without tainting the kernel.
+constexpr const char* kTaintScript =
     "[ ! -e /proc/lockdep_stats ] || grep -q 'debug_locks: *1' /proc/lockdep_stats || echo lockdep is off; cat /proc/sys/kernel/tainted";
 
-/// The slabs o2dlm_lockres and o2dlm_lockname, which are not empty at rmmod after refused_migrations(), with
-/// or without patches.
-constexpr const char* kLeakOfTheSource = "o2dlm_lock";
-/// Linux 6.12 adds a warning in this function, without the name of the slab. A leak in another slab still
-/// fails the case, by the BUG line that names it.
-constexpr const char* kWarningOfAnyLeak = "__kmem_cache_shutdown+";
+/// Matches the slabs o2dlm_lockres and o2dlm_lockname. After refused lock migrations (refused_migrations())
+/// they leak objects at rmmod, with or without the patches.
+constexpr const char* kKnownUpstreamLeak = "o2dlm_lock";
+/// For any slab leak, Linux 6.12 also logs a warning in this function that does not name the slab. A leak in
+/// another slab still fails the case through the BUG line that names it.
+constexpr const char* kGenericSlabLeakWarning = "__kmem_cache_shutdown+";
 
 }  // namespace
 
-void SwappedCluster::choose(const RegisteredCase& wanted, const ModulePrefix& modules) {
-  const std::string wants = wanted.full_name() + " " + wanted.spec.flavour;
-  if (kept_for_ != wants) {
+void SwappedCluster::choose(const RegisteredCase& test_case, const ModulePrefix& modules) {
+  const std::string owner = test_case.full_name() + " " + test_case.spec.flavour;
+  if (owner_ != owner) {
     power_off();
-    kept_for_ = wants;
-    dir_ = lab_.run_dir() / "cases" / ("nodes." + wanted.full_name());
+    owner_ = owner;
+    dir_ = lab_.run_dir() / "cases" / ("nodes." + test_case.full_name());
   }
   modules_ = modules;
 }
@@ -50,12 +51,13 @@ void SwappedCluster::choose(const RegisteredCase& wanted, const ModulePrefix& mo
 std::string SwappedCluster::bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t) {
   const bool boots = !live_.is_up();
   if (boots) {
-    // The nodes write their logs as long as they live; end() copies the part of each run.
-    taken_.clear();
+    // The logs grow for as long as the nodes live. end() copies the part that belongs to each attempt.
+    copied_bytes_.clear();
     fs::create_directories(dir_);
     const ClusterPlan plan = lab_.plan_of(spec, dir_);
     if (!plan.kernels.empty())
-      fail(ErrorKind::input, "{}: gives nodes kernels of their own, whose modules would be replaced",
+      fail(ErrorKind::input,
+           "{}: per-node kernels cannot be used when the modules are swapped between trials",
            plan.topology.file.native());
     live_.make(plan);
     // A node that a case reboots must get the current modules, not those of its first boot.
@@ -64,8 +66,8 @@ std::string SwappedCluster::bring_up(const CaseSpec& spec, const fs::path& case_
   const std::vector<Node*> kept = live_.cluster().running_nodes();
   live_.reset_o2cb();
   live_.cluster().network().start_capture(case_dir / "network.pcapng");
-  // Empty the disks, which still have the data of an earlier run.
-  for (int volume = 0; volume < std::max(spec.volumes, 1); ++volume) make_new(live_.cluster().disk(volume));
+  // Erase the disks, which still hold the data of the previous attempt.
+  for (int volume = 0; volume < std::max(spec.volumes, 1); ++volume) erase_disk(live_.cluster().disk(volume));
   evidence_.record.set_step("swap modules");
   on_each(kept, [&](Node& node) { swap_modules(node, modules_, lab_.events()); });
   live_.prepare(spec);
@@ -75,35 +77,38 @@ std::string SwappedCluster::bring_up(const CaseSpec& spec, const fs::path& case_
 }
 
 void SwappedCluster::release(const CaseSpec& spec) {
-  reused_ = empty_nodes(spec);
+  reused_ = reset_nodes(spec);
   if (!reused_) live_.power_off();
   if (live_.is_up()) live_.cluster().network().stop_capture();
 }
 
-bool SwappedCluster::empty_nodes(const CaseSpec& spec) {
+bool SwappedCluster::reset_nodes(const CaseSpec& spec) {
   // Do not reuse a kernel that has reported a problem: it may affect the next run, and lockdep reports only
   // once.
   CaseResult so_far;
   evidence_.record.into(so_far);
-  const bool spoilt = evidence_.record.was_interrupted() ||
-                      (so_far.failure != FailureClass::none && so_far.failure != FailureClass::expectation);
-  if (!live_.is_up() || spoilt || !so_far.kernel_reports.empty() || !spec.umount) return false;
+  const bool unsafe_to_reuse =
+      evidence_.record.was_interrupted() ||
+      (so_far.failure != FailureClass::none && so_far.failure != FailureClass::expectation);
+  if (!live_.is_up() || unsafe_to_reuse || !so_far.kernel_reports.empty() || !spec.umount) return false;
   // The daemons of other stacks keep their modules in use.
   if (!stack_of(live_.cluster().topology()).o2cb) return false;
   evidence_.record.set_step("empty the nodes");
-  // With patches, unloading must leave nothing behind but the known leak. Without patches, reports do not
-  // fail the case, as they say nothing about the series. Any report ends the nodes.
+  // With patches applied, unloading the modules must not leak anything except the known upstream leak.
+  // Without patches, kernel reports do not fail the case, because they are not caused by the series. After
+  // any report the nodes are not reused.
   if (modules_.number == 0) evidence_.record.only_note_reports("");
   try {
     Cluster& cluster = live_.cluster();
     cluster.heal();
     on_each(cluster.running_nodes(), [&](Node& node) { node.sh("umount -i -a -t ocfs2", 20s); });
     if (!refused_migrations_in(dir_).empty())
-      for (const char* text : {kLeakOfTheSource, kWarningOfAnyLeak}) evidence_.record.only_note_reports(text);
+      for (const char* text : {kKnownUpstreamLeak, kGenericSlabLeakWarning})
+        evidence_.record.only_note_reports(text);
     on_each(cluster.running_nodes(), [&](Node& node) {
       node.sh(o2cb_script::unconfigure(cluster.topology()), 20s);
       node.sh(module_swap_script::unload(), 20s);
-      const std::string tainted = node.sh(kIsClean);
+      const std::string tainted = node.sh(kTaintScript);
       if (tainted != kUntainted) fail(ErrorKind::check, "{}: tainted: {}", node.name(), tainted);
       node.flush_reports();
     });
@@ -123,7 +128,7 @@ void SwappedCluster::end(const fs::path& case_dir) {
     const fs::path name = entry.path().filename();
     if (name.extension() != ".console" && name.extension() != ".log") continue;
     const std::string all = read_file_or_empty(entry.path());
-    uintmax_t& from = taken_[name];
+    uintmax_t& from = copied_bytes_[name];
     write_file(case_dir / name, all.substr(std::min<size_t>(from, all.size())));
     from = all.size();
   }
@@ -131,10 +136,10 @@ void SwappedCluster::end(const fs::path& case_dir) {
 }
 
 void SwappedCluster::power_off() {
-  if (kept_for_.empty()) return;
+  if (owner_.empty()) return;
   live_.power_off();
   live_.drop();
-  kept_for_.clear();
+  owner_.clear();
   std::error_code ignored;
   fs::remove_all(dir_, ignored);
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The source of clusters for `o2lab series`, which swaps kernel modules instead of rebooting.
 #pragma once
 
 #include <map>
@@ -9,8 +10,9 @@
 
 namespace o2lab {
 
-/// Nodes that stay up between runs of a case and get other cluster modules each time. If a run leaves
-/// anything behind in them, they are powered off and the next run boots new ones.
+/// Keeps the nodes running between attempts at one case, and loads different cluster modules for each
+/// attempt. If an attempt leaves a node in an unclean state, the nodes are powered off and the next attempt
+/// boots new ones.
 class SwappedCluster : public ClusterSource {
  public:
   SwappedCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence)
@@ -21,7 +23,7 @@ class SwappedCluster : public ClusterSource {
 
   /// Sets the modules for the next run of this case. Nodes that belong to another case or kernel are powered
   /// off.
-  void choose(const RegisteredCase& wanted, const ModulePrefix& modules);
+  void choose(const RegisteredCase& test_case, const ModulePrefix& modules);
 
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
   fs::path log_dir(const fs::path&) const override { return dir_; }
@@ -30,16 +32,17 @@ class SwappedCluster : public ClusterSource {
   void power_off() override;
 
  private:
-  /// Removes the cluster and its modules from the running nodes. Returns false if anything is left in one.
-  bool empty_nodes(const CaseSpec& spec);
+  /// Unconfigures the cluster and unloads its modules on the running nodes. Returns false if the nodes cannot
+  /// be reused.
+  bool reset_nodes(const CaseSpec& spec);
 
   LabContext& lab_;
   LiveCluster& live_;
   CaseEvidence& evidence_;
-  std::string kept_for_;  ///< case and kernel of the nodes
+  std::string owner_;  ///< the case and kernel that the running nodes belong to
   ModulePrefix modules_;
-  fs::path dir_;                         ///< where the nodes write
-  std::map<fs::path, uintmax_t> taken_;  ///< bytes of each log that belong to earlier runs
+  fs::path dir_;                                ///< the nodes' log directory
+  std::map<fs::path, uintmax_t> copied_bytes_;  ///< bytes of each log that belong to earlier attempts
   bool reused_ = false;
 };
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The unit of work that the worker pool sends to a worker.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -6,19 +7,19 @@
 
 namespace o2lab {
 
-/// One run of one case: all that a lab has to know.
+/// One run of one case. Settings that apply to the whole run, such as a fault schedule, are in RunOptions.
 struct Trial {
-  std::string test = {};    ///< Suite.Name
+  std::string test = {};    ///< the full case name, Suite.Name
   unsigned repetition = 0;  ///< added to the seed of the run
-  std::string kernel = {};  ///< build of its nodes, whatever the case asks for; empty: as case and run say
-  /// From 0: the nodes get the modules of this prefix of `kernel`, and stay up for the next trial of the
-  /// case.
+  std::string kernel = {};  ///< if set, overrides the kernel that the case and the run select
+  /// If not negative, the nodes load the modules of this prefix of the patch series in `kernel`. They then
+  /// stay up for the next trial of the same case.
   int prefix = -1;
-  bool boots = false;      ///< use neither a checkpoint nor nodes that stayed up
-  std::string as = {};     ///< name in the results, without the suite; empty: that of the case
-  bool known_red = false;  ///< it should fail: no state is kept, no bundle
-  int side = 0;            ///< for the question, which gets it back with the result
-  std::string label = {};  ///< follows the name of the case while it runs; the lab does not get it
+  bool boots = false;      ///< boot new nodes instead of restoring a checkpoint or reusing nodes
+  std::string as = {};     ///< if set, replaces the case name (without the suite) in the results
+  bool known_red = false;  ///< a failure is expected, so no bundle is written
+  int side = 0;            ///< an opaque tag that the strategy gets back with the result
+  std::string label = {};  ///< shown after the case name in progress output; not sent to the worker
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trial, test, repetition, kernel, prefix, boots, as, known_red, side)
 

@@ -23,21 +23,21 @@ namespace o2lab {
 namespace {
 
 /// Adds failures of GoogleTest's EXPECT_… and ASSERT_… to the record of the running case.
-class Expectations : public testing::EmptyTestEventListener {
+class ExpectationListener : public testing::EmptyTestEventListener {
  public:
-  explicit Expectations(Worker& lab) : lab_(lab) {
+  explicit ExpectationListener(Worker& worker) : worker_(worker) {
     testing::UnitTest::GetInstance()->listeners().Append(this);
   }
-  ~Expectations() override { testing::UnitTest::GetInstance()->listeners().Release(this); }
-  Expectations(const Expectations&) = delete;
-  Expectations& operator=(const Expectations&) = delete;
+  ~ExpectationListener() override { testing::UnitTest::GetInstance()->listeners().Release(this); }
+  ExpectationListener(const ExpectationListener&) = delete;
+  ExpectationListener& operator=(const ExpectationListener&) = delete;
 
   void OnTestPartResult(const testing::TestPartResult& part) override {
-    if (part.failed()) lab_.expectation_failed(part.summary(), part.file_name(), part.line_number());
+    if (part.failed()) worker_.expectation_failed(part.summary(), part.file_name(), part.line_number());
   }
 
  private:
-  Worker& lab_;
+  Worker& worker_;
 };
 
 std::optional<Trial> next_trial(JsonLines& lines, int fd, const StopFd& stop) {
@@ -53,25 +53,26 @@ int serve(const RunOptions& options, const StopFd& stop, int number, int fd) {
   JsonLines lines(fd);
   try {
     // Discard GoogleTest's report of a case: the parent process prints it from the result.
-    const UniqueFd nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
-    ::dup2(nowhere.get(), STDOUT_FILENO);
+    const UniqueFd dev_null(::open("/dev/null", O_WRONLY | O_CLOEXEC));
+    ::dup2(dev_null.get(), STDOUT_FILENO);
     RunOptions chosen = options;
     chosen.lab = number;
     chosen.on_stay = [&] { lines.send({{"stays", true}}); };
-    Worker lab(chosen, stop);
-    const Expectations expectations(lab);
-    lines.send({{"ready", lab.lab().result()}});
+    Worker worker(chosen, stop);
+    const ExpectationListener expectations(worker);
+    lines.send({{"ready", worker.lab().result()}});
     while (const std::optional<Trial> trial = next_trial(lines, fd, stop)) {
       CaseResult result;
       {
-        const EverySecond doing([&] { lines.send({{"doing", lab.doing()}}); });
-        result = lab.run(*find_case(trial->test), *trial);
+        const EverySecond doing([&] { lines.send({{"doing", worker.doing()}}); });
+        result = worker.run(*find_case(trial->test), *trial);
       }
-      lines.send({{"result", result}, {"broken", lab.lab().broken()}});
+      lines.send({{"result", result}, {"broken", worker.lab().broken()}});
     }
-    lab.finish();
-    nlohmann::json totals = lab.lab().result().host;
-    if (const std::string why = lab.lab().events().write_error(); !why.empty()) totals["unwritten"] = why;
+    worker.finish();
+    nlohmann::json totals = worker.lab().result().host;
+    if (const std::string error = worker.lab().events().write_error(); !error.empty())
+      totals["unwritten"] = error;
     lines.send({{"totals", totals}});
     return 0;
   } catch (const Error& error) {
@@ -125,9 +126,9 @@ void Worker::finish() {
   lab_.events().add(0, event_type::kRunEnded);
 }
 
-ClusterSource& Worker::source_for(const RegisteredCase& wanted) {
+ClusterSource& Worker::source_for(const RegisteredCase& test_case) {
   if (modules_) {
-    swapped_.choose(wanted, *modules_);
+    swapped_.choose(test_case, *modules_);
     return swapped_;
   }
   swapped_.power_off();
@@ -137,21 +138,22 @@ ClusterSource& Worker::source_for(const RegisteredCase& wanted) {
 fs::path Worker::new_case_dir(const std::string& name) const {
   const std::string dir = case_dir_name(name);
   fs::path out = lab_.run_dir() / dir;
-  // Create the folder instead of checking for it: another lab of the run may run the same case.
+  // Create the directory instead of checking whether it exists, because another worker may be running the
+  // same case.
   for (int repeat = 2; !fs::create_directory(out); ++repeat)
     out = lab_.run_dir() / fmt::format("{}.{}", dir, repeat);
   return out;
 }
 
-CaseResult Worker::attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
+CaseResult Worker::attempt(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
                            const Schedule* replayed) {
-  ClusterSource& source = source_for(wanted);
+  ClusterSource& source = source_for(test_case);
   if (!live_.is_up()) lab_.set_clock(pace_);
   bundle_.begin(case_dir, source.log_dir(case_dir), !trial.known_red);
   CaseAttempt attempt(lab_, live_, evidence_, bundle_, source);
-  CaseResult result = attempt.run(wanted, case_dir, lab_.options().seed + trial.repetition, replayed);
-  begun_ = attempt.begun();
-  behind_ = attempt.behind();
+  CaseResult result = attempt.run(test_case, case_dir, lab_.options().seed + trial.repetition, replayed);
+  first_event_ = attempt.begun();
+  clock_lag_ = attempt.behind();
   if (!trial.as.empty()) result.name = trial.as;
   if (modules_)
     result.kernel_description = describe(read_kernel(modules_->dir, modules_->flavour, "build it again"));
@@ -159,44 +161,44 @@ CaseResult Worker::attempt(const RegisteredCase& wanted, const Trial& trial, con
   return result;
 }
 
-CaseResult Worker::run(const RegisteredCase& asked, const Trial& trial) {
+CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
   const RunOptions& options = lab_.options();
-  const RegisteredCase wanted = case_for(asked, trial);
+  const RegisteredCase test_case = case_for(requested, trial);
   modules_.reset();
   if (trial.prefix >= 0)
     modules_ = load_prefixes(options.repository / "build/kernel" / trial.kernel, "run the command again")
                    .at(static_cast<size_t>(trial.prefix));
   if (trial.boots) swapped_.power_off();
   CaseResult result;
-  std::vector<std::string> thrown_away;
+  std::vector<std::string> retry_reasons;
   std::vector<Finding> retried_findings;
   std::vector<CaseKernelReport> retried_reports;
   fs::path case_dir;
   const AtWork at_work;
   const HostClock::time_point began = HostClock::now();
-  pace_ = wanted.spec.real_time ? Pace() : lab_.usual_pace();
+  pace_ = test_case.spec.real_time ? Pace() : lab_.usual_pace();
   for (int number = 1;; ++number) {
-    case_dir = new_case_dir(trial.as.empty() ? wanted.full_name() : wanted.spec.suite + "." + trial.as);
-    result = attempt(wanted, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
+    case_dir = new_case_dir(trial.as.empty() ? test_case.full_name() : test_case.spec.suite + "." + trial.as);
+    result = attempt(test_case, trial, case_dir, options.schedule ? &*options.schedule : nullptr);
     result.attempts = number;
-    result.retry_reasons = thrown_away;
+    result.retry_reasons = retry_reasons;
     result.retried_findings = retried_findings;
     result.retried_reports = retried_reports;
-    const std::string why = reason_to_retry(result, number == 1);
-    if (why.empty()) break;
-    thrown_away.push_back(why);
+    const std::string reason = reason_to_retry(result, number == 1);
+    if (reason.empty()) break;
+    retry_reasons.push_back(reason);
     retried_findings.insert(retried_findings.end(), result.messages.begin(), result.messages.end());
     retried_reports.insert(retried_reports.end(), result.kernel_reports.begin(), result.kernel_reports.end());
     swapped_.power_off();
   }
   result.host_time = HostClock::now() - began;
-  const size_t begun = begun_;
+  const size_t begun = first_event_;
   const size_t ended = lab_.events().position();
   if (const auto schedule = evidence_.record.schedule())
-    keep_schedule(wanted, trial, case_dir, *schedule, result);
+    save_and_shrink_schedule(test_case, trial, case_dir, *schedule, result);
   const bool known = trial.known_red || (options.as_expected && options.as_expected(result));
   if (result.failed() && !lab_.interrupted() && !known)
-    leave_bundle(wanted, case_dir, begun, ended, result);
+    write_case_bundle(test_case, case_dir, begun, ended, result);
   else
     bundle_.drop();
   return result;
@@ -205,7 +207,7 @@ CaseResult Worker::run(const RegisteredCase& asked, const Trial& trial) {
 std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
   if (!can_go_on()) return {};
   const Pace pace = lab_.clock() != nullptr ? lab_.clock()->pace() : Pace();
-  std::string doubt = doubt_of_clock(result, pace, behind_);
+  std::string doubt = doubt_of_clock(result, pace, clock_lag_);
   if (!doubt.empty()) {
     pace_ = slower(pace);
     return doubt;
@@ -213,8 +215,9 @@ std::string Worker::reason_to_retry(const CaseResult& result, bool first) {
   return first && result.failure == FailureClass::infra ? result.reason() : "";
 }
 
-void Worker::keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
-                           const Schedule& schedule, CaseResult& result) {
+void Worker::save_and_shrink_schedule(const RegisteredCase& test_case, const Trial& trial,
+                                      const fs::path& case_dir, const Schedule& schedule,
+                                      CaseResult& result) {
   const RunOptions& options = lab_.options();
   write_file(case_dir / "schedule.json", json_text(to_json(schedule), 2) + "\n");
   result.artefacts.push_back({"faults", (fs::relative(case_dir, lab_.run_dir()) / "schedule.json").native()});
@@ -225,7 +228,7 @@ void Worker::keep_schedule(const RegisteredCase& wanted, const Trial& trial, con
     if (!can_go_on()) return false;
     const fs::path dir = fs::path(case_dir) += fmt::format(".smaller{}", ++tries);
     fs::create_directory(dir);
-    const CaseResult again = attempt(wanted, trial, dir, &faults);
+    const CaseResult again = attempt(test_case, trial, dir, &faults);
     lab_.events().add(0, event_type::kSmallerSchedule,
                       {{"schedule", to_json(faults)},
                        {"verdict", name_of(again.verdict)},
@@ -235,20 +238,20 @@ void Worker::keep_schedule(const RegisteredCase& wanted, const Trial& trial, con
   };
   const Schedule smallest = shrink(schedule, options.shrink, fails_again);
   if (tries == 0) return;
-  // Without a smaller schedule that fails, only the whole one can tell whether the failure can be repeated.
+  // If no smaller schedule failed, rerun the original one to find out whether the failure reproduces at all.
   const bool repeatable = smallest != schedule || fails_again(schedule);
   if (!repeatable && !can_go_on()) return;
   const fs::path file = case_dir / "schedule-smallest.json";
   write_file(file, json_text(to_json(smallest), 2) + "\n");
   const std::string command =
-      command_of({wanted.full_name(), file, options.seed + trial.repetition, options.flavour,
+      command_of({test_case.full_name(), file, options.seed + trial.repetition, options.flavour,
                   options.topology.empty() ? kShortTimeouts : options.topology});
   result.messages.push_back({text_of_smallest(schedule, smallest, repeatable, tries, command)});
 }
 
-void Worker::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from, size_t to,
-                          CaseResult& result) {
-  const CaseSpec& spec = wanted.spec;
+void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& case_dir, size_t from,
+                               size_t to, CaseResult& result) {
+  const CaseSpec& spec = test_case.spec;
   const RunOptions& options = lab_.options();
   try {
     const Topology topology = lab_.topology_for(spec);
@@ -256,7 +259,7 @@ void Worker::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir
     source.run = &lab_.result();
     source.result = &result;
     source.kernel = &lab_.kernel(flavour_in(spec, options.flavour));
-    // The build that the swapped modules come from can boot with them, so no other kernel is needed.
+    // The build that the swapped modules come from is bootable, so the bundle needs no other kernel.
     std::optional<KernelBuild> of_modules;
     if (modules_)
       source.kernel = &of_modules.emplace(
@@ -269,7 +272,7 @@ void Worker::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir
     source.events = lab_.events().since(from, [](const Event&) { return true; });
     source.events.resize(std::min(source.events.size(), to - from));
     source.case_dir = case_dir;
-    source.repro = {{"case", wanted.full_name()},
+    source.repro = {{"case", test_case.full_name()},
                     {"kernel", source.kernel->flavour},
                     {"topology", topology.file.filename().native()},
                     {"seed", result.seed},
@@ -280,7 +283,7 @@ void Worker::leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir
                     {"failure", nlohmann::ordered_json(nlohmann::json(signature_of(result)))}};
     bundle_.leave(source, result);
   } catch (const std::exception& error) {
-    fmt::print(stderr, "o2lab: {}: no bundle: {}\n", wanted.full_name(), error.what());
+    fmt::print(stderr, "o2lab: {}: no bundle: {}\n", test_case.full_name(), error.what());
     bundle_.drop();
   }
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A worker is a process that owns one lab and runs trials in it.
 #pragma once
 
 #include <memory>
@@ -12,22 +13,22 @@
 
 namespace o2lab {
 
-/// Main function of the process of a lab: runs the trials that come over `fd` (worker/json_lines.h) until the
-/// stream ends or `stop` is raised. Returns an exit code. `number`: RunOptions::lab.
+/// The main function of a worker process. Runs the trials that arrive on `fd` (worker/json_lines.h) until the
+/// stream ends or `stop` is raised, and returns an exit code. `number` becomes RunOptions::lab.
 int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd);
 
-/// The case as this trial runs it: on its kernel, and on nodes that boot if it says so.
+/// Returns the case with the trial's overrides applied: Trial::kernel and Trial::boots.
 RegisteredCase case_for(RegisteredCase one, const Trial& trial);
 
-/// One lab. Runs cases one after another, each to its verdict.
+/// Runs cases in one lab, one after another.
 class Worker {
  public:
-  /// Throws as LabContext does.
+  /// Throws the same errors as the constructor of LabContext.
   Worker(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make = {});
 
-  /// Runs a case. Repeats it once if the lab itself failed, and on a slower lab clock if the clock may have
-  /// caused the failure. Throws only if the modules of the trial are not built.
-  CaseResult run(const RegisteredCase& asked, const Trial& trial = {});
+  /// Runs a case. The case is retried once after an infrastructure error, and retried on a slower lab clock
+  /// if the clock may have caused the failure. Throws only if the trial's modules are not built.
+  CaseResult run(const RegisteredCase& requested, const Trial& trial = {});
   /// Records a failed GoogleTest expectation of the running case.
   void expectation_failed(const std::string& text, const char* file, int line);
 
@@ -39,21 +40,21 @@ class Worker {
   void finish();
 
  private:
-  ClusterSource& source_for(const RegisteredCase& wanted);
-  /// Creates a new folder for a case below cases/ of the run.
+  ClusterSource& source_for(const RegisteredCase& test_case);
+  /// Creates a new directory for a case below the run's cases/.
   fs::path new_case_dir(const std::string& name) const;
-  CaseResult attempt(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
+  CaseResult attempt(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
                      const Schedule* replayed);
   /// Returns why the last attempt does not count and must be repeated; empty if it counts. If the lab clock
   /// may have caused the failure, the next attempt uses a slower one.
   std::string reason_to_retry(const CaseResult& result, bool first);
-  /// Writes the fault schedule to the folder of the case. If the case failed, runs it again with fewer
-  /// faults, also writes the smallest schedule that still fails, and names it in `result`.
-  void keep_schedule(const RegisteredCase& wanted, const Trial& trial, const fs::path& case_dir,
-                     const Schedule& schedule, CaseResult& result);
-  /// Writes the bundle of a failed case. `from` and `to`: range of its events.
-  void leave_bundle(const RegisteredCase& wanted, const fs::path& case_dir, size_t from, size_t to,
-                    CaseResult& result);
+  /// Writes the fault schedule to the case directory. If the case failed, also reruns it with fewer faults,
+  /// writes the smallest schedule that still fails, and reports that schedule in `result`.
+  void save_and_shrink_schedule(const RegisteredCase& test_case, const Trial& trial, const fs::path& case_dir,
+                                const Schedule& schedule, CaseResult& result);
+  /// Writes the bundle of a failed case. Its events are those at positions `from` to `to`.
+  void write_case_bundle(const RegisteredCase& test_case, const fs::path& case_dir, size_t from, size_t to,
+                         CaseResult& result);
 
   LabContext lab_;
   CaseEvidence evidence_;
@@ -61,10 +62,10 @@ class Worker {
   FreshCluster fresh_;
   SwappedCluster swapped_;
   CaseBundle bundle_;
-  std::optional<ModulePrefix> modules_;  ///< of the running trial; empty: those of its kernel
-  size_t begun_ = 0;                     ///< position of the last attempt's first event
-  Duration behind_{};                    ///< CaseAttempt::behind() of the last attempt
-  Pace pace_;                            ///< for the next attempt
+  std::optional<ModulePrefix> modules_;  ///< modules to swap in; empty: the kernel's own
+  size_t first_event_ = 0;               ///< position of the last attempt's first event
+  Duration clock_lag_{};                 ///< CaseAttempt::clock_lag() of the last attempt
+  Pace pace_;                            ///< the clock speed for the next attempt
 };
 
 }  // namespace o2lab

@@ -4,17 +4,18 @@
 #include <gtest/gtest.h>
 
 namespace o2lab {
-namespace kernel_arm_test {
+namespace worker_test {
 
-TEST(KernelArm, TrialsOnEitherKernelBeginAlike) {
+TEST(CaseForTrial, AppliesTheKernelAndForcesABoot) {
   RegisteredCase one;
   one.spec.also_on = {"lab"};
   for (const char* kernel : {"lab", "lab@none"}) {
     const RegisteredCase here = case_for(one, {.kernel = kernel, .boots = true});
     EXPECT_EQ(flavour_in(here.spec, "lab"), kernel);
-    EXPECT_TRUE(here.spec.fresh) << kernel << ": a checkpoint of its own is no common beginning";
+    EXPECT_TRUE(here.spec.fresh) << kernel
+                                 << ": both kernels must boot instead of using separate checkpoints";
   }
 }
 
-}  // namespace kernel_arm_test
+}  // namespace worker_test
 }  // namespace o2lab
