@@ -57,7 +57,7 @@ refused 'one of two case patterns unknown' 2 'no case matches Nope' run "$any" N
 refused 'a letter is missing' 2 'did you mean Storage\.AdjacentSectorsOfAllNodesAreAllKept\?' run Storage.AdjacentSectrsOfAllNodesAreAllKept
 refused 'small letters' 2 'did you mean Fencing\?' run 'fencing.*'
 refused 'a case without its suite' 2 "did you mean $any" bisect "${any#*.}"
-refused 'a file of cases' 2 'its cases are in Storage' run "$repository/cases/selftest/storage.cc"
+refused 'a file of cases' 2 'suites that it defines: Storage' run "$repository/cases/selftest/storage.cc"
 echo 'node1 true' >"$tmp/steps.txt"
 refused 'a script with another ending' 2 'its name ends in \.sh' run "$tmp/steps.txt"
 check 'the name of a suite means its cases' test "$(lab list Fencing)" = "$(lab list 'Fencing.*')"
@@ -142,12 +142,12 @@ refused 'plan: a selection that is none' 2 'no such selection' plan --leg lab:so
 lab plan --shards 2 --out "$tmp/plan.json" "$any" Membership.MountJoinsAndUmountLeavesOnAllViews 2>"$tmp/err"
 check 'plan: every case has a shard' test "$(grep -c '"shard": [01],' "$tmp/plan.json")" = 2
 refused 'run: a plan with other shards' 2 'has 2 shards, but GTEST_TOTAL_SHARDS is 1' run --plan "$tmp/plan.json" --leg lab-all
-refused 'run: a leg that the plan has not' 2 'no such leg: use one of lab-all' run --plan "$tmp/plan.json" --leg debug-all
+refused 'run: a leg that the plan has not' 2 'of this name: use one of lab-all' run --plan "$tmp/plan.json" --leg debug-all
 refused 'run: a plan and a kernel' 2 'excludes' run --plan "$tmp/plan.json" --leg lab-all --kernel lab
 sed 's/"schema": 1/"schema": 2/' "$tmp/plan.json" >"$tmp/later-plan.json"
-refused 'plan: an unknown schema' 2 'later-plan\.json: schema 2, this program reads 1' plan --check "$tmp/later-plan.json"
+refused 'plan: an unknown schema' 2 'later-plan\.json: the plan file has format version 2, but this o2lab reads only version 1' plan --check "$tmp/later-plan.json"
 refused 'merge: no run' 2 'no such file; give a run directory' merge "$tmp"
-refused 'try: no patch named' 2 'name the patches' try
+refused 'try: no patch named' 2 'give either patch files or --watch' try
 refused 'try: no such file' 2 'nope.eml: no such file or folder' try nope.eml
 refused 'try: nothing on standard input' 2 'standard input: no patch in it' try - </dev/null
 refused 'try: no such base' 2 '--base nope: no such kernel' try --base nope "$repository/kernel-config/planted/fence-late.patch"
@@ -268,7 +268,7 @@ record() {
 RECORD
 }
 record fake false "$tree"
-refused 'down: the lab of a run' 2 'lab fake belongs to a run' down --lab fake
+refused 'down: the lab of a run' 2 'lab fake is in use by a test run' down --lab fake
 refused 'exec: enters the only lab, of a run too' 2 'node7: lab fake has nodes' exec node7 -- true
 refused 'shell: so does it' 2 'node7: lab fake has nodes' shell node7
 refused 'fault: a case that is under way is left in peace' 2 'no lab of this checkout was left running by .*o2lab up.: choose one with --lab: fake \(run X\.Y\)' \

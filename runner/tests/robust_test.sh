@@ -328,7 +328,7 @@ restart_hints() {
   lab fault reset node2 --no-mount >"$tmp/out"
   check 'reset --no-mount' test -z "$(lab exec node2 -- 'grep " ocfs2 " /proc/mounts')"
   lab up one-node --ready booted --results "$results" >"$tmp/out" 2>"$tmp/err"
-  check 'a second up names the first lab' grep -q "lab $first .* still runs" "$tmp/out"
+  check 'a second up names the first lab' grep -q "lab $first .* is still running" "$tmp/out"
   check 'its command to end it can be pasted' env "${env_of_lab[@]}" bash -c "$(tail -n 1 "$tmp/out") >/dev/null"
   lab down >"$tmp/out"
   clean 'way back'

@@ -12,8 +12,8 @@ namespace o2lab {
 
 namespace {
 
-/// CLI11 treats an argument in brackets as a list, and would drop the brackets of "[ -e file ]".
-/// Args::parse() prevents this by appending this marker to such arguments.
+/// CLI11 parses an argument in brackets as a list, and so would drop the brackets of "[ -e file ]". To
+/// prevent that, Args::parse() appends this marker to every argument that ends in ']'.
 constexpr std::string_view kNotAListMarker = "\x1f\x1f";
 
 std::string without_list_markers(std::string text) {

@@ -17,8 +17,8 @@ namespace o2lab {
 
 struct CommandLine;
 
-/// The options of the subcommand on the command line. Only args.cc includes CLI11, because its templates take
-/// seconds to compile.
+/// Declares and parses the options of the subcommand that the user typed. This class hides the CLI11 library,
+/// so that only args.cc has to compile CLI11's slow templates.
 class Args {
  public:
   /// A handle to a declared option. The methods add constraints and can be chained.
@@ -30,21 +30,21 @@ class Args {
     Option from(double min, double max) const;
     Option existing_file() const;
     Option existing_folder() const;
-    /// `validator` returns an error message for an invalid value, and an empty string for a valid one. It may
-    /// modify the value.
+    /// Validates the option's value with `validator`, which may also modify the value. `validator` returns an
+    /// error message, or an empty string if the value is valid.
     Option checked_by(std::function<std::string(std::string&)> validator, const char* type = "") const;
-    /// Accepts size suffixes: "64K" is 65536.
+    /// Makes the option accept size suffixes: "64K" means 65536.
     Option is_size() const;
     Option required() const;
     /// Sets the number of values for each occurrence of the option. A maximum of -1 means unlimited.
     Option takes(int min, int max) const;
-    /// Makes a list option take one value for each occurrence.
+    /// Makes a list option take exactly one value each time it is given: `--cases A --cases B`.
     Option repeatable() const;
     /// Makes a list option also accept several comma-separated values in one argument.
     Option with_commas() const;
     Option needs(Option other) const;
     Option excludes(Option other) const;
-    /// Shows a default in the help: the current value of the variable, or `text`.
+    /// Makes --help show the option's default: the current value of the option's variable, or `text`.
     Option shows_default() const;
     Option shows_default(const std::string& text) const;
     Option shows_type(const char* type) const;
@@ -57,7 +57,7 @@ class Args {
   };
 
   /// `commands` has the name and description of each subcommand. `words` is the command line without the
-  /// program name and without GoogleTest's flags. Throws an input error if the subcommand is unknown.
+  /// program name and without GoogleTest's flags. Throws ErrorKind::input if the subcommand is unknown.
   Args(const char* help, const std::vector<std::pair<const char*, const char*>>& commands,
        std::vector<std::string> words, CommandLine& line);
   ~Args();
@@ -78,8 +78,8 @@ class Args {
   /// Returns the arguments that parse() will read. The caller may modify them.
   std::vector<std::string>& words() { return words_; }
 
-  /// Returns false if the user asked for help, which has then been printed. Throws an input error for invalid
-  /// arguments.
+  /// Parses the arguments into the declared options. Returns false after printing the help, if the user asked
+  /// for help. Throws ErrorKind::input for invalid arguments.
   bool parse();
 
  private:

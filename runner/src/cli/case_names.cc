@@ -26,7 +26,8 @@ std::vector<std::string> cases_matching(const std::string& pattern) {
   return out;
 }
 
-/// Returns the case or suite of which `typed` is a misspelling or a substring; empty if there is none.
+/// Returns the name of the case or suite that the user probably meant: `typed` is a substring or a
+/// misspelling of that name. Returns an empty string if no name is similar.
 std::string suggest_name(const std::string& typed) {
   std::map<std::string, std::string> names_by_spelling;  // maps each accepted spelling to its case or suite
   for (const RegisteredCase& one : all_cases()) {
@@ -34,8 +35,8 @@ std::string suggest_name(const std::string& typed) {
     names_by_spelling[one.full_name()] = one.full_name();
     names_by_spelling.try_emplace(one.spec.name, one.full_name());
   }
-  // Substrings are tried first, because edit distance would match a truncated name to a shorter case instead
-  // of the intended one.
+  // A substring match is tried before edit distance. Edit distance would match a truncated case name to some
+  // other, shorter name instead of the intended one.
   if (const auto matches = cases_matching("*" + typed + "*"); matches.size() == 1) return matches.front();
   std::vector<std::string> spellings;
   for (const auto& [spelling, name] : names_by_spelling) spellings.push_back(spelling);
@@ -49,13 +50,17 @@ std::string suggest_name(const std::string& typed) {
   for (const RegisteredCase& one : all_cases())
     if (fs::path(one.spec.file).filename() == name && !name.ends_with(".sh")) suites.insert(one.spec.suite);
   if (!suites.empty())
-    fail(ErrorKind::input, "no case matches {}: that is a file; its cases are in {}", file,
-         fmt::join(suites, ", "));
+    fail(
+        ErrorKind::input,
+        "no case matches {}: that is a source file, not a case name; pass one of the suites that it defines: {}",
+        file, fmt::join(suites, ", "));
   if (name.ends_with(".cc"))
     fail(ErrorKind::input,
          "no case matches {}: that is a file; put it into cases/ and pass the name of a case in it", file);
   if (name.ends_with(".sh"))
-    fail(ErrorKind::input, "no case matches {}: only run, series and bisect accept a script", file);
+    fail(ErrorKind::input,
+         "no case matches {}: only the commands `run`, `series` and `bisect` accept the path of a script",
+         file);
   fail(ErrorKind::input,
        "no case matches {}: that is a file, and a script is a case only if its name ends in .sh", file);
 }
@@ -77,9 +82,9 @@ void refuse_case_name(const std::string& pattern) {
     fail(ErrorKind::input, "no case matches {}: did you mean {}?", pattern, suggestion);
   if (const auto matches = cases_matching("*" + pattern + "*"); !matches.empty() && !pattern.empty())
     fail(ErrorKind::input,
-         "no case matches {}: did you mean {} or one of {} others? `{} list` shows them all", pattern,
+         "no case matches {}: did you mean {} or one of {} others? `{} list` shows all case names", pattern,
          matches.front(), matches.size() - 1, typed_program());
-  fail(ErrorKind::input, "no case matches {}: `{} list` shows them all", pattern, typed_program());
+  fail(ErrorKind::input, "no case matches {}: `{} list` shows all case names", pattern, typed_program());
 }
 
 }  // namespace o2lab

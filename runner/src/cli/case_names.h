@@ -7,11 +7,11 @@
 
 namespace o2lab {
 
-/// Replaces each suite name by a pattern that matches the suite's cases. All cases must already be
-/// registered.
+/// Replaces each pattern that is a suite name ("Fencing") by a pattern for all cases of the suite
+/// ("Fencing.*"). All cases must already be registered.
 void expand_suites(std::vector<std::string>& patterns);
-/// Throws the input error for a pattern that matches no case. The message suggests a similar name if there is
-/// one.
+/// Throws ErrorKind::input to report that `pattern` matches no test case. The message suggests a similar case
+/// name if there is one.
 [[noreturn]] void refuse_case_name(const std::string& pattern);
 
 }  // namespace o2lab

@@ -98,7 +98,7 @@ void add_host_options(Args& args, RunOptions& run) {
 void add_run_options(Args& args, RunOptions& run) {
   args.add(
       "--topology", run.topology,
-      "Name of a topology in lab/ (three-node, …), or a path. kernel-defaults uses the kernel's default timeouts; short uses timeouts of a few seconds. Default: kernel-defaults for `run` and `bisect` if idle time is skipped, otherwise short");
+      "Cluster layout and timeouts: the name of a topology file in lab/ (three-node, …), or a path. kernel-defaults uses the kernel's default timeouts; short uses timeouts of a few seconds. Default: kernel-defaults for `run` and `bisect` if idle time is skipped, otherwise short");
   args.add("--kernel", run.flavour, kKernelHelp).shows_default();
   add_accel_option(args, run, "QEMU accelerator: auto (KVM if a probe shows that it works), kvm or tcg");
   add_clock_option(args, run);
@@ -111,7 +111,7 @@ void add_run_options(Args& args, RunOptions& run) {
 void add_clock_option(Args& args, RunOptions& run) {
   args.add_with<std::string>(
       "--clock", [&run](const std::string& text) { run.clock = pace_from(text); },
-      "Speed of lab time, which nodes, disks, network and checks use. auto: skip idle time, and run at the host's speed otherwise; N: run N times as fast as the host's clock; real: use the host's clock. Default: auto without KVM, but always real for `o2lab up`");
+      "Speed of the virtual clock (lab time) that the nodes, disks, network and checks share. auto: fast-forward while all nodes are idle, and run at the host's speed otherwise; N: run N times as fast as the host's clock; real: use the host's clock. Default: auto without KVM, but always real for `o2lab up`");
 }
 
 void add_history_option(Args& args, fs::path& results) {

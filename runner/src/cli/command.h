@@ -19,25 +19,25 @@ namespace o2lab {
 /// original run.
 struct CommandLine {
   std::string program;
-  std::vector<std::string> args;  ///< normalize_run_options() adds --seed to these
+  std::vector<std::string> args;  ///< the arguments; normalize_run_options() adds --seed
   Shard shard;                    ///< from GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS
   /// The interrupted run that `o2lab run --resume` continues.
   struct Resumed {
     fs::path run_dir;
     std::string command;   ///< command line that repeats the run
-    std::string topology;  ///< as in RunOptions
+    std::string topology;  ///< the run's --topology; empty if each case used its own
   };
   std::optional<Resumed> resumed;
 };
 
-/// Runs `command` under the supervisor, which cleans up its child processes, and returns the exit code.
-/// SIGINT and similar signals raise the StopFd.
+/// Runs `command` under a supervisor process, which cleans up the child processes that `command` leaves
+/// behind. Returns the exit code. SIGINT and similar signals trigger the StopFd that `command` receives.
 int supervised(const std::function<int(const StopFd&)>& command);
 
-/// Returns options with the repository, its default kernel and the default results directory.
+/// Returns RunOptions with the defaults for the repository path, the kernel and the results directory.
 RunOptions default_run_options();
 /// Completes the run options after parsing: chooses a seed and records the command that repeats the run.
-/// Throws an input error if --connect names a remote host, unless `supports_remote` is set.
+/// Throws ErrorKind::input if --connect names a remote host, unless `supports_remote` is set.
 void settle(RunOptions& run, CommandLine& line, bool supports_remote = false);
 /// Registers the cases that are not compiled into the program: the scripts in cases/, and the user's cases in
 /// the working directory.
@@ -54,9 +54,9 @@ void add_clock_option(Args& args, RunOptions& run);
 void add_host_options(Args& args, RunOptions& run);
 void add_results_option(Args& args, fs::path& results,
                         const char* help = "Directory in which run directories are created");
-/// Declares --results for commands that read the history of runs.
+/// Declares --results for commands that only read the history of earlier runs from that directory.
 void add_history_option(Args& args, fs::path& results);
-/// Declares --lab.
+/// Declares the --lab option, which selects a running lab by its ID.
 void add_lab_option(Args& args, std::string& lab);
 
 /// A shell command to run on nodes, for `o2lab exec` and similar commands.
@@ -65,7 +65,7 @@ struct ExecOptions {
   std::optional<Duration> limit;
   bool no_input = false;  ///< stdin is not forwarded to the command
 };
-/// Declares --timeout and --no-input.
+/// Declares the --timeout and --no-input options of commands that run a shell command on nodes.
 void add_exec_options(Args& args, ExecOptions& options);
 
 }  // namespace o2lab

@@ -114,7 +114,9 @@ void refuse_gtest_choice(const char* command) {
                       : gtest_shard().total > 1          ? "GTEST_TOTAL_SHARDS"
                                                          : nullptr;
   if (given != nullptr)
-    fail(ErrorKind::input, "{}: {} has no effect: pass the case names as arguments", command, given);
+    fail(ErrorKind::input,
+         "{}: {} has no effect on this command: select cases by passing their names as arguments", command,
+         given);
 }
 
 bool wants_gtest_lines(const std::vector<std::string>& args) {

@@ -11,8 +11,8 @@
 
 namespace o2lab {
 
-/// Throws an input error if GoogleTest (1.12) would not accept the `--gtest_…` flag or its value. GoogleTest
-/// itself would print two screens of help, or a warning and then use another value.
+/// Throws ErrorKind::input if GoogleTest 1.12 would not accept this `--gtest_…` flag or its value. Without
+/// this check, GoogleTest would print two screens of help, or would warn and use another value.
 void check_gtest_flag(std::string_view flag);
 
 /// Passes the --gtest_ flags to GoogleTest and returns the other arguments. Returns nothing if GoogleTest
@@ -20,17 +20,17 @@ void check_gtest_flag(std::string_view flag);
 /// Arguments after "--" are a command for the nodes and are never passed to GoogleTest.
 std::optional<std::vector<std::string>> take_gtest_flags(std::string program, std::vector<std::string> args);
 
-/// Returns the shard set by GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX, or the only shard if they are not set.
-/// Throws an input error if they are invalid: GoogleTest itself would exit with 1, which means that a case
-/// failed.
+/// Returns the shard that GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX select, or shard 0 of 1 if they are not
+/// set. Throws ErrorKind::input if the variables are invalid. GoogleTest itself would exit with 1, which
+/// o2lab reserves for a failed case.
 Shard gtest_shard();
 
-/// Throws an input error if the user selected cases with GoogleTest flags or variables. `command` ignores
-/// them and would run other cases than intended.
+/// Throws ErrorKind::input if the user selected cases with GoogleTest flags or variables, such as
+/// --gtest_filter. The subcommand named `command` ignores that selection, so it would run the wrong cases.
 void refuse_gtest_choice(const char* command);
 
-/// Returns true if GoogleTest's progress lines should be printed. On a terminal they would bury the verdicts,
-/// so there they are printed only if `args` or the environment contain a GoogleTest flag.
+/// Returns true if GoogleTest's own progress output should be printed. On a terminal that output would hide
+/// o2lab's verdicts, so a terminal gets it only if `args` has a --gtest_ flag or a GTEST_ variable is set.
 bool wants_gtest_lines(const std::vector<std::string>& args);
 
 }  // namespace o2lab

@@ -17,8 +17,8 @@ std::set<std::string> flavours_of(const RunOptions& run_options, const CaseSpec&
 RunInputs run_inputs(const RunOptions& run_options, const std::vector<const RegisteredCase*>& cases) {
   RunInputs out;
   out.image = load_image(run_options.repository, "default").info.value("hash", "");
-  // The run's own kernel is mandatory, so it is loaded unconditionally: load_kernel() throws if it is
-  // missing.
+  // The kernel selected by --kernel is required, so load_kernel() is allowed to throw if it is not built.
+  // Kernels that only single cases need are optional.
   out.kernels[run_options.flavour] =
       load_kernel(run_options.repository, run_options.flavour).info.value("hash", "");
   for (const RegisteredCase* one : cases)
@@ -37,7 +37,8 @@ std::string differs(const RunInputs& before, const RunInputs& current) {
   }
   for (const auto& [flavour, hash] : current.kernels)
     if (before.kernels.count(flavour) == 0)
-      return fmt::format("the {} kernel had not been built originally", flavour);
+      return fmt::format("the {} kernel is built now, but was not when the run was started or planned",
+                         flavour);
   if (before.image != current.image)
     return fmt::format("the image has changed: its hash is {}, was {}", current.image, before.image);
   return {};

@@ -12,22 +12,22 @@
 
 namespace o2lab {
 
-/// Hashes of the kernels and the image that cases run on. They must not change when a run is resumed, and
-/// must be the same for all shards of a run.
+/// Hashes of the kernels and the guest image that cases run on. The hashes must not change when a run is
+/// resumed, and must be the same for all shards of a run.
 struct RunInputs {
-  std::map<std::string, std::string> kernels;  ///< hash by flavour, for the kernels that are built
+  std::map<std::string, std::string> kernels;  ///< maps the flavour of each built kernel to its hash
   std::string image;                           ///< hash of the default image
   bool operator==(const RunInputs&) const = default;
 };
 
-/// Returns the kernels that the nodes of this case use in a run on `run_options.flavour`.
+/// Returns the kernel flavours that the nodes of the case `spec` boot, if --kernel is `run_options.flavour`.
 std::set<std::string> flavours_of(const RunOptions& run_options, const CaseSpec& spec);
 
-/// Returns the hashes on this host for these cases in a run on `run_options.flavour`.
+/// Returns the hashes of the default image and of the kernels that `cases` need, as built on this host.
 RunInputs run_inputs(const RunOptions& run_options, const std::vector<const RegisteredCase*>& cases);
 
-/// Describes the first difference between the inputs in one line without a full stop. Returns an empty string
-/// if they are equal.
+/// Returns a one-line message, without a full stop, about the first kernel or image whose hash differs
+/// between `before` and `current`. Returns an empty string if all hashes are equal.
 std::string differs(const RunInputs& before, const RunInputs& current);
 
 }  // namespace o2lab

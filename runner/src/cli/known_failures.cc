@@ -54,8 +54,9 @@ bool has_bug(const KernelBuild& kernel, const Bug& bug) {
   if (is_debian && !bug.linux_version.empty() && is_since(kernel, bug.linux_version) &&
       source.value("base", "") != bug.linux_version)
     return false;
-  // Kernels built by earlier o2lab releases have no "missing_fixes" list. All fixes were written for the
-  // Debian version in "recorded", so an unpatched kernel of that version has all the bugs.
+  // Kernels built by earlier o2lab releases have no "missing_fixes" list in build.json. Their "recorded" key
+  // holds the Debian version for which all of the lab's fixes were written. An unpatched kernel of exactly
+  // that version therefore has every bug.
   if (!kernel.info.contains("missing_fixes"))
     return is_debian && source.value("version", "") == source.value("recorded", "");
   const auto missing = kernel.info.at("missing_fixes").get<std::vector<std::string>>();
@@ -81,10 +82,12 @@ bool is_own_kernel(const KernelBuild& kernel) {
 ExpectedFailures known_failures_of(const RunArguments& options) {
   ExpectedFailures expected = listed_failures(options);
   const fs::path& repository = options.run.repository;
-  // This is only a warning, because the name may refer to a kernel build that exists only on another host.
+  // An unknown kernel name in an expected-failure entry is only a warning, because that kernel may be built
+  // on another host.
   for (const auto& [place, name] : expected.kernel_names())
     if (const std::string error = kernel_name_error(repository, name); !error.empty())
-      fmt::print(stderr, "o2lab: warning: {}: the entry never applies: kernel {}: {}\n", place, name, error);
+      fmt::print(stderr, "o2lab: warning: {}: this expected-failure entry can never match: kernel {}: {}\n",
+                 place, name, error);
   expected.match_kernels_by([repository](const std::string& name, const std::string& flavour) {
     const std::optional<KernelBuild> kernel = kernel_if_built(repository, flavour);
     return kernel ? names_kernel(name, *kernel) : name == flavour;
@@ -95,7 +98,7 @@ ExpectedFailures known_failures_of(const RunArguments& options) {
     return kernel ? unfixed_bugs_of(*kernel, bugs_with_a_fix(repository)) : ExpectedFailures::UnfixedBugs();
   });
   expected.exempt([repository, named = options.named](const CaseResult& result) {
-    // On another stack, the name of a case ends in "/STACK".
+    // A case that runs on a cluster stack other than its default is named "Suite.Name/STACK".
     const std::string name = result.full_name();
     if (std::ranges::none_of(
             named, [&](const std::string& one) { return name == one || name.starts_with(one + "/"); }))

@@ -8,13 +8,13 @@
 
 namespace o2lab {
 
-/// Returns the entries of the file given by --expected. Without that option, returns the entries of
-/// cases/expected.toml and the bugs in cases/bugs. These defaults do not apply to a case that the user named
-/// in full and runs on their own kernel.
+/// Returns the failures that are expected in this run: those listed in the file given by --expected, or by
+/// default those in cases/expected.toml and cases/bugs. The default lists do not apply to a case that the
+/// user selects by its full name and runs on a user-supplied kernel.
 ExpectedFailures known_failures_of(const RunArguments& options);
 
-/// Splits `bugs` by whether this kernel is known to have them. Each bug must have a fix in
-/// kernel-config/fixes. The result is empty for a kernel with any patch.
+/// Splits `bugs` into those that `kernel` is known to have and those that it may have. Each bug must have a
+/// fix in kernel-config/fixes. Both lists are empty if `kernel` was built with any patch.
 ExpectedFailures::UnfixedBugs unfixed_bugs_of(const KernelBuild& kernel, const std::vector<Bug>& bugs);
 
 /// True if the kernel was built from the user's tree or tarball, or with patches of the user.

@@ -51,9 +51,9 @@ TEST(KnownFailures, AnEntryForAnUnknownKernelGetsAWarning) {
       "[[expected]]\ncase = 'Suite.*'\nkernel = 'stok'\nreason = 'r'\nlink = 'l'\nexpires = 2099-01-01\n");
   testing::internal::CaptureStderr();
   known_failures_of(options);
-  EXPECT_NE(
-      testing::internal::GetCapturedStderr().find("expected.toml:1: the entry never applies: kernel stok"),
-      std::string::npos);
+  EXPECT_NE(testing::internal::GetCapturedStderr().find(
+                "expected.toml:1: this expected-failure entry can never match: kernel stok"),
+            std::string::npos);
 }
 
 TEST(KnownFailures, UserTreeOrPatchCountsAsOwnKernel) {

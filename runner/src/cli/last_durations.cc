@@ -17,7 +17,8 @@ std::map<std::string, Duration> last_durations(const fs::path& results) {
     if (entry.is_directory() && !entry.is_symlink()) runs.push_back(entry.path());
   // Run directories are named after their start time in UTC, so the names sort by age.
   std::sort(runs.rbegin(), runs.rend());
-  // Without a limit, a case that has never run would make every start read all runs.
+  // The search stops once every case has a duration. Without this limit, a single case that has never run
+  // would make o2lab read all stored runs at every start.
   constexpr size_t kMaxRuns = 40;
   if (runs.size() > kMaxRuns) runs.resize(kMaxRuns);
   std::map<std::string, Duration> out;

@@ -16,7 +16,8 @@ namespace o2lab {
 /// Reads only the last 40 runs and skips unreadable ones.
 std::map<std::string, Duration> last_durations(const fs::path& results);
 
-/// Wraps `durations` in the lookup function that Rounds needs. The function returns zero for an unknown case.
+/// Returns a function that looks up the duration of a case in `durations`, for the scheduler. The function
+/// returns zero for a case that is not in the map.
 std::function<Duration(const RegisteredCase&)> durations_by_name(std::map<std::string, Duration> durations);
 
 }  // namespace o2lab

@@ -12,7 +12,7 @@ namespace o2lab {
 namespace {
 
 struct NewCaseOptions {
-  std::vector<std::string> names;  ///< has exactly one element
+  std::vector<std::string> names;  ///< the NAME argument; the parser ensures exactly one
   bool as_script = false;
 };
 

@@ -9,7 +9,8 @@ namespace o2lab {
 
 namespace {
 
-/// Batch mode prevents prompts, which nobody could answer. Keepalives detect a dead host.
+/// BatchMode stops ssh from prompting, because o2lab runs ssh non-interactively. The ServerAlive options make
+/// ssh notice a dead host.
 const std::vector<std::string> kSshCommand{"ssh", "-T",
                                            "-o",  "BatchMode=yes",
                                            "-o",  "ServerAliveInterval=15",

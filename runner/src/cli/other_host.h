@@ -11,13 +11,13 @@ namespace o2lab {
 /// The host that a libvirt URI names:
 /// qemu+ssh://[USER@]HOST[:PORT][/system|/session][?keyfile=…&no_verify=1].
 struct OtherHost {
-  std::string name;              ///< HOST; an IPv6 address has no brackets here
+  std::string name;              ///< the host name or IP address; IPv6 without brackets
   std::vector<std::string> ssh;  ///< ssh(1) with its options; the caller appends the host name
-  std::string connect;           ///< libvirt URI to use on that host; empty for the embedded driver
+  std::string connect;           ///< libvirt URI to use on that host; empty for libvirt's embedded driver
 };
 
-/// Returns the remote host, or nothing if the URI refers to this host. Throws an input error if the URI names
-/// a remote host in a form that o2lab does not support.
+/// Parses a libvirt URI. Returns the remote host, or nothing if the URI refers to this host. Throws
+/// ErrorKind::input if the URI names a remote host in a form that o2lab does not support.
 std::optional<OtherHost> other_host(const std::string& uri);
 
 }  // namespace o2lab

@@ -56,8 +56,10 @@ NightPlan read_plan(const fs::path& file) {
   try {
     const nlohmann::json in = nlohmann::json::parse(read_text(file));
     if (const nlohmann::json schema = in.value("schema", nlohmann::json(kPlanSchema)); schema != kPlanSchema)
-      fail(ErrorKind::input, "{}: schema {}, this program reads {}: use the o2lab that made the plan",
-           file.native(), json_text(schema), kPlanSchema);
+      fail(
+          ErrorKind::input,
+          "{}: the plan file has format version {}, but this o2lab reads only version {}: use the o2lab release that wrote the plan",
+          file.native(), json_text(schema), kPlanSchema);
     NightPlan out{in.at("id"), in.at("seed"), in.at("shards"), {}};
     for (const auto& one : in.at("legs")) {
       PlannedLeg leg{one.at("name"),
@@ -84,7 +86,8 @@ const PlannedLeg& planned_leg(const NightPlan& plan, const std::string& name) {
     if (leg.name == name) return leg;
     leg_names.push_back(leg.name);
   }
-  fail(ErrorKind::input, "--leg \"{}\": the plan has no such leg: use one of {}", name,
+  fail(ErrorKind::input,
+       "--leg \"{}\": the nightly plan has no configuration (leg) of this name: use one of {}", name,
        fmt::join(leg_names, ", "));
 }
 

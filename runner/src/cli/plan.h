@@ -13,18 +13,19 @@
 
 namespace o2lab {
 
-/// A case and the shard that runs it.
+/// A test case of a nightly run, and the shard (host) to which the plan assigns it.
 struct PlannedCase {
   std::string name;
   int shard = 0;
-  double seconds = 0;  ///< expected duration
+  double seconds = 0;  ///< expected duration of the case
   Duration length() const { return std::chrono::milliseconds(static_cast<int64_t>(seconds * 1000)); }
 };
 
-/// A leg is one configuration within a nightly run: a kernel, a selection and a topology.
+/// One configuration of a nightly run: a kernel, a case selection and a topology. The command line and
+/// plan.json call a configuration a "leg".
 struct PlannedLeg {
-  std::string name;    ///< for example "lab-all"
-  std::string kernel;  ///< flavour
+  std::string name;    ///< the value for --leg, for example "lab-all"
+  std::string kernel;  ///< kernel flavour, for example "lab"
   std::string selection;
   std::string topology;  ///< empty if each case uses its own topology
   RunInputs inputs;
@@ -43,20 +44,21 @@ struct NightPlan {
 
 /// Returns the contents of plan.json.
 nlohmann::ordered_json plan_json(const NightPlan& plan);
-/// Describes what has changed for this leg since the plan was made; empty if nothing has.
+/// Returns an error message if a case of this configuration no longer exists, or if its kernels or image have
+/// changed since the plan was made. Otherwise returns an empty string.
 std::string outdated_leg_error(const PlannedLeg& leg, RunOptions run_options);
-/// Reads plan.json. Throws an input error that names the file if it is invalid.
+/// Reads plan.json. Throws ErrorKind::input, with the file name, if the file is invalid.
 NightPlan read_plan(const fs::path& file);
 const PlannedLeg& planned_leg(const NightPlan& plan, const std::string& name);
-/// Returns every case of the nightly run, for merge_runs().
+/// Returns every case of the nightly run, so that merge_runs() can detect missing results.
 std::vector<ExpectedCase> expected_of(const NightPlan& plan);
-/// Returns the expected duration of each case of the leg.
+/// Returns the expected duration of each case in one configuration of a nightly run, by case name.
 std::map<std::string, Duration> durations_of(const PlannedLeg& leg);
 
-/// Sets the options for `o2lab run --plan FILE --leg NAME` to run this host's shard: kernel, selection,
-/// topology, seed and cases. GoogleTest's sharding variables select the shard and are then removed from the
-/// environment, because the plan has already divided the cases. Throws an input error if they do not fit the
-/// plan, and an environment error if this host has other kernels.
+/// Implements `o2lab run --plan FILE --leg NAME`: sets the kernel, selection, topology, seed and cases of
+/// this host's shard in `options`. GTEST_TOTAL_SHARDS and GTEST_SHARD_INDEX select the shard. Both variables
+/// are then unset, so that GoogleTest does not divide the cases again. Throws ErrorKind::input if the shard
+/// count differs from the plan, and ErrorKind::environment if this host's kernels differ from the plan.
 void apply_plan(RunArguments& options);
 
 }  // namespace o2lab

@@ -18,8 +18,8 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the section that `o2lab series` added to the HTML report. Its matrix cannot be rebuilt from the
-/// case results.
+/// Returns the section that `o2lab series` added to the HTML report. The section must be preserved, because
+/// its table of results per patch cannot be rebuilt from the stored case results.
 std::string extract_series_section(const std::string& html) {
   const size_t begin = html.find(section_begin);
   const size_t end = html.find(section_end);
@@ -28,7 +28,8 @@ std::string extract_series_section(const std::string& html) {
   return html.substr(from, end - from);
 }
 
-/// Compares the stored times with their stored bounds again.
+/// Checks each time that the case measured against its stored lower and upper bound. Changes a passed case to
+/// failed if a time is out of bounds.
 void recheck_intervals(CaseResult& c) {
   for (Interval& i : c.intervals) {
     i = make_interval(i.name, i.measured, i.lower, i.upper);
@@ -43,7 +44,8 @@ void recheck_intervals(CaseResult& c) {
 
 RunResult report_anew(const fs::path& dir) {
   RunResult run = read_run(dir);
-  // In a run whose cases were meant to fail, times outside their bounds may be correct.
+  // The timing check is skipped for special runs whose cases are meant to fail, because times outside the
+  // bounds are expected there.
   if (no_ordinary_run(dir).empty())
     for (CaseResult& c : run.cases) recheck_intervals(c);
   const std::vector<CaseEvents> parts = split_events(run, read_events(dir));
@@ -53,7 +55,7 @@ RunResult report_anew(const fs::path& dir) {
   if (extras.section.empty() && fs::exists(dir / "matrix.json", error))
     fail(
         ErrorKind::input,
-        "{}: an older o2lab wrote the HTML report of this series run: rewriting it would lose the series matrix",
+        "{}: cannot regenerate the HTML report: an older `o2lab series` wrote it, and its table of results per patch would be lost",
         dir.native());
   extras.past = remember(run, dir, parts);
   write_run_reports(run, parts, dir, extras);

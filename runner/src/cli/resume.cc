@@ -18,8 +18,8 @@ namespace o2lab {
 
 namespace {
 
-/// A case that was running during this many interruptions is not started again, because it may be crashing
-/// the host.
+/// If a run has been aborted this many times while the same case was running, --resume does not start that
+/// case again. The case may be what crashes the host.
 constexpr int kMaxAbortedAttempts = 3;
 
 std::vector<std::string> full_case_names(const std::vector<const RegisteredCase*>& cases) {
@@ -81,8 +81,8 @@ void recall_resumed_run(CommandLine& line) {
   const std::string& working_dir = is_remote ? asked.typed->dir : asked.dir;
   fs::current_path(working_dir, error);
   if (error)
-    fail(ErrorKind::input, "--resume: cannot enter {}, where the run was started: {}", working_dir,
-         error.message());
+    fail(ErrorKind::input, "--resume: cannot change to the directory {}, in which the run was started: {}",
+         working_dir, error.message());
   const std::string& topology = progress.run().topology;
   args = is_remote ? asked.typed->args : asked.args;
   line.resumed = {run_dir, progress.run().command, topology == kTopologyPerCase ? "" : topology};

@@ -12,31 +12,35 @@
 
 namespace o2lab {
 
-/// If `line` is `o2lab run --resume DIR`, replaces it by the command line that started that run. Also
+/// If `line` is `o2lab run --resume DIR`, replaces `line` by the command line that started that run. Also
 /// restores the original working directory, GTEST_TOTAL_SHARDS, GTEST_SHARD_INDEX, and the GoogleTest filter
-/// and repeat count. Throws an input error if there are arguments other than DIR, or if there is nothing to
+/// and repeat count. Throws ErrorKind::input if there are arguments other than DIR, or if there is nothing to
 /// resume.
 void recall_resumed_run(CommandLine& line);
 
 /// `o2lab run --connect` passes the user's original command to the remote o2lab in this environment variable,
 /// as JSON.
 inline constexpr const char* kTypedVariable = "O2LAB_TYPED";
-/// Returns the command from kOriginalCommandVariable, or nothing if the variable is not set.
+/// In the remote process of `o2lab run --connect`, returns the command that the user typed on the client
+/// host. Returns nothing if kOriginalCommandVariable is not set.
 std::optional<TypedCommand> typed_on_other_host();
 
-/// Returns the request for a run, which --resume needs later. Throws as load_kernel() does.
+/// Returns the arguments, case names and kernel hashes of a run, which the journal stores for a later
+/// --resume. Throws if the run's kernel or image is not built.
 RunRequest asked_of(const RunArguments& options);
 
-/// The journal of an interrupted run, and the results that are kept. Cases with a kept result do not run
-/// again.
+/// The journal of an interrupted run, and the results of the cases that it had finished. The resumed run does
+/// not repeat these cases.
 struct ResumeState {
   Journal progress;
   std::vector<CaseResult> kept;
 };
-/// Loads the results from earlier starts of the run. Throws an input error if the cases, the kernels or the
-/// image have changed.
+/// Loads the journal and the finished results of the run given by --resume. Throws ErrorKind::input if the
+/// cases, the kernels or the image have changed since the run started.
 ResumeState load_resume_state(const RunArguments& options);
-/// Converts `result`, which includes the kept results, to the ID, start time and clock of the resumed run.
+/// Makes `result` continue the interrupted run in the journal `progress`: `result` gets the original run ID
+/// and start time, and its timestamps are converted to the original run's clock. `result` must already
+/// include the cases that finished before the interruption.
 void merge_into_resumed(const Journal& progress, RunResult& result);
 
 }  // namespace o2lab

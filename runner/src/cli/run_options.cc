@@ -46,7 +46,7 @@ void add_repeat_options(Args& args, RunArguments& options) {
   const Args::Option within =
       args.add(
               "--within", options.within,
-              "Required half-width of the confidence interval; with --against, the largest difference at which two rates count as equal. A fraction: 0.1 is ten percentage points")
+              "Precision for --until-confident: the required half-width of the failure rate's confidence interval; with --against, the largest difference at which two rates count as equal. A fraction: 0.1 is ten percentage points")
           .needs(confident)
           .from(0.001, 0.5)
           .shows_default()
@@ -106,7 +106,8 @@ static void complete_run_arguments(RunArguments& options, Args& args) {
   if (options.line.resumed) options.resume = options.line.resumed->run_dir;
   if (!has_topology && selects_cases) options.run.topology = default_topology(options, options.run);
   if ((options.until_fail || options.until_confident > 0) && options.repeat == 1) options.repeat = 1000000;
-  // Such a run only counts failures, so minimizing the fault schedule of a failure would waste time.
+  // A run with --until-confident or --against only counts failures. Minimizing the fault schedule of each
+  // failure (--shrink) would waste time, so it is off by default.
   if ((options.until_confident > 0 || !options.against.empty()) && !args.option("--shrink").given())
     options.run.shrink = 0;
 }
@@ -119,7 +120,7 @@ int run_command(Args& args) {
   add_stack_options(args, options.stacks, options.file_systems);
   args.add(
           "--selection", options.selection,
-          "lab-test: all cases except the nightly ones; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
+          "Set of cases to run. lab-test: all cases except the nightly ones; all: every case; nightly: every case, with the kernel's default timeouts unless --topology is given")
       .one_of({"lab-test", "all", "nightly"})
       .shows_default();
   args.add(
@@ -131,11 +132,13 @@ int run_command(Args& args) {
   const Args::Option plan =
       args.add(
               "--plan", options.plan,
-              "Plan of a nightly run (see `o2lab plan`), which sets the kernel, the seed and the cases of this shard")
+              "plan.json of a nightly run, as written by `o2lab plan`. The file sets the kernel, the seed and the cases that this host (shard) runs")
           .existing_file();
-  plan.needs(args.add("--leg", options.leg,
-                      "Leg of the plan to run; a leg is one kernel with one selection, e.g. lab-all")
-                 .needs(plan));
+  plan.needs(
+      args.add(
+              "--leg", options.leg,
+              "Configuration (leg) of the --plan to run. Each leg combines one kernel with one selection of cases, e.g. lab-all")
+          .needs(plan));
   for (const char* other : {"PATTERN", "--kernel", "--topology", "--selection", "--stack", "--fs"})
     plan.excludes(args.option(other));
   args.add(
@@ -151,13 +154,14 @@ int run_command(Args& args) {
           "--schedule", [&options](const std::string& file) { options.run.schedule = read_schedule(file); },
           "Replay the faults in this schedule.json, in cases that otherwise inject random faults")
       .existing_file();
-  args.add("--shrink", options.run.shrink,
-           "When a case with random faults fails, minimize its fault schedule with at most N more trials")
+  args.add(
+          "--shrink", options.run.shrink,
+          "When a case with random faults fails, run it at most N more times to find a smaller set of faults that still makes it fail")
       .from(0, 1000)
       .shows_default();
   args.add(
           "--bundles", options.run.bundles,
-          "Write bundle.tar.zst for at most N unexpected failures. `o2lab repro` replays such a bundle on any host")
+          "Write a reproducer archive (bundle.tar.zst) for at most N unexpected failures. `o2lab repro` replays such a bundle on any host")
       .from(0, 1000)
       .shows_default();
   args.flag("--fresh", options.run.fresh,

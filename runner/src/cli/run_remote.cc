@@ -44,10 +44,11 @@ namespace {
 
 constexpr const char* kRemoteScriptName = "run.sh";
 constexpr std::array<std::string_view, 4> kFileOptions{"--topology", "--schedule", "--plan", "--expected"};
-constexpr std::chrono::seconds kShutdownTimeout =
-    120s;                                   ///< time limit for an interrupted run to write its reports
-constexpr Duration kRebootTimeout = 10min;  ///< time limit for the host to reboot
-constexpr int kConnectionLost = 255;        // exit code of ssh(1)
+/// Time limit for an interrupted remote run to write its reports and exit.
+constexpr std::chrono::seconds kShutdownTimeout = 120s;
+/// How long to wait for the remote host to return after the connection is lost, for example by a reboot.
+constexpr Duration kRebootTimeout = 10min;
+constexpr int kConnectionLost = 255;  // exit code of ssh(1)
 
 std::string remote_script() {
   return R"sh(#!/bin/sh
@@ -88,7 +89,8 @@ class RemoteRun {
     leave_clean(staging_.path(), {});
     stage_files();
     run_checked(ssh("mkdir -p " + dir_ + "/results"), "cannot create the working directory");
-    fmt::print(stderr, "o2lab: {}: uploading changes to the program, kernels and images\n", host_.name);
+    fmt::print(stderr, "o2lab: {}: uploading the o2lab program, kernels and images (changed files only)\n",
+               host_.name);
     run_checked(
         rsync({"--delete", "--exclude=/results", "--exclude=/lock", "--copy-links", (tree_ / "").native(),
                remote_path("")}),
@@ -118,8 +120,8 @@ class RemoteRun {
     out.insert(out.end(), {host_.name, command});
     return out;
   }
-  /// Wraps a remote command so that it takes the lock that run.sh holds during a run. A run reads the
-  /// uploaded files and writes results, so no transfer may overlap with it.
+  /// Returns `command` wrapped in flock(1) on the lock file that run.sh holds on the remote host during a
+  /// run. File transfers must not overlap with a run, which reads the uploaded files and writes results.
   std::string with_lock(const std::string& command) const {
     return fmt::format("flock -w {} {}/lock {}", started_ ? kShutdownTimeout.count() : 0, dir_, command);
   }
@@ -130,9 +132,9 @@ class RemoteRun {
     return out;
   }
 
-  /// Runs a program with inherited output and waits for it to exit. Throws an environment error if the
-  /// program fails. Ctrl-C also throws, but only before the run has started: afterwards the results must
-  /// still be downloaded.
+  /// Runs a program with this process's stdout and stderr, and waits for it to exit. Throws
+  /// ErrorKind::environment with the text `failure` if the program fails. Ctrl-C also throws, but only before
+  /// the remote run has started: afterwards the results must still be downloaded.
   void run_checked(const std::vector<std::string>& argv, const char* failure) const {
     Process process = Process::start({argv, {}, {}});
     while (!process.wait(Deadline::in(100ms)))
@@ -232,7 +234,8 @@ class RemoteRun {
       fmt::print(stderr, "o2lab: {}: results downloaded: {}\n", host_.name,
                  (local_dir / "index.html").native());
     }
-    // Delete the remote copy last: the fetched files are temporary until they are renamed.
+    // The remote copy is deleted last, because the downloaded files stay in a temporary directory until the
+    // renames above have succeeded.
     run_checked(ssh(with_lock("rm -rf " + dir_ + "/results")),
                 "cannot delete the remote copy of the run directory");
   }
@@ -240,7 +243,7 @@ class RemoteRun {
   const OtherHost& host_;
   const RunArguments& options_;
   const StopFd& stop_;
-  const std::string dir_;  ///< on the remote host, relative to the home directory
+  const std::string dir_;  ///< working directory on the remote host, relative to $HOME
   const RemoteArguments arguments_;
   const TemporaryDir staging_;
   const fs::path tree_ = staging_.path() / "tree";
@@ -296,8 +299,10 @@ int run_remote(const OtherHost& host, const RunArguments& options, const StopFd&
         ErrorKind::input,
         "--against builds kernels, which is not supported with a remote --connect: run the command on that host");
   if (!testing::GTEST_FLAG(output).empty())
-    fail(ErrorKind::input,
-         "--gtest_output would write its file on {}: use junit.xml in the run directory instead", host.name);
+    fail(
+        ErrorKind::input,
+        "--gtest_output is not supported, because its file would stay on the remote host {}: use junit.xml in the run directory instead",
+        host.name);
   build_for_run(options.run, stop);
   build_for_cases(options.run, options, stop);
   ensure_kernel_built(options.run.repository, options.run.flavour, stop, stderr);

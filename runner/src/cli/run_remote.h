@@ -17,13 +17,15 @@ struct RemoteArguments {
   std::vector<std::string> words;
   std::map<fs::path, fs::path> files;  ///< maps the path in the uploaded directory to the local file
 };
-/// `args` is the command line, starting with "run".
+/// Converts the local command line `args`, which starts with "run", to the arguments for the remote host, and
+/// collects the local files that the arguments name.
 RemoteArguments remote_arguments(const std::vector<std::string>& args);
 
-/// Runs `o2lab run` on another host. Sends this program, the kernels and images that the cases need, and the
-/// files named on the command line; runs the cases there; and fetches the run directory, even after an
-/// interruption. The sent files stay there (~/.cache/o2lab/from), so that the next run sends only changes.
-/// Returns the exit code of the run; throws an environment error if the host cannot be reached or used.
+/// Runs `o2lab run` on another host. Uploads this program, the kernels and images that the cases need, and
+/// the files named on the command line. Then runs the cases and downloads the run directory, even after an
+/// interruption. The uploaded files stay in ~/.cache/o2lab/from on that host, so that the next run uploads
+/// only changes. Returns the exit code of the run. Throws ErrorKind::environment if the host cannot be
+/// reached or used.
 int run_remote(const OtherHost& host, const RunArguments& options, const StopFd& stop);
 
 }  // namespace o2lab

@@ -7,7 +7,8 @@
 
 namespace o2lab {
 
-/// Reads the schedule.json of a case. Throws a one-line input error that names the file if it is invalid.
+/// Reads the schedule.json of a case, which lists the injected faults. Throws ErrorKind::input, with the file
+/// name, if the file is invalid.
 Schedule read_schedule(const fs::path& file);
 
 }  // namespace o2lab

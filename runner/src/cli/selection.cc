@@ -76,7 +76,7 @@ std::string lacks_image(const RunOptions& run_options, const CaseSpec& spec) {
   if (find_topology(topology_in(spec, run_options.topology)).image != image)
     return fmt::format("needs nodes with the {} image: topology {} uses a different image", image,
                        run_options.topology);
-  // The default image is not checked here, because the whole run fails without it.
+  // A missing default image is no reason to skip one case, because it makes the whole run fail.
   if (image == "default" || image_is_built(run_options.repository, image)) return {};
   return fmt::format("needs the {} image: {}", image, command_for_image(image));
 }
@@ -95,12 +95,13 @@ std::string why_skipped(const RunOptions& run_options, const CaseSpec& spec) {
     return fmt::format("needs a kernel with its own patches: {} repro {}", typed_program(),
                        fs::path(spec.file).parent_path().filename().native());
   const std::string& flavour = flavour_in(spec, run_options.flavour);
-  // The run's own kernel is not checked here, because the whole run fails without it.
+  // The kernel selected by --kernel counts as available: if it is missing, the whole run fails instead of
+  // skipping cases.
   const auto is_available = [&](const std::string& one) {
     return one == run_options.flavour || kernel_is_built(repository, one);
   };
-  // A missing part of the membership patch series is reported first, because building another kernel would
-  // not help then.
+  // If the case needs a membership patch that its kernel lacks, that reason is reported first. Building the
+  // other kernels that the case needs would not make it runnable.
   if (is_available(flavour)) {
     const KernelBuild kernel = load_kernel(repository, flavour);
     for (const std::string& part : {tested_part(kernel, spec), spec.from_part})

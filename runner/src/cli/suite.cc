@@ -15,8 +15,8 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the directory of the suite. Throws if the directory, the host or the image is unusable, so that
-/// the error comes before the directory is copied.
+/// Returns the directory given by --suite. Throws if the directory is unusable, if --connect names a remote
+/// host, or if the "suite" image is not built. These checks run before the directory is copied.
 fs::path validated_suite_dir(const RunArguments& options) {
   fs::path dir = suite_folder(options.suite);
   if (other_host(options.run.connect))

@@ -10,16 +10,18 @@ namespace o2lab {
 /// Declares --suite, --on and --timeout. If --suite is given, the arguments after "--" are the suite's
 /// command instead of case names.
 void add_suite_options(Args& args, RunArguments& options);
-/// Throws an input error if a suite has no command, or if cases are named as well.
+/// Throws ErrorKind::input if --suite is given without a command, or together with case names, --stack or
+/// --fs.
 void check_suite(const RunArguments& options);
 
 /// The user's external suite. The constructor registers the suite as a case and packs its directory into a
 /// disk image for the nodes.
 class SuiteOfUser {
  public:
-  /// Throws as SuiteImage does, and an environment error if there is no image for its nodes.
+  /// Throws if the suite's directory cannot be packed (see SuiteImage). Throws ErrorKind::environment if the
+  /// "suite" guest image is not built.
   SuiteOfUser(const RunArguments& given, const StopFd& stop);
-  /// Returns the given options, with the suite as the only selected case.
+  /// Returns the options passed to the constructor, with the external suite as the only selected case.
   const RunArguments& options() const { return options_; }
 
  private:

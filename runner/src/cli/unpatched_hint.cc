@@ -21,7 +21,7 @@ bool needs_membership_series(const CaseSpec& spec) {
 bool names_script(const std::vector<std::string>& named, const RegisteredCase& one) {
   const std::string name = one.full_name();
   return one.spec.file.ends_with(".sh") && std::ranges::any_of(named, [&](const std::string& given) {
-           // A case on another stack is Suite.Name/STACK.
+           // A case that runs on a cluster stack other than its default is named "Suite.Name/STACK".
            return given == name || name.starts_with(given + "/");
          });
 }

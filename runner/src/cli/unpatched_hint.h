@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The default kernel has the lab's fixes, so a reproducer of a real bug can pass on it. These one-line hints
-// tell the user how to run it on the unpatched kernel.
+// The default kernel includes this project's bug fixes, so a reproducer for a real bug can pass on it. The
+// one-line hints in this file tell the user how to run the reproducer on the unpatched kernel.
 #pragma once
 
 #include <string>
@@ -13,13 +13,15 @@
 
 namespace o2lab {
 
-/// Returns a hint for the first script that the user named (CaseChoice::named) and that always passed on a
-/// patched kernel. Returns an empty string if there is no such script.
+/// Returns a hint to try the unpatched kernel, if a script case that the user named on the command line
+/// passed every time on a patched kernel. Only the first such script gets a hint. Returns an empty string if
+/// there is none.
 std::string hint_for_passed_script(const RunOptions& run, const std::vector<std::string>& named,
                                    const std::vector<CaseResult>& results);
 
-/// Returns a hint for a bug that did not reproduce on the kernel `bad`. Returns an empty string if that
-/// kernel has only the bug's own patches.
+/// Returns a hint to try the unpatched kernel, for a bug that did not reproduce on the supposedly buggy
+/// kernel `bad`. Returns an empty string if `bad` has no patches besides those that the bug's reproducer
+/// needs.
 std::string hint_for_unreproduced_bug(const Bug& bug, const KernelBuild& bad);
 
 }  // namespace o2lab

@@ -38,7 +38,8 @@ using Metrics = std::vector<BenchMetric>;
 
 constexpr std::ptrdiff_t kMinCasesPerRun = 10;  // smaller runs give no meaningful totals
 
-/// Returns the newest stored run with enough cases for meaningful totals.
+/// Returns the newest stored run in which at least kMinCasesForStoredRunMetrics cases ran. The CPU time
+/// totals of smaller runs are not meaningful.
 std::optional<RunResult> newest_large_run(const fs::path& results) {
   std::vector<fs::path> runs;
   std::error_code error;
@@ -70,7 +71,9 @@ Metrics metrics_from_stored_run(const fs::path& results) {
   }
   Metrics out{runner_cpu_metric(*run)};
   for (BenchMetric& metric : bound_metrics(*run)) out.push_back(std::move(metric));
-  fmt::print(stderr, "o2lab: CPU times and timing bounds are taken from run {}\n", run->id);
+  fmt::print(stderr,
+             "o2lab: the metrics for CPU overhead and timing bounds are computed from the stored run {}\n",
+             run->id);
   return out;
 }
 
@@ -82,8 +85,8 @@ void measure(const char* label, int rounds, Benchmark& benchmark, Metrics& all_m
   for (BenchMetric& metric : benchmark.metrics()) all_metrics.push_back(std::move(metric));
 }
 
-/// Returns the memory, CPU count and accelerator of a lab node. Every machine that the benchmark boots uses
-/// them.
+/// Returns a QEMU configuration with the memory, CPU count and accelerator of a lab node. All baseline
+/// machines use this configuration, so that their boot times are comparable with a node's.
 PlainMachine node_sized_machine(ManualLab& lab) {
   const Topology topology = find_topology("three-node");
   return {.memory = topology.memory,
@@ -143,7 +146,8 @@ std::string bench_recorders(ManualLab& lab, const BenchOptions& options, const S
   return recorders.medians();
 }
 
-/// A benchmark that boots nodes. `measure` returns the median times of its steps as text, or an empty string.
+/// A benchmark that boots nodes. `measure` runs the benchmark and appends its metrics. It returns a text with
+/// the median time of each step, or an empty string if the benchmark has no steps.
 struct BenchPart {
   const char* name;
   std::string (*measure)(ManualLab&, const BenchOptions&, const StopFd&, Metrics&);
@@ -165,7 +169,7 @@ std::string boot_and_measure(const BenchOptions& given, const StopFd& stop, Metr
     return {};
   build_for_run(given.run, stop);
   ensure_kernel_built(given.run.repository, given.run.flavour, stop, stderr);
-  // The run directories of the bench are not kept.
+  // The benchmarks write their run directories to a temporary directory, because only the metrics are needed.
   const TemporaryDir scratch(state_dir() / "bench");
   BenchOptions options = given;
   options.run.results = scratch.path();

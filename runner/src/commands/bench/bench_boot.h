@@ -9,8 +9,8 @@ namespace o2lab {
 /// Returns a spec for `nodes` nodes that boot without forming a cluster.
 CaseSpec booted_spec(int nodes);
 
-/// Boots nodes and waits until each has answered a command. Sets `seconds` to the time from requesting the
-/// first node until the last answer.
+/// Boots `nodes` nodes and runs `true` on each over SSH. Sets `seconds` to the time from the request to start
+/// the first node until the command has completed on all nodes.
 Cluster& boot_until_answered(ManualLab& lab, int nodes, double& seconds);
 
 }  // namespace o2lab

@@ -9,11 +9,11 @@ namespace o2lab {
 
 namespace {
 
-/// This case spends most of its time waiting for a timeout.
+/// The case that the benchmark times. It spends most of its time idle, waiting for a fencing timeout.
 constexpr const char* kIdleCase = "Fencing.OneOfThreeCutOffTheNetworkFences";
 constexpr const char* kShortTimeoutTopology = "three-node";
 constexpr const char* kDefaultTimeoutTopology = "kernel-defaults";
-constexpr Duration kIdleCaseTimeout = 600s;  ///< generous: the case takes a minute on an idle host
+constexpr Duration kIdleCaseTimeout = 600s;  ///< the case takes about a minute on an unloaded host
 
 /// Returns the CPU seconds used by all terminated descendants of this process.
 double children_cpu_seconds() {
@@ -44,7 +44,7 @@ BenchClock::Cost BenchClock::run(const char* clock, const char* topology) {
 }
 
 void BenchClock::warm_up() {
-  // A running node would compete for the host's CPU.
+  // Nodes left from an earlier benchmark are powered off, because they would compete for the host's CPU.
   lab_.power_off();
   if (!idle_.missing.empty()) return;
   run("auto", kShortTimeoutTopology);

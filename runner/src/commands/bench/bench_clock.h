@@ -10,15 +10,15 @@
 
 namespace o2lab {
 
-/// Measures how much time is saved by skipping idle time. Each measurement times a complete `o2lab run`
-/// process for one case.
+/// Measures how much time o2lab saves by fast-forwarding the nodes' clock while all nodes are idle. Each
+/// measurement times a complete `o2lab run` process for one case.
 class BenchClock {
  public:
   BenchClock(ManualLab& lab, const RunOptions& options, const StopFd& stop);
 
-  /// Creates the checkpoints without measuring. Must be called once, before the first round.
+  /// Runs the case untimed, so that its VM checkpoints exist. Must be called once, before the first round.
   void warm_up();
-  /// Runs one round. Returns the results as text.
+  /// Takes one measurement of each metric. Returns a progress line with the measured times.
   std::string run_round();
   std::vector<BenchMetric> metrics() const { return {idle_, defaults_}; }
 

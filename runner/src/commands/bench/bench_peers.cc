@@ -15,9 +15,9 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kPeerTimeout = 300s;  ///< generous: a run takes seconds on an idle host
+constexpr Duration kPeerTimeout = 300s;  ///< the commands take seconds on an unloaded host
 
-constexpr Duration kPollInterval = 200ms;  ///< how often `stop` is checked
+constexpr Duration kPollInterval = 200ms;  ///< how often to check for Ctrl-C during a command
 constexpr Duration kKillGracePeriod = 5s;
 
 std::string last_output_line(const fs::path& file) {
@@ -53,14 +53,15 @@ std::string PeerComparison::measure(const std::function<double()>& ours,
                                     const std::function<double()>& theirs, bool record) {
   if (!metric_.missing.empty()) return fmt::format("not compared with {}", peer_);
   double own = 0, other = 0;
-  // The order alternates, so that a drift in host speed favours neither side.
+  // o2lab and the other tool take turns to run first, so that a drift in host speed favours neither.
   const bool ours_first = metric_.values.size() % 2 == 0;
   if (ours_first) own = ours();
   try {
     other = theirs();
   } catch (const Error& error) {
     if (stop_.raised()) throw;
-    // Earlier rounds are dropped, because their median would look like a complete measurement.
+    // The other tool has failed, so the values of earlier rounds are dropped. Their median would look like
+    // the result of a complete measurement.
     metric_.values.clear();
     metric_.missing = error.what();
     return fmt::format("{} failed: {}", peer_, error.what());
@@ -104,7 +105,7 @@ double BenchPeers::time_cloud_boot() {
 }
 
 std::string BenchPeers::run_pairs(bool record) {
-  // A running node would compete for the host's CPU.
+  // Nodes left from an earlier measurement are powered off, because they would compete for the host's CPU.
   lab_.power_off();
   const std::string command =
       vng_.measure([this] { return time_o2lab_up(); }, [this] { return time_virtme_ng(); }, record);

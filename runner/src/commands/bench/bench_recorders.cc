@@ -24,7 +24,7 @@ CaseSpec two_configured_nodes() {
   return spec;
 }
 
-/// Sequence number of the node's last heartbeat.
+/// Returns the sequence number in the node's block of the on-disk heartbeat region, or 0 if it has no block.
 uint64_t last_heartbeat_sequence(Cluster& cluster, const HeartbeatRegion& region, int node) {
   for (const HeartbeatBlock& block :
        decode_heartbeat(cluster.disk().read(region.start_byte, region.bytes()), region.block_bytes))
@@ -35,7 +35,8 @@ uint64_t last_heartbeat_sequence(Cluster& cluster, const HeartbeatRegion& region
 }  // namespace
 
 double BenchRecorders::recovery(Cluster& cluster) {
-  // This needs its own WaitHub, because the lab's hub would report the kill as an unexpected death.
+  // The waits below use a separate WaitHub. The lab's own WaitHub would treat the deliberate kill as an
+  // unexpected node death and abort them.
   WaitHub hub;
   const WaitHub::Guard guard = hub.add_interrupt([this]() -> std::optional<Error> {
     if (stop_.raised()) return Error(ErrorKind::infra, "interrupted");
@@ -48,8 +49,8 @@ double BenchRecorders::recovery(Cluster& cluster) {
   FileLock wanted(survivor, hub, "/mnt/lock");
   Appender writer(victim, hub, "/mnt/log", 20ms);
   writer.wait_for(20, 60s);
-  // The victim is killed right after a heartbeat, because the survivors' timeout starts at the last
-  // heartbeat.
+  // The node is killed right after one of its disk heartbeats. The survivor's timeout starts at the last
+  // heartbeat, so this makes the recovery times comparable.
   const HeartbeatRegion region = lab_.o2cb().heartbeat_region(survivor);
   const uint64_t before = last_heartbeat_sequence(cluster, region, kVictim);
   hub.wait(
@@ -89,7 +90,8 @@ BenchRecorders::Run BenchRecorders::run(bool record) {
 }
 
 std::string BenchRecorders::run_round() {
-  // The order alternates, so that a drift in host speed favours neither side.
+  // The runs with and without recording take turns to go first, so that a drift in host speed favours
+  // neither.
   const bool with_first = with_.size() % 2 == 0;
   for (const bool record : {with_first, !with_first}) {
     Run done = run(record);

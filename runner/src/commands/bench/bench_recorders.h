@@ -10,9 +10,9 @@
 
 namespace o2lab {
 
-/// Measures the cost of the network switch and the recorders. Two nodes mount a volume, one is killed, and
-/// the other writes again. Runs alternate between recording everything (frames, disk requests, trace events)
-/// and a direct connection without recording.
+/// Measures the overhead of o2lab's virtual network switch and of recording Ethernet frames, disk requests
+/// and trace events. In each run, two nodes mount a volume, one node is killed, and the other node writes to
+/// the volume. Runs with full recording alternate with runs on a direct connection without recording.
 class BenchRecorders {
  public:
   BenchRecorders(ManualLab& lab, const StopFd& stop) : lab_(lab), stop_(stop) {}
@@ -25,14 +25,15 @@ class BenchRecorders {
   std::string medians() const;
 
  private:
-  /// Results of one run, in seconds.
+  /// The wall-clock and CPU times of one benchmark run, in seconds.
   struct Run {
-    double heartbeat = 0;  ///< from starting heartbeat on the first node until all are connected
-    double mount = 0;      ///< from the end of `heartbeat` until all have mounted
-    /// From the kill to the survivor's first write under the lock that the dead node held.
+    double heartbeat = 0;  ///< from the first heartbeat start until all nodes are connected
+    double mount = 0;      ///< from all nodes being connected until all have mounted
+    /// The time from killing one node until the surviving node has acquired the dead node's file lock and
+    /// completed a write.
     double recovery = 0;
-    double runner = 0;  ///< CPU time of this process, including switch and recorders, in all phases
-    double paths = 0;   ///< CPU time of nbdkit
+    double runner = 0;  ///< CPU time of o2lab itself, including its switch and recording
+    double paths = 0;   ///< CPU time of nbdkit, which serves the shared disk
     double qemu = 0;    ///< CPU time of the guests
     double time() const { return heartbeat + mount + recovery; }
   };

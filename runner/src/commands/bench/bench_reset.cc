@@ -25,7 +25,9 @@ void write_on_every_node(Cluster& cluster) {
 Cluster& restore_or_fail(ManualLab& lab, const CaseSpec& spec) {
   Cluster& cluster = lab.restore(spec);
   if (!lab.came_from_checkpoint())
-    fail(ErrorKind::environment, "no checkpoint could be used: see the no_checkpoint event in events.jsonl");
+    fail(
+        ErrorKind::environment,
+        "cannot time a restore, because the nodes booted instead of being restored from a VM checkpoint: the no_checkpoint event in events.jsonl gives the reason");
   return cluster;
 }
 
@@ -50,7 +52,7 @@ void BenchReset::warm_up() {
 }
 
 std::string BenchReset::run_round() {
-  // The order alternates, so that a drift in host speed favours neither side.
+  // Booting and restoring take turns to go first, so that a drift in host speed favours neither.
   const bool boot_first = round_++ % 2 == 0;
   double boot = boot_first ? time_from_boot() : 0;
   const double mounted = time_from_checkpoint(Ready::mounted);

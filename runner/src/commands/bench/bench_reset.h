@@ -10,24 +10,25 @@
 
 namespace o2lab {
 
-/// Restores a cluster from a checkpoint. Throws an environment error if it had to boot instead, because that
-/// would measure something else.
+/// Restores a cluster from a VM checkpoint. Throws ErrorKind::environment if no checkpoint was usable and the
+/// nodes booted instead, because the benchmark would then time a boot.
 Cluster& restore_or_fail(ManualLab& lab, const CaseSpec& spec);
 
-/// Measures how long three nodes need until each has written to a mounted volume, with and without a
-/// checkpoint.
+/// Measures the time until each of three nodes has written to a mounted volume, once after a cold boot and
+/// once after restoring the nodes from a VM checkpoint.
 class BenchReset {
  public:
   explicit BenchReset(ManualLab& lab) : lab_(lab) {}
 
-  /// Creates the checkpoints without measuring. Must be called once, before the first round.
+  /// Creates the VM checkpoints that the rounds restore. Must be called once, before the first round.
   void warm_up();
-  /// Runs one round. Returns the results as text.
+  /// Takes one measurement of each metric. Returns a progress line with the measured times.
   std::string run_round();
   std::vector<BenchMetric> metrics() const { return {mounted_, steady_}; }
 
  private:
-  /// Returns the seconds until every node has written, starting from a checkpoint of the state `ready`.
+  /// Restores the nodes from a checkpoint taken at the setup stage `ready`, and mounts the volume if needed.
+  /// Returns the seconds until every node has written to the volume.
   double time_from_checkpoint(Ready ready);
   double time_from_boot();
 

@@ -68,7 +68,8 @@ double BenchBootRounds::time_kill(Node& node) {
 
 double BenchBootRounds::time_panic() {
   CaseSpec spec = booted_spec(1);
-  // The kernel uses the last init= of its command line (init/main.c, init_setup).
+  // This overrides the node's normal init= and causes a panic, because the kernel uses the last init= on its
+  // command line (init_setup() in init/main.c).
   spec.extra_cmdline = "init=/nonexistent";
   const size_t since = lab_.context().events().position();
   try {
@@ -81,7 +82,8 @@ double BenchBootRounds::time_panic() {
     if (stop_.raised() || error.kind() != ErrorKind::kernel || !line || !mentions_panic) throw;
     return to_seconds(verdict - *line);
   }
-  fail(ErrorKind::infra, "a node with init=/nonexistent came up instead of panicking");
+  fail(ErrorKind::infra,
+       "cannot time panic detection: a node booted with init=/nonexistent came up instead of panicking");
 }
 
 void BenchBootRounds::record_stages(Node& node, size_t since, TimePoint answered) {
@@ -92,8 +94,8 @@ void BenchBootRounds::record_stages(Node& node, size_t since, TimePoint answered
   record(started_, first_event_time(events, since, event_type::kDomainStarted));
   const std::vector<Event> ready = events.since(since, is_ready_line);
   if (!ready.empty()) {
-    // Guest timestamps count from the start of the guest's clock. The "boot=" value of the ready line gives
-    // that start in host time.
+    // The node's "o2lab: ready" console line reports the guest's uptime as "boot=SECONDS". Subtracting that
+    // uptime from the line's arrival time gives the host time at which dmesg timestamps are zero.
     const std::string text = ready[0].fields.value("text", "");
     const TimePoint zero = ready[0].at - guest_time(text, "boot=");
     record(kernel_, zero);
@@ -114,7 +116,7 @@ void BenchBootRounds::warm_up() {
 
 std::string BenchBootRounds::run_round() {
   double bare = 0, one = 0, three = 0, exit = 0;
-  // The order alternates, so that a drift in host speed favours neither side.
+  // The baseline VM and the lab node take turns to boot first, so that a drift in host speed favours neither.
   const auto boot_one = [&] { exit = time_kill(boot_nodes(1, one).node(1)); };
   if (round_++ % 2 == 0) {
     bare = to_seconds(boot_bare(bare_, stop_));

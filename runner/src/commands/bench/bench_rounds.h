@@ -11,8 +11,8 @@
 
 namespace o2lab {
 
-/// Measures how fast nodes boot and how fast the lab detects their death. Both values of each ratio are
-/// measured in the same round, so that the host's load is the same.
+/// Measures how fast nodes boot, and how fast o2lab detects a kernel panic or a killed QEMU. Numerator and
+/// denominator of each ratio are measured in the same round, so that both see the same host load.
 class BenchBootRounds {
  public:
   BenchBootRounds(ManualLab& lab, BareSpec bare, const StopFd& stop)
@@ -21,11 +21,12 @@ class BenchBootRounds {
   /// Warms the caches of the host and libvirt, and reads the kernel command line of a node. Must be called
   /// once, before the first round.
   void warm_up();
-  /// Runs one round. Returns the results as text: "bare 0.81 s, node 1.50 s (1.85), …".
+  /// Takes one measurement of each metric. Returns a progress line with the measured times.
   std::string run_round();
 
   std::vector<BenchMetric> metrics() const { return {boot_, together_, panic_, exit_}; }
-  /// Median time of each stage from requesting a node to its first answer, as text.
+  /// Returns a table with the median time of each boot stage, from requesting a node to its first SSH
+  /// command.
   std::string stages() const;
 
  private:
@@ -34,7 +35,7 @@ class BenchBootRounds {
     std::vector<double> at = {};  ///< seconds after the node was requested, one per round
   };
 
-  /// Boots nodes and waits until each has answered a command.
+  /// Boots nodes and runs a first SSH command on each. Sets `seconds` to the time that this took.
   Cluster& boot_nodes(int nodes, double& seconds);
   /// Kills the node's QEMU with SIGKILL. Returns the seconds until the lab notices and aborts a pending wait.
   double time_kill(Node& node);

@@ -58,7 +58,8 @@ std::string BenchScale::measure(StartMode& mode) {
   const auto ram = static_cast<double>(cluster.topology().memory);
   lab_.power_off();
   const auto cores = static_cast<double>(::sysconf(_SC_NPROCESSORS_ONLN));
-  // The ideal time is that of one node for each batch of `cores` nodes, and at least that of one node.
+  // The measured start time of the large cluster is divided by an ideal time. Ideally, each host core starts
+  // one node after another, and each start takes as long as that of a single node.
   mode.time.values.push_back(all / (one * std::max(1.0, kNodes / cores)));
   mode.memory.values.push_back(memory / ram);
   return fmt::format(

@@ -11,14 +11,15 @@
 
 namespace o2lab {
 
-/// Compares sixteen nodes with one, from a checkpoint and from boot: time until they are up, and host memory.
+/// Measures the start time of a 16-node cluster relative to a single node, and the host memory used per node.
+/// Both are measured for a cold boot and for a restore from a VM checkpoint.
 class BenchScale {
  public:
   explicit BenchScale(ManualLab& lab) : lab_(lab) {}
 
-  /// Creates the checkpoints without measuring. Must be called once, before the first round.
+  /// Creates the VM checkpoints that the rounds restore. Must be called once, before the first round.
   void warm_up();
-  /// Runs one round. Returns the results as text.
+  /// Takes one measurement of each metric. Returns a progress line with the measured values.
   std::string run_round();
   std::vector<BenchMetric> metrics() const {
     return {restored_.time, restored_.memory, booted_.time, booted_.memory};
@@ -28,11 +29,12 @@ class BenchScale {
   struct StartMode {
     const char* name;
     bool from_checkpoint;
-    /// This ratio is 1 if each core starts one node after another, and below 1 if nodes spend time waiting.
+    /// The start time of 16 nodes divided by the time that the host's cores would need to start them one
+    /// after another. The ratio is below 1 if starting nodes often wait instead of using the CPU.
     BenchMetric time;
     BenchMetric memory;
   };
-  /// Starts nodes and returns them with the seconds until all of them answered.
+  /// Starts `nodes` nodes. Returns the cluster, and the seconds until an SSH command completed on every node.
   std::pair<Cluster&, double> start_nodes(int nodes, bool from_checkpoint);
   std::string measure(StartMode& mode);
 

@@ -13,7 +13,7 @@ namespace o2lab {
 
 namespace {
 
-/// Rounds as the table does, so that JSON has the same values.
+/// Rounds a metric to four decimal places for the JSON output.
 double rounded(double value) {
   return std::round(value * 10000) / 10000;
 }

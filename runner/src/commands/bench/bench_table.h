@@ -11,13 +11,13 @@
 
 namespace o2lab {
 
-/// One row of the result table: a metric with its value in each round, and its goal.
+/// One row of the benchmark table: a metric, its value in each round, and its goal, which is an upper limit.
 struct BenchMetric {
   std::string name;  ///< "a / b" for a ratio; "…_s" for a time in seconds
   double goal = 0;
-  std::vector<double> values = {};  ///< one per round; empty if it could not be measured
-  bool bound = false;               ///< the goal applies to every round instead of the median
-  std::string missing = {};         ///< the reason why there are no values, with a remedy
+  std::vector<double> values = {};  ///< one value per round; empty if the metric was not measured
+  bool bound = false;               ///< if false, only the median must meet the goal
+  std::string missing = {};         ///< why the metric has no values, and how to fix that
 
   bool measured() const { return !values.empty(); }
   double ratio() const { return median(values); }
@@ -29,14 +29,14 @@ struct BenchMetric {
 
 /// Formats the table as text, with a heading and one line per metric.
 std::string bench_table(const std::vector<BenchMetric>& metrics);
-/// Returns `[{"name","ratio","min","max","n","goal"}]`. Metrics that were not measured are omitted.
+/// Returns a JSON array with one object per measured metric. The keys are name, ratio, min, max, n and goal.
 nlohmann::ordered_json bench_json(const std::vector<BenchMetric>& metrics);
 
 /// Returns the CPU time of the runner divided by that of its QEMU processes in a finished run. The metric has
 /// no value if the run did not record CPU times.
 BenchMetric runner_cpu_metric(const RunResult& run);
-/// Returns the measured time divided by the upper bound, for each timed interval that has such a bound. There
-/// is one metric per case and interval name, with one value per measurement.
+/// Some cases time an interval, such as the time until fencing, and check it against an upper bound. Returns
+/// one metric per case and interval name. Each value is a measured time divided by its upper bound.
 std::vector<BenchMetric> bound_metrics(const RunResult& run);
 
 }  // namespace o2lab

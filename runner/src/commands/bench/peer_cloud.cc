@@ -11,7 +11,8 @@ namespace o2lab {
 
 namespace {
 
-// The boot needs about 13 s of CPU time under TCG. The timeout is generous, because the host may be busy.
+// The cloud image needs about 13 s of CPU time to boot without KVM. The timeout is much longer, because the
+// host may be busy.
 constexpr Duration kCloudBootTimeout = 180s;
 constexpr Duration kCloudSshTimeout = 60s;
 
@@ -53,8 +54,8 @@ Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const St
   const TcpPort port;
   PlainQemu qemu("cloud", cloud_command(image, machine, port.number()), machine.runtime_dir, stop,
                  ssh_server_started);
-  // Connecting earlier would be slower: after a refused connection, QEMU's network retries only seconds
-  // later.
+  // SSH connects only after the console shows that sshd has started. If the guest refuses a connection,
+  // QEMU's user-mode network retries only seconds later, which would inflate the boot time.
   qemu.wait_line(kCloudBootTimeout);
   SshTarget target;
   target.node = "cloud";

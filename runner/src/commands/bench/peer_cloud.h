@@ -24,7 +24,7 @@ std::vector<std::string> cloud_command(const fs::path& image, const PlainMachine
 bool ssh_server_started(const std::string& line);
 
 /// Boots the image and then stops QEMU. Returns the time from starting QEMU until a command over SSH has
-/// completed. Throws an infra or timeout error with the last console line.
+/// completed. If the boot fails, throws ErrorKind::infra or ErrorKind::timeout with the last console line.
 Duration boot_cloud(const fs::path& image, const PlainMachine& machine, const StopFd& stop);
 
 }  // namespace o2lab

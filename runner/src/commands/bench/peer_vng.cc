@@ -18,8 +18,8 @@ namespace {
 
 constexpr const char* kStock = "stock";
 
-/// Returns the original Debian kernel image from which the stock flavour was extracted.
-/// kernel-config/lib/stock.sh unpacks it together with all of its modules.
+/// Returns the path of Debian's original vmlinuz, from which the "stock" kernel flavour was made.
+/// kernel-config/lib/stock.sh unpacks that file together with all of its modules.
 fs::path debian_image(const std::string& release) {
   return cache_dir() / "kernel/stock" / release / "boot" / ("vmlinuz-" + release);
 }

@@ -9,7 +9,7 @@
 
 namespace o2lab {
 
-/// Returns the path of virtme-ng: $VNG, or else `vng` in PATH, or else an empty path. Throws an input error
+/// Returns the path of virtme-ng: $VNG, or else `vng` in PATH, or else an empty path. Throws ErrorKind::input
 /// if $VNG is not executable.
 fs::path find_vng();
 /// Returns a message that explains how to get virtme-ng.
@@ -21,11 +21,11 @@ bool vng_can_boot(const std::string& config);
 
 /// The kernel that virtme-ng boots.
 struct VngKernel {
-  std::string flavour;  ///< flavour of the same kernel in o2lab
+  std::string flavour;  ///< the o2lab kernel flavour that is timed against this kernel
   fs::path image;       ///< kernel image; virtme-ng finds the modules relative to it
-  std::string missing;  ///< the reason why no kernel is usable, with a remedy
+  std::string missing;  ///< why virtme-ng has no usable kernel, and how to fix that
 };
-/// Returns the kernel `flavour` if virtme-ng can boot it, otherwise stock.
+/// Returns the o2lab kernel named `flavour` if virtme-ng can boot it, and otherwise Debian's stock kernel.
 VngKernel kernel_for_vng(const fs::path& repository, const std::string& flavour);
 
 /// Returns true if there is a virtiofsd that virtme-ng can use. The virtiofsd of QEMU 7 and older takes

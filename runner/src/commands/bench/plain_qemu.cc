@@ -63,8 +63,9 @@ TimePoint PlainQemu::wait_line(Duration limit) {
   hub_.wait(name_ + " to be up", Deadline::in(limit), [this] {
     const std::lock_guard lock(mutex_);
     if (ended_ && !reached_)
-      fail(ErrorKind::infra, "{}: QEMU ended before it was up: {}: {}", name_, last_,
-           read_file_or_empty(messages_));
+      fail(ErrorKind::infra,
+           "{}: QEMU exited before the guest had booted; last console line: {}; QEMU's output: {}", name_,
+           last_, read_file_or_empty(messages_));
     return Seen{reached_.has_value(), last_};
   });
   const std::lock_guard lock(mutex_);

@@ -18,9 +18,9 @@
 
 namespace o2lab {
 
-/// Properties that all machines in a comparison share.
+/// The VM settings that a lab node and the baseline VMs of `o2lab bench` have in common.
 struct PlainMachine {
-  uint64_t memory = 0;  ///< bytes
+  uint64_t memory = 0;  ///< RAM of the guest
   int vcpus = 1;
   Accel accel = Accel::tcg;
   fs::path runtime_dir;  ///< directory for sockets
@@ -29,8 +29,8 @@ struct PlainMachine {
 /// QEMU command line for a machine without any devices; callers add what they need.
 std::vector<std::string> plain_command(const PlainMachine& machine);
 
-/// A QEMU process that the bench starts itself, without libvirt. Watches the first serial port for one line.
-/// The destructor ends the process.
+/// A QEMU process that `o2lab bench` starts directly, without libvirt. The class watches the guest's serial
+/// console for an expected line. The destructor terminates QEMU.
 class PlainQemu {
  public:
   /// `name` is used in messages and file names. `is_expected_line` is called on another thread for each
@@ -39,8 +39,8 @@ class PlainQemu {
             const StopFd& stop, std::function<bool(const std::string&)> is_expected_line);
 
   TimePoint started() const { return started_; }
-  /// Waits for the expected line and returns its time. Throws an error with the last console line if the line
-  /// does not appear within `limit`, or if QEMU exits first.
+  /// Waits for the expected console line and returns its arrival time. Throws, quoting the last console line,
+  /// if the expected line does not appear within `limit` or QEMU exits first.
   TimePoint wait_line(Duration limit);
 
  private:
@@ -66,13 +66,13 @@ struct BareSpec {
   PlainMachine machine;
 };
 
-/// Returns the kernel command line of a node without root disk, init and o2lab parameters. All other
-/// parameters stay, so that they affect the baseline as well.
+/// Returns `node_cmdline` without the root=, rootfstype=, ro, init= and o2lab.* parameters. All other kernel
+/// parameters stay, so that they affect the baseline VM's boot time as they affect a node's.
 std::string bare_cmdline(const std::string& node_cmdline);
 
-/// Boots the kernel on the machine type of domain_xml() without its devices, and then stops QEMU. Returns the
-/// time from starting QEMU to the first line from userspace. Throws an error if that line does not appear or
-/// `stop` is raised.
+/// Boots the kernel in a VM with the machine type of a lab node but without its devices, and then stops QEMU.
+/// Returns the time from starting QEMU to the first console line from userspace. Throws if that line does not
+/// appear or `stop` is triggered.
 Duration boot_bare(const BareSpec& spec, const StopFd& stop);
 
 }  // namespace o2lab

@@ -21,7 +21,7 @@ namespace {
 struct FaultOptions {
   FaultRequest fault;
   std::vector<std::string> nodes;
-  int fault_number = 0;  ///< the fault to heal; 0 for all
+  int fault_number = 0;  ///< the fault that `o2lab heal` removes; 0 for all faults
   std::string lab;
 };
 
@@ -47,7 +47,8 @@ void add_duration(Args& args, const char* name, std::optional<Duration>& out, co
       name,
       [name, &out](const std::string& text) {
         out = parse_fault_duration(text);
-        if (!out) fail(ErrorKind::input, "{} {}: use a time such as 50ms, 10s or 2min", name, text);
+        if (!out)
+          fail(ErrorKind::input, "{} {}: invalid duration: use a time such as 50ms, 10s or 2min", name, text);
       },
       help);
 }
@@ -101,22 +102,28 @@ int fault_command(Args& args) {
   add_duration(args, "--by", request.by, "Length of a delay, or size of a clock step: 50ms, -1h");
   add_duration(args, "--jitter", request.jitter, "Random variation of the delay, in both directions");
   add_duration(args, "--for", request.lasts, "End the fault after this time: 10s");
-  args.add("--percent", request.percent,
-           "Percentage of frames, CPU time, lost writes or clock speed, depending on the fault");
+  args.add(
+      "--percent", request.percent,
+      "Strength of the fault in percent. Depending on the fault, this is a percentage of Ethernet frames, CPU time, lost writes or clock speed");
   args.add("--rate", request.rate, "Bandwidth in bytes per second: 64K").is_size();
-  args.add("--left", request.left_mib, "MiB of memory that remain available to the node").from(1, 1 << 20);
-  args.flag("--one-way", request.one_way, "Affect only frames that the node sends");
+  args.add("--left", request.left_mib, "For a memory fault: MiB of memory that remain available to the node")
+      .from(1, 1 << 20);
+  args.flag("--one-way", request.one_way,
+            "For a network fault: affect only the Ethernet frames that the node sends");
   args.flag("--reads", request.reads, "Affect only reads");
   args.flag("--writes", request.writes, "Affect only writes, trims and zeroes");
   args.flag("--heartbeat", request.heartbeat, "Affect only the heartbeat region");
   args.flag("--data", request.data, "Affect everything except the heartbeat region");
   args.add("--volume", request.volume, "Index of the shared disk, starting at 0").from(0, 3);
   args.add("--cause", request.cause, "For expect-death, the expected cause: quorum, disk_timeout, panic, …");
-  args.flag("--one-of", request.one_of, "For expect-death: exactly one of the nodes dies");
-  args.add("--audit", request.audit,
-           "For expect-audit, the name of the audit: fsck_clean, same_content_on_every_node, …");
-  args.add("--text", request.text,
-           "For expect-report and expect-audit: a substring of the report or finding");
+  args.flag("--one-of", request.one_of,
+            "For the fault kind expect-death: expect exactly one of the named nodes to die");
+  args.add(
+      "--audit", request.audit,
+      "For the fault kind expect-audit, the name of the consistency check (audit) that is expected to fail: fsck_clean, same_content_on_every_node, …");
+  args.add(
+      "--text", request.text,
+      "For the fault kinds expect-report and expect-audit: text that the expected kernel report or audit failure contains");
   args.flag("--no-mount", request.no_mount,
             "For power-on and reset: boot the node and configure o2cb, but do not mount");
   add_lab_option(args, options.lab);

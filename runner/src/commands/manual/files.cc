@@ -29,9 +29,11 @@ bool is_node_path(const std::string& path) {
 int run_cp(const FileOptions& options) {
   const std::vector<std::string>& paths = options.paths;
   if (paths.size() < 2)
-    fail(ErrorKind::input, "cp: name a source and a target: {} cp steps.sh node1:/root/", typed_program());
+    fail(ErrorKind::input, "cp: a source and a target are required, for example: {} cp steps.sh node1:/root/",
+         typed_program());
   if (std::none_of(paths.begin(), paths.end(), is_node_path))
-    fail(ErrorKind::input, "cp: no path is on a node: write node1:/PATH");
+    fail(ErrorKind::input,
+         "cp: the source or the target must be on a node: write such a path as node1:/PATH");
   const LabRecord lab = lab_to_enter(options.lab, repository_root());
   for (const std::string& path : paths)
     if (is_node_path(path) &&
@@ -56,7 +58,9 @@ int run_ssh_config(const FileOptions& options) {
 
 int cp_command(Args& args) {
   FileOptions options;
-  args.add("PATH", options.paths, "Sources, then the target; on a node as node1:/PATH").required();
+  args.add("PATH", options.paths,
+           "Source paths, followed by the target path. Write a path on a node as node1:/PATH")
+      .required();
   add_lab_option(args, options.lab);
   args.footer("  o2lab cp -- test.sh node1:/root/\n  o2lab cp node2:/var/log .");
   if (!args.parse()) return 0;

@@ -31,8 +31,8 @@ const std::set<std::string>& kernel_fault_kinds() {
   return names;
 }
 
-/// Returns false for lines that cannot change a state. Most lines are console text and trace events; parsing
-/// all of them would take seconds.
+/// A quick filter for lines of events.jsonl: returns false if the line cannot change a node's state. Most
+/// lines are console text and trace events, and parsing all of them as JSON would take seconds.
 bool may_change_state(const std::string& line) {
   for (const char* source : {R"("source":"lab")", R"("source":"judge")", R"("source":"case")"})
     if (contains(line, source)) return true;
@@ -74,7 +74,8 @@ std::map<int, NodeState> node_states_from_events(const fs::path& events) {
                       parsed.value("source", ""),
                       parsed.value("kind", ""),
                       parsed.value("fields", nlohmann::json::object())};
-    // Earlier events belong to previous nodes, which either created the checkpoint or ran the previous case.
+    // The states collected so far are discarded at these events. They describe earlier VMs, which either
+    // created the checkpoint or ran the previous case.
     if (event.is(event_type::kCheckpointMade) || event.is(event_type::kNoCheckpoint) ||
         event.is(event_type::kCaseStarted))
       out.clear();

@@ -28,13 +28,15 @@ struct LabOptions : ExecOptions {
   bool json = false;
 };
 
-/// Waits until this process is in the terminal's foreground. ssh catches SIGTERM, but cannot act on it while
-/// the terminal keeps stopping ssh as a background process. Waiting before ssh starts means that SIGTERM
-/// still works.
+/// Waits until this process is in the terminal's foreground. Call this before starting ssh. In the
+/// background, the terminal keeps stopping ssh, so ssh could not run its SIGTERM handler and would not
+/// terminate.
 void wait_for_terminal() {
   const pid_t foreground = ::tcgetpgrp(STDIN_FILENO);
   if (foreground < 0 || foreground == ::getpgrp()) return;
-  fmt::print(stderr, "o2lab: shell: waiting for the terminal: use `fg`, or `timeout --foreground`\n");
+  fmt::print(
+      stderr,
+      "o2lab: shell: this process is in the background and cannot use the terminal: run `fg`, or use `timeout --foreground` instead of `timeout`\n");
   ::tcdrain(STDIN_FILENO);  // raises SIGTTOU until this process is in the foreground
 }
 
@@ -121,8 +123,8 @@ static int run_exec(const LabOptions& options) {
   const SignalStop signals;
   const StopFd gone;
   std::optional<EverySecond> watch;
-  // The event log is not read in the lab of a running script case, because the script sends many commands
-  // while the log grows.
+  // The check for powered-off nodes reads the whole event log. It is skipped while a script case is running,
+  // because the script calls `o2lab exec` many times while the log grows.
   std::map<int, std::string> off;
   if (lab.by_hand || lab.kept) off = node_off_messages(lab, options.lab);
   std::map<int, int> codes;
@@ -136,7 +138,8 @@ static int run_exec(const LabOptions& options) {
   }
   request.prefixed = options.node == "all" && lab.nodes.size() > 1;
   if (options.node != "all" && !request.nodes.empty()) {
-    // TCP alone would notice only after minutes that the node has stopped.
+    // The event log is polled every second to notice that the node has died. The SSH connection would take
+    // minutes to time out.
     watch.emplace([&gone, events = lab.events, node = request.nodes.front().number] {
       const std::map<int, NodeState> states = node_states_from_events(events);
       const auto state = states.find(node);
@@ -159,7 +162,9 @@ static int run_exec(const LabOptions& options) {
 static int run_down(const LabOptions& options) {
   const LabRecord lab = find_lab(options.lab, repository_root());
   if (!lab.by_hand)
-    fail(ErrorKind::input, "lab {} belongs to a run ({}): stop that run with Ctrl-C", lab.id, lab.what);
+    fail(ErrorKind::input,
+         "lab {} is in use by a test run ({}), so `o2lab down` cannot stop it: stop that run with Ctrl-C",
+         lab.id, lab.what);
   const std::vector<std::string> reports = kernel_report_lines(node_states_from_events(lab.events));
   ::kill(lab.pid, SIGTERM);
   WaitHub hub;

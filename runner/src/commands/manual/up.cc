@@ -44,10 +44,10 @@ struct UpOptions : ExecOptions {
   std::string ready = "mounted";
   std::string mode = "disk";
   std::string format;  ///< additional mkfs options
-  int nodes = 0;       ///< 0 for all nodes of the topology
+  int nodes = 0;       ///< the value of --nodes; 0 starts all nodes of the topology
 };
 
-/// Returns the cluster that the user asked for.
+/// Returns the description of the cluster to start, built from the options of `o2lab up`.
 CaseSpec spec_of(const UpOptions& options) {
   const Topology topology = find_topology(options.run.topology);
   CaseSpec spec;
@@ -65,7 +65,7 @@ CaseSpec spec_of(const UpOptions& options) {
   spec.volumes = topology.volumes;
   spec.fence_method = topology.fence_method;
   spec.ready = ready_named(options.ready).value_or(Ready::mounted);
-  // With Pacemaker, the cluster manager controls membership.
+  // Pacemaker always implies the "user" heartbeat mode, in which user space controls cluster membership.
   const bool user = options.mode == "user" || has_pacemaker(spec.ready);
   spec.heartbeat_mode = user ? HeartbeatMode::user : HeartbeatMode::disk;
   if (options.stacks.size() > 1 || options.file_systems.size() > 1)
@@ -79,9 +79,11 @@ CaseSpec spec_of(const UpOptions& options) {
                                                        : stack_in(spec);
   put_on_stack(spec, stack, file_system);
   if (options.mode == "user" && spec.heartbeat_mode != HeartbeatMode::user)
-    fail(ErrorKind::input, "--mode user: the stack {} has no user mode", stack);
+    fail(ErrorKind::input,
+         "--mode user: the cluster stack {} does not support setting o2cb membership from user space", stack);
   if (has_pacemaker(spec.ready) && topology.image != "stack")
-    fail(ErrorKind::input, "--ready {}: {} has no Pacemaker in its image: use stack-three-node",
+    fail(ErrorKind::input,
+         "--ready {}: the guest image of topology {} has no Pacemaker: use the topology stack-three-node",
          options.ready, spec.topology);
   return spec;
 }
@@ -110,7 +112,7 @@ struct StartupReply {
   std::string text;
 };
 
-/// Stands for a newline within a reply, because a reply must be a single line.
+/// This byte replaces each newline in the text of a StartupReply, which must cross the pipe as a single line.
 constexpr char kEscapedNewline = '\2';
 
 void send_reply(int fd, const StartupReply& reply) {
@@ -120,8 +122,9 @@ void send_reply(int fd, const StartupReply& reply) {
   [[maybe_unused]] const auto n = ::write(fd, line.data(), line.size());
 }
 
-/// Waits for the reply line. Waiting for EOF would not work, because the lab's supervisor keeps the pipe
-/// open. Forwards Ctrl-C to the lab process, which has its own session and gets no signals from the terminal.
+/// Waits for the line in which the background lab process reports the result of its startup. Waiting for EOF
+/// would not work, because the lab's supervisor process keeps the pipe open. Forwards Ctrl-C to the lab
+/// process, which has its own session and gets no signals from the terminal.
 StartupReply wait_for_reply(int fd, pid_t lab, const StopFd& stop, const std::string& topology) {
   const TimePoint start = Clock::now();
   ActivityLine line;
@@ -172,9 +175,9 @@ int lab_process_main(const UpOptions& options, UniqueFd reply) {
     send_reply(reply.get(), {0, fmt::format("{} {}", lab.context().id(), lab.context().run_dir().native())});
     ::dup2(STDIN_FILENO, STDERR_FILENO);  // /dev/null
     reply.reset();
-    // This loop does not use the WaitHub, which would end the lab at a fence or an oops that the user wants
-    // to inspect. flush_reports() is needed because a kernel report is complete only when no more lines
-    // arrive.
+    // This loop uses poll() instead of the WaitHub. The WaitHub would shut the lab down when a node fences or
+    // oopses, but the user wants to inspect such a node. flush_reports() runs every second, because the end
+    // of a kernel report can only be recognized by a pause in the console output.
     pollfd stopped{signals.stop().get(), POLLIN, 0};
     while (::poll(&stopped, 1, 1000) <= 0)
       for (Node* node : cluster.running_nodes()) node->flush_reports();
@@ -223,9 +226,10 @@ static int run_up(const UpOptions& given) {
   Caller caller{typed_program()};
   for (const LabRecord& other : labs) {
     if (other.id == id || !is_of(other, options.run.repository) || !(other.by_hand || other.kept)) continue;
-    fmt::print("o2lab: the earlier lab {} ({}, since {}) still runs, so commands need --lab{}\n", other.id,
-               other.what, other.started,
-               other.by_hand ? "; to end it: " + Caller{caller.program, other.id}.command("down") : "");
+    fmt::print(
+        "o2lab: the earlier lab {} ({}, since {}) is still running, so further commands must select a lab with --lab{}\n",
+        other.id, other.what, other.started,
+        other.by_hand ? "; to end it: " + Caller{caller.program, other.id}.command("down") : "");
     caller.lab = id;
   }
   fmt::print("next: {} status\n      {}\n      {} -- COMMAND\n      {}\n", caller.program,

@@ -12,7 +12,7 @@ namespace o2lab {
 
 namespace {
 
-/// CPU time to build a complete kernel of the lab flavour; see "Figures and limits" in README.md.
+/// CPU minutes needed for a full build of the "lab" kernel flavour; see "Figures and limits" in README.md.
 constexpr unsigned kWholeKernelCpuMinutes = 24;
 
 constexpr const char* kNoProbes =
@@ -27,8 +27,8 @@ std::string duration_text(double hours) {
   return fmt::format("{:.1f} hours", std::ceil(10 * hours) / 10);
 }
 
-/// Writes the summary with at most `max_entries` entries in each list. With 0, optional details are omitted
-/// too.
+/// Writes the plain-text summary of `o2lab try`, with at most `max_entries` entries in each list. If
+/// `max_entries` is 0, optional details are omitted too.
 class AnswerWriter {
  public:
   AnswerWriter(const PatchAnswer& answer, size_t max_entries)
@@ -51,8 +51,9 @@ class AnswerWriter {
     write_omissions();
     out_.command("To repeat: " + answer_.repeat, "");
     std::vector<std::string> all = out_.lines();
-    // This happens only with extremely long names and titles. The last findings are dropped, so that the
-    // verdict, the base and the command remain.
+    // Even the shortest form of the summary can exceed the line limit if names and titles are extremely long.
+    // The last lines about findings are then dropped, so that the verdict, the base kernel and the repeat
+    // command remain.
     while (max_entries_ == 0 && all.size() > kAnswerLines)
       all.erase(all.begin() + static_cast<std::ptrdiff_t>(--findings_end_));
     return all;
@@ -247,7 +248,8 @@ class AnswerWriter {
     quote(one.base_failure);
   }
 
-  /// Lists each finding that was seen only with the patches once, the most severe first.
+  /// Lists the findings that occurred only on the patched kernel, without duplicates and the most severe
+  /// first.
   void write_new_findings() {
     std::vector<const OneSidedFinding*> all;
     for (const OneSidedFinding& one : found_.one_sided)
@@ -315,7 +317,8 @@ class AnswerWriter {
         std::ranges::count_if(all, [](const LineRun& run) { return !run.cases.empty(); }));
     const auto missed = static_cast<size_t>(std::ranges::count_if(all, &LineRun::missed));
     const size_t unknown = all.size() - ran - missed;
-    // A failure ends its case early, so the coverage would be misleadingly low.
+    // Line coverage is omitted if the patch breaks a case. The failure ends the case early, so the coverage
+    // would be misleadingly low.
     if (verdict_ == PatchVerdict::breaks) return;
     out_.gap();
     if (!has_probe_results() && verdict_ == PatchVerdict::no_difference) return;

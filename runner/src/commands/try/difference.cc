@@ -36,7 +36,7 @@ class TestComparison {
   std::optional<Difference> regression() const;
   std::optional<Difference> improvement() const;
   const std::vector<FindingTally>& tallies() const { return tallies_; }
-  /// Returns false if either side has no verdict on this test.
+  /// Returns true if the test has a pass or fail verdict on both the patched and the unpatched kernel.
   bool is_comparable() const { return failures().all[0].ran > 0 && failures().all[1].ran > 0; }
 
  private:
@@ -52,7 +52,8 @@ class TestComparison {
   const FindingTally& tally_to_quote(size_t side) const;
   Difference describe(size_t side, const FindingTally& lead, State state) const;
 
-  std::array<std::vector<const CaseResult*>, 2> results_;  ///< indexed by side; paired runs come first
+  /// indexed by kWithoutPatch or kWithPatch; repetitions first
+  std::array<std::vector<const CaseResult*>, 2> results_;
   std::array<const CaseResult*, 2> first_runs_{};
   std::vector<FindingTally> tallies_;
   bool repeated_ = false, given_up_ = false;
@@ -85,8 +86,9 @@ Difference::State TestComparison::undecided_state() const {
   return repeated_ ? State::unsure : State::unrepeated;
 }
 
-/// Returns true if the base fails the same check with a different text in each run, such as a random file
-/// name. Yet another text with the patches is then no evidence of a regression.
+/// Returns true if the unpatched kernel fails the same check with a different message in each run, for
+/// example with a random file name. One more variant of that message on the patched kernel is then no
+/// evidence of a regression.
 bool TestComparison::text_varies(const FindingTally& tally) const {
   const auto seen_once = [](const FindingTally& one, size_t side) {
     return one.id && one.only_on(side) && one.all.at(side).failed == 1;
@@ -105,7 +107,8 @@ bool TestComparison::text_varies(const FindingTally& tally) const {
   return std::ranges::count_if(results_[kWithoutPatch], has_unique_text) >= kMinRuns;
 }
 
-/// Returns true if the base fails this audit with a different text, or fails too early to run the audit.
+/// Returns true if the unpatched kernel may have the same problem unnoticed: in each of its runs, the audit
+/// that reported `audit_finding` was skipped or failed with a different message.
 bool TestComparison::base_may_hide(const FindingId& audit_finding) const {
   return std::ranges::all_of(results_[kWithoutPatch], [&](const CaseResult* result) {
     if (!result->has_verdict()) return true;
@@ -116,7 +119,8 @@ bool TestComparison::base_may_hide(const FindingId& audit_finding) const {
   });
 }
 
-/// True if the patches may only have removed a failure that kept the base from reaching this finding.
+/// Returns true if the unpatched kernel may have this finding's bug too, but always fails earlier in the
+/// case. The patches may then only have fixed that earlier failure.
 bool TestComparison::base_may_not_reach(const FindingTally& tally) const {
   if (!tally.id || !base_always_fails()) return false;
   const Finding& finding = tally.example;
@@ -134,28 +138,30 @@ bool TestComparison::base_may_not_reach(const FindingTally& tally) const {
   return one_is_gone;
 }
 
-/// Returns the state of a possible regression, or nothing if the tally is no evidence against the patches.
+/// Classifies one finding as a confirmed, undecided or chance regression. Returns nothing if the finding's
+/// counts in `tally` are no evidence that the patches cause it.
 std::optional<Difference::State> TestComparison::state_with_patch(const FindingTally& tally) const {
   if (tally.surely_more_on(kWithPatch)) return base_may_not_reach(tally) ? State::not_reached : State::sure;
   if (tally.all[kWithPatch].failed == 0) {
     if (!tally.only_on(kWithPatch)) return std::nullopt;
-    // A single timeout may be caused by a busy host, which is why such an attempt is retried.
+    // The finding occurred only in attempts that were discarded and retried. A single such timeout may be
+    // caused by a busy host, so only a kernel report or a repeated occurrence is suspicious.
     const bool suspicious =
         tally.example.kind == FindingKind::kernel_report || tally.discarded[kWithPatch] > 1;
     return suspicious ? undecided_state() : State::chance;
   }
   if (tally.surely_more_on(kWithoutPatch)) return std::nullopt;
   if (std::ranges::all_of(first_runs_, [&](const CaseResult* run) { return run_shows(run, tally.id); })) {
-    // The base may have failed by chance, so a case runs one more pair. An external suite would take too long
-    // for that.
+    // The first run failed on both kernels. The failure without the patches may be chance, so the case is run
+    // once more on each kernel. An external suite is not repeated, because it would take too long.
     const bool confirmed = base_always_fails() && tally.paired[0].ran > 0 && tally.paired[1].ran > 0;
     if (tally.id || confirmed || first_runs_[kWithPatch]->suite == kSuiteOfUser) return std::nullopt;
   }
   return tally.matched[kWithPatch] || text_varies(tally) ? State::chance : undecided_state();
 }
 
-/// Prefers findings from the repetitions, because the first run with the patches has kprobes, which can
-/// themselves cause a failure.
+/// Returns the finding that the summary quotes for one kernel (`side`). Findings from repetitions are
+/// preferred, because the first run with the patches has kprobes, which can themselves cause a failure.
 const FindingTally& TestComparison::tally_to_quote(size_t side) const {
   return *std::ranges::max_element(tallies_, {}, [&](const FindingTally& one) {
     return std::tuple(one.id && one.all.at(side).failed > 0, one.paired.at(side).failed > 0,
@@ -195,11 +201,13 @@ std::optional<Difference> TestComparison::regression() const {
   for (const FindingTally& tally : tallies_) {
     const std::optional<State> state = state_with_patch(tally);
     if (!state) continue;
-    // If the base always fails, the overall failure rate is less informative than any single finding.
+    // If the unpatched kernel always fails, only specific findings count. The tally without an ID, which
+    // counts all failures together, then says nothing about the patches.
     const bool in_repetitions = (tally.id || !base_always_fails()) &&
                                 (tally.paired[kWithPatch].failed > 0 || tally.discarded[kWithPatch] > 1);
     came_again = came_again || (in_repetitions && state == undecided_state());
-    // The most frequent undecided finding needs the fewest repetitions, so it ranks highest.
+    // Among unconfirmed findings, the most frequent one ranks highest, because confirming it takes the fewest
+    // repetitions.
     const int64_t frequency = state == undecided_state() ? tally.all[kWithPatch].failed : 0;
     const std::tuple rank(std::ranges::find(kStatesByPriority, *state) - kStatesByPriority.begin(),
                           in_repetitions, tally.id.has_value(), frequency);
@@ -216,7 +224,7 @@ std::optional<Difference> TestComparison::regression() const {
 
 std::optional<Difference> TestComparison::improvement() const {
   const FindingTally& tally = failures();
-  // A test that no longer runs is not fixed.
+  // The patches count as a fix only if the test still runs with them. A skipped or missing test is no fix.
   const CaseResult* with = first_runs_[kWithPatch];
   if (with == nullptr || !with->has_verdict()) return std::nullopt;
   if (tally.surely_more_on(kWithoutPatch)) return describe(kWithoutPatch, tally, State::sure);

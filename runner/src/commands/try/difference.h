@@ -17,13 +17,13 @@ namespace o2lab {
 using TrialResults = std::vector<CaseResult>;
 
 inline constexpr size_t kWithoutPatch = 0, kWithPatch = 1;
-/// The confidence at which a difference is attributed to the patches.
+/// The statistical confidence (95 %) that is required to attribute a different result to the patches.
 inline constexpr double kSureOfPatch = 0.95;
 
-/// One run of a case on one of the two sides.
+/// One run of a case on either the patched or the unpatched kernel.
 struct PatchRun {
   size_t side = kWithoutPatch;
-  std::optional<int64_t> pair;  ///< index of the pair of repetitions; empty for the first run
+  std::optional<int64_t> pair;  ///< repetitions run in pairs, one per kernel; empty for the first run
   TrialResults results;
 };
 
@@ -31,38 +31,39 @@ struct PatchRun {
 struct Difference {
   enum class State {
     sure,
-    unsure,  ///< the repetitions did not reach the required confidence
+    unsure,  ///< the repetitions did not reach kPatchConfidence
     unrepeated,
-    chance,  ///< the other side fails in the same way about as often
-    /// The failure is more frequent with the patches, but the base always fails too, in a way that may hide
-    /// it.
+    chance,  ///< the other kernel fails in the same way about as often
+    /// The failure is more frequent with the patches. However, the unpatched kernel always fails in another
+    /// way, which may mask the same failure.
     not_reached,
   };
-  bool worse = true;             ///< true if it failed with the patches, false if without
-  bool fails_otherwise = false;  ///< the other side always failed too, but differently
+  bool worse = true;             ///< true if the patched kernel failed, false if the unpatched one did
+  bool fails_otherwise = false;  ///< the unpatched kernel always failed too, with other findings
   State state = State::unrepeated;
-  std::string test;               ///< the case to run
-  CaseResult failure;             ///< a run of the case or of one of its tests that shows `finding`
-  FindingTally tally;             ///< counts of the deciding finding, or of all failures
-  Finding finding;                ///< the finding that the summary quotes
-  std::string base_failure;       ///< how the base fails, if it does
-  std::set<FindingId> exclusive;  ///< the findings that only the failing side showed
-  std::set<FindingId> shared;     ///< the findings that both sides showed
-  /// Both first runs failed, and one pair of repetitions must confirm that the base always fails.
+  std::string test;               ///< the case that must be run to repeat this test
+  CaseResult failure;             ///< a failed run of the case or suite test that shows `finding`
+  FindingTally tally;             ///< how often each kernel showed the decisive finding, or any failure
+  Finding finding;                ///< the finding that is quoted in the summary of `o2lab try`
+  std::string base_failure;       ///< summary of the failure on the unpatched kernel, if any
+  std::set<FindingId> exclusive;  ///< the findings that only the failing kernel showed
+  std::set<FindingId> shared;     ///< the findings seen with and without the patches
+  /// True if the first run failed on both kernels. One more run on each kernel must then confirm that the
+  /// unpatched kernel always fails.
   bool confirming = false;
-  bool came_again = false;         ///< a repetition showed a finding that is still undecided
-  bool given_up = false;           ///< too many repetitions in a row had no verdict
-  unsigned lost_runs = 0;          ///< repetitions without a verdict
+  bool came_again = false;         ///< a not yet confirmed finding occurred again in a repetition
+  bool given_up = false;           ///< too many consecutive repetitions ended without pass or fail
+  unsigned lost_runs = 0;          ///< number of repetitions that ended without pass or fail
   std::vector<std::string> alike;  ///< other cases with the same findings, which were not repeated
-  int64_t pairs_needed = 0;        ///< if inconclusive: estimated total of pairs to decide
-  bool cut_short = false;          ///< if inconclusive: the run ended before the pair limit
+  int64_t pairs_needed = 0;        ///< if inconclusive: estimated runs per kernel for a decision
+  bool cut_short = false;          ///< if inconclusive: `o2lab try` ended before the --pairs limit
 
   size_t side() const { return worse ? kWithPatch : kWithoutPatch; }
   int64_t pairs_done() const { return std::min(tally.paired[0].ran, tally.paired[1].ran); }
   bool is_open() const { return state == State::unsure || state == State::unrepeated; }
 };
 
-/// A finding of a case or test that only one side showed.
+/// A finding of a case or test that occurred only with the patches, or only without them.
 struct OneSidedFinding {
   std::string test;
   size_t side = kWithPatch;
@@ -79,7 +80,8 @@ CaseDifferences differences_in(const std::string& test, const std::vector<PatchR
 /// Returns the result of the test with this full name, or null.
 const CaseResult* result_named(const TrialResults& results, const std::string& name);
 
-/// Returns false after an infrastructure error, or if the suite itself failed before it reached this test.
+/// Returns true if `results` show whether the test `name` passes or fails. Returns false after an
+/// infrastructure error, or if the external suite failed before it reached this test.
 bool has_verdict_on(const TrialResults& results, const std::string& name);
 
 }  // namespace o2lab

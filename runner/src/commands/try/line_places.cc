@@ -76,8 +76,8 @@ class ModuleLines {
     return begins && !ends_code;
   }
 
-  /// Returns the entry of `files` that is a suffix of the source's path, or an empty string. Each version of
-  /// kbuild records source paths relative to a different directory.
+  /// Returns the entry of `files` that is a suffix of the path of `source`, or an empty string. A suffix
+  /// match is needed because kbuild versions record source paths relative to different directories.
   static std::string matching_file(const std::set<std::string>& files, const char* compile_dir,
                                    const char* source) {
     const std::string path =
@@ -87,8 +87,8 @@ class ModuleLines {
     return found == files.end() ? "" : *found;
   }
 
-  /// The kernel frees this code when the module has been loaded, or has failed to load. Setting a probe there
-  /// can crash the node.
+  /// Returns true if the address is in an .init section. The kernel frees these sections once the module has
+  /// loaded or failed to load, so a kprobe there can crash the node.
   bool is_init_code(Dwarf_Addr address) const {
     const int section = dwfl_module_relocate_address(module_, &address);
     if (section < 0) return false;

@@ -19,9 +19,11 @@ namespace {
 
 // The script that sets the kprobes on a node.
 //
-// A hit is sent to the host immediately, because the node may die before the case ends. Only the first hit is
-// sent, because a hot line would flood the trace. A trigger that disables its own event would also drop that
-// first hit, so the trigger is on a second probe at the same address. The newer of two probes runs first.
+// Each kprobe hit is sent to the host immediately, because the node may die before the case ends. Only the
+// first hit of a probe is sent, because a hot line would flood the trace. A trace trigger that disables its
+// own event would also drop that first hit. Each address therefore has two probes: o2line_N reports the hit,
+// and the trigger of o2once_N then disables o2line_N. This order holds because the newer of two probes runs
+// first.
 //
 // The kernel validates a probe only while its module is loaded, so the script loads the modules temporarily.
 // The probes are re-armed when a module is loaded again.
@@ -61,8 +63,9 @@ LineProbes::LineProbes(std::vector<ChangedLine> lines, LinePlaces places)
   for (const ChangedLine& one : lines_)
     if (const auto inlined = places_.find({one.file, one.head}); inlined != places_.end())
       places_[{one.file, one.entry}].insert(inlined->second.begin(), inlined->second.end());
-  // Function entries get probes first, because an entry without a hit proves that the whole function did not
-  // run. Lines with few addresses come first, so that a heavily inlined line does not use up all probes.
+  // The kprobes are limited to kMaxProbes, so they are assigned by priority. Lines with few addresses come
+  // first, so that a heavily inlined line does not use up all probes. Among these, function entries come
+  // first, because an entry without a hit proves that no line of the function ran.
   std::vector<const std::set<std::string>*> place_sets;
   for (const bool entries : {true, false})
     for (const ChangedLine& one : lines_)
@@ -107,7 +110,7 @@ fs::path LineProbes::add_to_kernel(const fs::path& kernel_dir) const {
   const fs::path copy_dir = scratch.path() / "kernel";
   fs::copy(kernel_dir, copy_dir, fs::copy_options::recursive | fs::copy_options::create_hard_links);
   write_file(copy_dir / kLineProbeScript, text);
-  // Checkpoints are keyed by this hash, so the kernel with probes needs its own.
+  // VM checkpoints are cached by the kernel's hash, so the copy with the probe script needs a different hash.
   nlohmann::json info = nlohmann::json::parse(read_file(copy_dir / "build.json"));
   info["hash"] = info.value("hash", "") + suffix;
   write_file(copy_dir / "build.json", json_text(info, 2) + "\n");

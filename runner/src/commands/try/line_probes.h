@@ -23,7 +23,7 @@ LinePlaces places_of(const fs::path& modules, const std::set<FileLine>& lines);
 /// The coverage of one changed line.
 struct LineRun {
   ChangedLine where;
-  bool measured = false;             ///< all its addresses were probed: no hit means not executed
+  bool measured = false;             ///< every address has a kprobe, so no hit means not executed
   std::vector<std::string> cases;    ///< cases that executed the line
   std::vector<std::string> callers;  ///< cases that hit any probe in the line's function
   bool never_called = false;         ///< the function's entry was probed, and no case reached it
@@ -33,8 +33,8 @@ struct LineRun {
 /// Measures which case executes which changed line, with a kprobe on each line.
 class LineProbes {
  public:
-  /// Without KVM, each probe takes 0.1 to 0.3 s at boot. It takes that time again when a case loads the
-  /// module, which counts against the case's timeout.
+  /// The number of kprobes is limited because setting one takes 0.1 to 0.3 s at boot without KVM. Each probe
+  /// takes that time again when a case loads the module, which counts against the case's timeout.
   static constexpr size_t kMostProbes = 64;
 
   /// Returns the source lines whose addresses are needed to probe these changes.
@@ -42,15 +42,16 @@ class LineProbes {
   LineProbes(std::vector<ChangedLine> lines, LinePlaces places);
 
   bool empty() const { return probe_numbers_.empty(); }
-  /// Returns the script that a node runs after it has booted or been restored; see kLineProbeScript.
+  /// Returns the shell script that sets the kprobes. A node runs it after it has booted or been restored.
   std::string script() const;
   /// Creates a copy of the kernel build `kernel_dir` that includes the probe script. Returns the directory of
   /// the copy, which is next to the original.
   fs::path add_to_kernel(const fs::path& kernel_dir) const;
 
-  /// Adds the probe log of one node in the case `test`.
+  /// Records which kprobes were set, rejected and hit, from the probe log of one node in the case named
+  /// `test`.
   void add(const std::string& test, const std::string& log);
-  /// Adds the probe logs of all nodes from the case's directory.
+  /// Reads the kprobe logs of all nodes from `dir`, the result directory of the case named `test`.
   void add_case_dir(const std::string& test, const fs::path& dir);
   std::vector<LineRun> runs() const;
 

@@ -72,7 +72,8 @@ void MailText::command(const std::string& text, const std::string& indent, size_
     const std::string quote = ends_in_single_quotes(rest.substr(0, end)) ? "'" : "";
     add_line(before.append(rest, 0, end).append(quote).append("\\"));
     rest.replace(0, end, quote);
-    // A shell joins the halves of a word only if there is nothing between them.
+    // The continuation line is not indented. The break is inside a word, and whitespace would make the shell
+    // split that word in two.
     before.clear();
   }
 }

@@ -18,15 +18,15 @@ class MailText {
   void quote(const std::string& text, size_t max_lines = 3) { wrap(text, "  ", max_lines); }
   /// Adds a command, wrapped with backslashes so that it can be pasted into a shell.
   void command(const std::string& text, const std::string& indent, size_t max_lines = 3);
-  /// Adds an empty line before the next text, if there is any.
+  /// Requests an empty line before the next text. No empty line is added at the start or the end of the mail.
   void gap() { gap_ = !lines_.empty(); }
   const std::vector<std::string>& lines() const { return lines_; }
 
  private:
   void wrap(const std::string& text, const std::string& indent, size_t max_lines);
   void add_line(std::string line);
-  /// Adds `rest` if it fits into one line, or a truncated `rest` if `must_end` is set. Returns true if a line
-  /// was added.
+  /// Adds the remaining text `rest` as one line if it fits. If it does not fit and `must_end` is set, adds it
+  /// truncated with "...". Returns true if a line was added.
   bool add_last_line(const std::string& indent, const std::string& rest, bool must_end);
 
   const size_t columns_;

@@ -42,7 +42,8 @@ bool all_passed(const TrialResults& results) {
 }  // namespace
 
 std::optional<TrialResults> PatchMemory::without_patch(const std::string& key) const {
-  // Cache files of earlier releases hold two results, and may hold failures.
+  // The file holds a list, because earlier o2lab releases cached two results per case. Those releases also
+  // cached failures, which are ignored here.
   const auto cached = read_cached_json<std::vector<TrialResults>>(cached_result_file(dir_, key));
   if (cached.empty() || !all_passed(cached.back())) return std::nullopt;
   return cached.back();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The cache that `o2lab try` keeps between patches.
+// The on-disk cache that lets `o2lab try` reuse results when it tests the next patch.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,8 @@ class PatchMemory {
   std::optional<TrialResults> without_patch(const std::string& key) const;
   void keep_without_patch(const std::string& key, const TrialResults& results) const;
 
-  /// Records which cases executed the functions of these lines.
+  /// Records which cases executed the functions that contain the changed lines in `runs`. sort_by_relevance()
+  /// uses these records for later patches.
   void keep_callers(const std::vector<LineRun>& runs) const;
 
   struct Candidate {

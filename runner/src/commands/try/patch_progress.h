@@ -14,14 +14,15 @@ namespace o2lab {
 
 class PatchProgress {
  public:
-  /// `cases` gives the expected durations. `labs` is the number of cases that run in parallel.
+  /// `patches` is the number of patches in the series. `cases` gives the expected duration of each case.
+  /// `labs` is the number of cases that run in parallel.
   PatchProgress(const PatchTrials& trials, size_t patches, const std::vector<PatchMemory::Candidate>& cases,
                 int labs);
 
-  /// Returns the side and the pair of a trial: "with the patch, pair 2 of 5".
+  /// Returns a label that says which kernel and which repetition a trial runs: "with the patch, pair 2 of 5".
   std::string label(const PatchTrial& trial) const;
-  /// Returns a line with the verdict and the time left, and a line for each failure that has become a
-  /// preliminary result. PatchTrials must already have received the result.
+  /// Returns the progress lines for a finished trial: its verdict, the estimated time left, and any newly
+  /// suspected regression. The scheduler must already have received `result`.
   std::string lines_after(const PatchTrial& trial, const CaseResult& result);
 
  private:

@@ -9,8 +9,8 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the number of pairs after which the difference reaches kPatchConfidence, if the failure rates stay
-/// the same.
+/// Estimates how many pairs of runs (one with and one without the patches) are needed until the difference
+/// reaches kPatchConfidence. The estimate assumes that the failure rates stay the same.
 int64_t pairs_to_decide(const Difference& difference) {
   const FailureRate& failing_side = difference.tally.all.at(difference.side());
   const FailureRate& other_side = difference.tally.all.at(1 - difference.side());
@@ -27,7 +27,8 @@ int64_t pairs_to_decide(const Difference& difference) {
   return pairs;
 }
 
-/// For an external suite with tests, only the tests count, not the result of the suite itself.
+/// Returns true if the case passed. For an external suite that reports tests, returns true if any test
+/// passed, and ignores the suite's overall result.
 bool any_passed(const TrialResults& results) {
   return std::any_of(results.begin() + (results.size() > 1 ? 1 : 0), results.end(),
                      [](const CaseResult& one) { return one.verdict == Verdict::pass; });
@@ -113,7 +114,8 @@ std::optional<PatchTrial> PatchTrials::choose_search() const {
 }
 
 std::optional<PatchTrial> PatchTrials::choose() const {
-  // A case that has started with the patches must also run without them, or its result would be useless.
+  // A case whose run with the patches has started is run without the patches first of all, because its result
+  // is useless without that comparison.
   const auto unpaired = std::ranges::find_if(
       cases_, [](const Case& one) { return one.started[kWithPatch] && !one.started[kWithoutPatch]; });
   if (unpaired != cases_.end()) return PatchTrial{unpaired->name, PatchTrial::Step::look, 0, 0};
@@ -164,7 +166,8 @@ void PatchTrials::add_search_result(const PatchTrial& trial, const TrialResults&
     for (const Finding& finding : failures_of(*result)) ids.insert(id_of(finding));
   const std::optional<FindingId>& sought = regression_->tally.id;
   if (sought ? ids.contains(*sought) : !ids.empty()) return search_->add_trial(trial.patches, true);
-  // An unrelated failure may have ended the case before the failure being bisected could occur.
+  // The step counts as good only if it shows no unrelated new failure. Such a failure may have ended the case
+  // before the failure being bisected could occur.
   if (std::ranges::includes(regression_->shared, ids) || regression_->fails_otherwise)
     search_->add_trial(trial.patches, false);
 }
@@ -225,7 +228,8 @@ void PatchTrials::add_case(const Case& one, PatchFindings& out) const {
   if (without.verdict == Verdict::skip && with.verdict == Verdict::skip) return;
   if (!without.has_verdict() || !with.has_verdict())
     return out.unjudged.push_back(with.has_verdict() ? without : with);
-  // If the suite skips a test that the patch has broken, the patch must not appear to pass.
+  // A test that passes without the patches, but is skipped or missing with them, is recorded as having no
+  // verdict. Otherwise a patch that breaks the test in this way would appear to pass.
   for (const CaseResult& test : *before) {
     const CaseResult* again = result_named(*after, test.full_name());
     if (test.verdict != Verdict::pass || (again != nullptr && again->has_verdict())) continue;
@@ -269,7 +273,8 @@ void PatchTrials::add_differences(PatchFindings& out) const {
   }
 }
 
-/// Adds the findings that appeared only in bisection trials, with a prefix of the series applied.
+/// Adds to `out` the findings that appeared only during bisection, when only the first patches of the series
+/// were applied.
 void PatchTrials::add_findings_of_search(const Case& one, PatchFindings& out) const {
   std::vector<PatchRun> runs = one.runs;
   runs.insert(runs.end(), search_runs_.begin(), search_runs_.end());
@@ -285,7 +290,8 @@ PatchFindings PatchTrials::findings() const {
   bool passed = false;
   for (const Case& one : cases_) {
     add_case(one, out);
-    // A cached pass does not prove that cases can pass in this run.
+    // A result from the cache is left out here, because it does not prove that cases can pass on this host
+    // now.
     passed = passed || std::any_of(one.runs.begin() + (one.cached ? 1 : 0), one.runs.end(),
                                    [](const PatchRun& run) { return any_passed(run.results); });
     out.one_sided.insert(out.one_sided.end(), one.found.one_sided.begin(), one.found.one_sided.end());

@@ -18,25 +18,25 @@ namespace o2lab {
 struct PatchTrial {
   enum class Step {
     look,    ///< run each case once with and once without the patches
-    repeat,  ///< repeat a case whose results differed, in pairs
+    repeat,  ///< repeat a case whose results differed, with and without the patches
     search,  ///< bisect the series for the patch that causes a failure
   };
   std::string test;
   Step step = Step::look;
   size_t patches = 0;
-  unsigned repetition = 0;  ///< the same for both trials of a pair
+  unsigned repetition = 0;  ///< shared by a run with the patches and its partner without
 };
 
 /// The combined results of all trials.
 struct PatchFindings {
   std::vector<Difference> differences;
   std::vector<OneSidedFinding> one_sided;
-  std::vector<std::string> compared;    ///< cases with a verdict on both sides
-  std::vector<std::string> fail_alike;  ///< compared cases that failed on both sides
-  std::vector<CaseResult> unjudged;     ///< infrastructure errors, and cases skipped on one side only
-  std::vector<std::string> unreached;   ///< tests that fail with the patches and are not reached without
-  size_t not_run = 0;                   ///< cases that had not run when the result was decided
-  bool none_passed = false;             ///< no case or test passed on either side
+  std::vector<std::string> compared;    ///< cases with a verdict both with and without the patches
+  std::vector<std::string> fail_alike;  ///< cases that failed both with and without the patches
+  std::vector<CaseResult> unjudged;     ///< infrastructure errors, and cases skipped on only one kernel
+  std::vector<std::string> unreached;   ///< they fail with the patches; without, the suite ends before them
+  size_t not_run = 0;                   ///< number of cases not yet run when `o2lab try` ended
+  bool none_passed = false;             ///< no case or test passed, with or without the patches
   std::string first_failure;            ///< first failure with the patches; empty if there is none
   int least_nodes = 0, most_nodes = 0;
   /// The range of patches that contains the cause of the first confirmed regression. Patches are numbered
@@ -44,26 +44,27 @@ struct PatchFindings {
   size_t first_blamed = 0, last_blamed = 0;
 };
 
-/// Decides what `o2lab try` runs next, and what the results mean. Runs nothing itself.
+/// Decides which trial `o2lab try` runs next, and evaluates the results. The caller runs the trials.
 class PatchTrials {
  public:
   struct Options {
     size_t patches = 1;
-    /// The maximum number of pairs for one case. If the failure never recurs, the limit is a quarter of this.
+    /// The maximum number of repetitions of one case; each is a pair of runs, with and without the patches.
+    /// If the failure never recurs, only a quarter of this number is run.
     unsigned most_pairs = 20;
     bool keep_going = false;  ///< run all cases even after a confirmed regression
     uint64_t seed = 0;
   };
-  /// The cases run in the order of `cases`.
+  /// `cases` holds the names of the cases, in the order in which they should run.
   PatchTrials(const Options& options, const std::vector<std::string>& cases);
 
   /// Uses a cached result instead of the first run of this case without the patches.
   void know_without(const std::string& test, const TrialResults& results);
-  /// Returns the next trial. Returns nothing if more results are needed first, or if all trials are done.
-  /// `fits` returns whether the host has the resources for a case now.
+  /// Returns the next trial and marks it as running. Returns nothing if running trials must finish first, or
+  /// if all trials are done. `fits` returns whether the host has the resources for the named case now.
   std::optional<PatchTrial> next(const std::function<bool(const std::string&)>& fits = {});
   void take(const PatchTrial& trial, const TrialResults& results);
-  /// Withdraws a bisection trial whose kernel does not compile.
+  /// Cancels a bisection trial because its kernel does not compile. The bisection then skips that step.
   void cannot_build(const PatchTrial& trial);
   bool answered() const { return running_ == 0 && !choose(); }
   PatchFindings findings() const;
@@ -71,7 +72,8 @@ class PatchTrials {
   /// Returns the failures of this case that occurred in every run with the patches and in none without, but
   /// are not yet confirmed.
   std::vector<Difference> preliminary(const std::string& test) const;
-  /// Estimates the total number of pairs for this case, if its failure rates stay the same.
+  /// Estimates how often this case will be repeated with and without the patches, if its failure rates stay
+  /// the same.
   unsigned planned_pairs(const std::string& test) const;
   /// Estimates the number of unfinished trials for each case.
   std::map<std::string, unsigned> trials_left() const;
@@ -79,20 +81,21 @@ class PatchTrials {
  private:
   struct Case {
     std::string name;
-    std::array<bool, 2> started{};  ///< whether the first run has started, by side
-    bool cached = false;            ///< the first run without the patches is from the cache
+    std::array<bool, 2> started{};  ///< whether the first run has started: without, with the patches
+    bool cached = false;            ///< the first result without the patches came from the cache
     std::vector<PatchRun> runs = {};
-    unsigned repeats = 0;  ///< repetitions started; two make a pair
+    unsigned repeats = 0;  ///< number of repeated runs started, on both kernels together
     CaseDifferences found = {};
-    /// Returns null if that run has not finished.
+    /// Returns the results of the first run on one kernel (kWithoutPatch or kWithPatch), or null if that run
+    /// has not finished.
     const TrialResults* first_run(size_t side) const;
   };
 
   Case& case_of(const std::string& test);
   const Case& case_of(const std::string& test) const;
   unsigned pair_limit(const Difference& difference) const;
-  /// Only one of several cases with the same findings is repeated. Returns the difference of that case if it
-  /// is confirmed or still being repeated. Returns null if `difference` needs its own repetitions.
+  /// If several cases show the same findings, only one of them is repeated. Returns that case's difference if
+  /// it is confirmed or still being repeated. Returns null if `difference` needs its own repetitions.
   const Difference* representative(const Difference& difference) const;
   bool needs_pairs(const Difference& difference) const;
   std::optional<PatchTrial> choose() const;

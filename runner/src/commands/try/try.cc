@@ -41,14 +41,14 @@ std::string base_skip_reason(const RunOptions& run, const CaseSpec& spec) {
   return why.empty() ? why_skipped(run, as_run) : why;
 }
 
-/// Returns true if only cases on the dlm stack execute this file. The default cases do not cover fs/dlm,
-/// fs/gfs2 or OCFS2's glue to fs/dlm.
+/// Returns true if the kernel source file `path` is executed only by cases on the "dlm" cluster stack. The
+/// default cases do not cover fs/dlm, fs/gfs2 or OCFS2's glue to fs/dlm.
 bool needs_dlm(const std::string& path) {
   return path.starts_with("fs/dlm/") || path.starts_with("fs/gfs2/") || path == "fs/ocfs2/stack_user.c";
 }
 
-/// Returns the stack and file systems that cover these paths. The result is empty if the default cases
-/// suffice.
+/// Returns the cluster stack and the file systems whose cases execute the changed kernel files `paths`. The
+/// result is empty if the default cases suffice.
 StackChoice stack_for_paths(const std::vector<std::string>& paths) {
   const auto changes = [&](const char* directory) {
     return std::ranges::any_of(
@@ -73,8 +73,8 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
     for (const std::string& name : default_cases)
       if (std::ranges::count(names, name) == 0) names.push_back(name);
   CasesToTry out;
-  // This must come before pointers to cases are taken: choose_stacks() registers cases, which invalidates
-  // them.
+  // choose_stacks() registers new cases, which invalidates pointers to registered cases. This loop must
+  // therefore run before the next loop stores such pointers.
   if (options.selection == "lab-test")
     for (const std::string& name : choose_stacks(stack, {}, true))
       if (std::ranges::count(names, name) == 0 && base_skip_reason(run, find_case(name)->spec).empty())
@@ -86,7 +86,8 @@ CasesToTry cases_to_try(const TryArguments& arguments, const RunArguments& optio
     else
       ++out.left_out[why];
   }
-  // With --watch this is an input error, because a single mail must not end the watch.
+  // With --watch, "no case can run" is thrown as ErrorKind::input. The watch loop catches that kind, so one
+  // bad mail does not end the loop.
   if (out.cases.empty())
     fail(arguments.watch.empty() ? ErrorKind::environment : ErrorKind::input, "no case can run on {}{}",
          arguments.base,
@@ -121,7 +122,10 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
     return read_posting(setup.run.repository, files, scratch.path(), stop);
   };
   WatchedFolder folder(dir, read);
-  fmt::print(stderr, "o2lab: answering the mails in {} until Ctrl-C\n", dir.native());
+  fmt::print(
+      stderr,
+      "o2lab: watching {} for patch mails; the test result for each mail is written to NAME.answer; press Ctrl-C to stop\n",
+      dir.native());
   while (!stop.raised()) {
     const std::vector<std::string> mails = folder.next(fs::file_time_type::clock::now());
     if (mails.empty()) {
@@ -133,7 +137,8 @@ int answer_mails_in(const fs::path& dir, const TrySetup& setup, bool json, const
     try {
       const PatchAnswer answer = try_patch(setup, mails, stop);
       if (answer.interrupted) break;
-      // The mail is left unanswered, so that the next start of --watch retries it.
+      // After a host error, no .answer file is written, so that the next `o2lab try --watch` retries the
+      // mail.
       if (verdict_on(answer) == PatchVerdict::host_failed && !answer.stopped.empty()) return 3;
       text = format_answer(answer, json);
       verdict = answer_text(answer);
@@ -201,14 +206,16 @@ int try_command(Args& args) {
           "--cases", options.patterns,
           "Run only these cases, including nightly ones: a name with the wildcards * and ?, or a script. May be repeated")
       .repeatable();
-  args.add("--selection", options.selection, "lab-test: all cases except the nightly ones; all: every case")
+  args.add("--selection", options.selection,
+           "Set of cases to run. lab-test: all cases except the nightly ones; all: every case")
       .one_of({"lab-test", "all"})
       .shows_default();
   add_stack_options(args, options.stacks, options.file_systems);
   args.flag("--keep-going", options.trials.keep_going, "Run all cases even after a regression is confirmed");
   int pairs = static_cast<int>(options.trials.most_pairs);
-  args.add("--pairs", pairs,
-           "Maximum repetitions, with and without the patches, of a case whose results differ")
+  args.add(
+          "--pairs", pairs,
+          "If a case has different results with and without the patches, repeat it at most this many times on each kernel")
       .from(pairs, 1000000)
       .shows_default();
   const Args::Option whole =
@@ -229,7 +236,7 @@ int try_command(Args& args) {
       "Exit code: 0 no difference or a fix, 1 regression, 2 does not apply or compile, 3 host error, 4 inconclusive.");
   if (!args.parse()) return 0;
   if (options.inputs.empty() == options.watch.empty())
-    fail(ErrorKind::input, "try: name the patches, or a directory with --watch: see {} try --help",
+    fail(ErrorKind::input, "try: give either patch files or --watch DIRECTORY: see {} try --help",
          typed_program());
   refuse_gtest_choice("try");
   check_suite(options);

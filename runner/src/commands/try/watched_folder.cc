@@ -10,7 +10,7 @@ namespace o2lab {
 
 namespace {
 
-/// Returns false for answers, hidden files, and the temporary files of editors and downloads.
+/// Returns false for .answer files, hidden files, and the temporary files of editors and downloads.
 bool may_be_mail(const fs::directory_entry& entry) {
   const std::string name = entry.path().filename();
   std::error_code gone;
@@ -29,7 +29,8 @@ std::string WatchedFolder::incomplete_series_id(const std::string& file, fs::fil
     const Posting read = read_({file});
     if (!read.missing.empty()) posting = read.posting;
   } catch (const Error& error) {
-    // An invalid file is handled on its own, and its answer reports the error.
+    // A file without a valid patch is treated as not belonging to any series. The error is reported later, in
+    // the file's .answer file.
     if (error.kind() != ErrorKind::input) throw;
   }
   seen_[file] = {changed, posting};

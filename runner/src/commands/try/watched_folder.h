@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the unanswered mails in the directory of `o2lab try --watch`.
+// Finds the patch mails that `o2lab try --watch` has not yet tested in the watched directory.
 #pragma once
 
 #include <functional>
@@ -12,20 +12,21 @@
 
 namespace o2lab {
 
-/// A directory of mails. A mail counts as answered once there is a file NAME.answer next to it.
+/// A directory of patch mails. The mail NAME counts as tested once its result file NAME.answer exists.
 class WatchedFolder {
  public:
-  /// A file that changed within this time may still be being written.
+  /// A file that was modified more recently than this is not read yet, because it may still be being written.
   static constexpr Duration kSettleTime = 2s;
-  /// How long an incomplete series waits for its missing parts.
+  /// How long to wait for the missing mails of a patch series before testing the mails that have arrived.
   static constexpr Duration kMissingPartsTimeout = 15min;
 
-  /// `read` behaves like read_posting(): it throws an input error if the files contain no patch.
+  /// `read` parses mail files as read_posting() does. It must throw ErrorKind::input if they contain no
+  /// patch.
   WatchedFolder(fs::path dir, std::function<Posting(const std::vector<std::string>&)> read)
       : dir_(std::move(dir)), read_(std::move(read)) {}
 
-  /// Returns the files of the oldest unanswered posting that is complete or has waited long enough. The
-  /// result is empty if there is none.
+  /// Returns the mail files of the oldest untested patch or series. A series is returned once it is complete
+  /// or kIncompleteSeriesTimeout has passed. The result is empty if there is nothing to test.
   std::vector<std::string> next(fs::file_time_type now);
   static fs::path answer_of(const fs::path& mail) { return mail.native() + ".answer"; }
 
