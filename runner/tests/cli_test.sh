@@ -280,7 +280,7 @@ refused 'down: so is it' 2 'no lab of this checkout' down
 record mine true "$tree"
 refused 'exec: unknown node' 2 'node7: lab mine has nodes 1 to 1' exec node7 -- true
 refused 'shell: unknown node' 2 'nodeX: lab mine has nodes' shell nodeX
-refused 'unknown lab' 2 'no lab nope: choose one with --lab: .*mine' exec node1 --lab nope -- true
+refused 'unknown lab' 2 'no running lab has the ID nope: choose one with --lab: .*mine' exec node1 --lab nope -- true
 refused 'exec: no such time' 2 '--timeout' exec node1 --timeout 0 -- true
 refused 'exec: a node that cannot be reached: as ssh' 255 'node1: ' exec node1 -- true
 rm "$tmp/state/o2lab/labs/"{fake,second,other,mine}.json

@@ -24,18 +24,19 @@ const char* name_of(Selection selection) {
   return selection == Selection::ci ? "lab-test" : "nightly";
 }
 
-std::string topology_in(const CaseSpec& spec, const std::string& of_run) {
-  if (!of_run.empty()) {
+std::string topology_in(const CaseSpec& spec, const std::string& run_topology) {
+  if (!run_topology.empty()) {
     static const std::string kStack = "stack-";
-    return spec.topology.starts_with(kStack) && has_topology(kStack + of_run) ? kStack + of_run : of_run;
+    return spec.topology.starts_with(kStack) && has_topology(kStack + run_topology) ? kStack + run_topology
+                                                                                    : run_topology;
   }
   if (!spec.topology.empty()) return spec.topology;
   return spec.nodes <= 2 ? "two-node" : spec.nodes == 3 ? "three-node" : "five-node";
 }
 
 std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topology,
-                                      const std::string& of_run) {
-  const std::string& rest = flavour_in(spec, of_run);
+                                      const std::string& run_flavour) {
+  const std::string& rest = flavour_in(spec, run_flavour);
   std::map<int, std::string> asked;
   for (size_t i = 0; i < topology.kernels.size(); ++i) asked[static_cast<int>(i) + 1] = topology.kernels[i];
   for (const auto& [node, kernel] : spec.kernels) asked[node] = kernel;
@@ -58,7 +59,8 @@ bool begins_with_disk_heartbeat(const CaseSpec& spec) {
          (spec.ready == Ready::heartbeat || spec.ready == Ready::mounted);
 }
 
-/// Returns "bugs/ID/case.cc" for the case of a bug, and the file name for any other.
+/// Returns the key by which the cases of a source file are sorted: "bugs/ID/case.cc" for the case of a bug,
+/// and the file name for any other case.
 static std::string sort_key_of(const fs::path& file) {
   const fs::path dir = file.parent_path();
   return dir.parent_path().filename() == "bugs" ? "bugs" / dir.filename() / file.filename() : file.filename();
@@ -106,7 +108,8 @@ const RegisteredCase* find_case(const std::string& full_name) {
   if (found != all.end()) return &*found;
   std::optional<RegisteredCase> other = case_on_other_stack(full_name);
   if (!other) return nullptr;
-  // Adding the case to the registry could reallocate it and invalidate pointers that callers still hold.
+  // A case variant is kept in a separate map. Adding it to the registry could reallocate the registry's
+  // vector and invalidate pointers that callers still hold.
   static std::mutex mutex;
   static std::map<std::string, RegisteredCase> others;
   const std::lock_guard lock(mutex);

@@ -42,7 +42,7 @@ struct CaseSpec {
   /// The name of a file in lab/, without .toml. If it is empty, the number of nodes selects the topology.
   std::string topology;
   std::string flavour;                 ///< the required kernel flavour; empty: the flavour of the run
-  std::set<std::string> also_on;       ///< other flavours that the case accepts if the run uses one
+  std::set<std::string> also_on;       ///< other kernel flavours that the case accepts from the run
   std::map<int, std::string> kernels;  ///< per-node kernel overrides; see KernelOf()
   std::string format;                  ///< extra mkfs options; empty: Topology::format applies
   std::string extra_cmdline;           ///< appended to the kernel command line of every node
@@ -51,15 +51,16 @@ struct CaseSpec {
   /// The cluster stack, if the case names one. Call stack_in() to get the stack that is in effect.
   std::string stack;
   std::string file_system = "ocfs2";  ///< the file system on all volumes
-  bool any_stack = false;             ///< see OnAnyStack()
-  bool own_file_system_only = false;  ///< see OnFileSystem()
+  bool any_stack = false;             ///< --stack may select the case; see OnAnyStack()
+  bool own_file_system_only = false;  ///< --fs must not change file_system
   std::string dlm_protocol;           ///< "tcp" or "sctp"; empty: Topology::dlm_protocol applies
   bool umount = true;                 ///< after the case, the volumes must unmount and pass fsck
   bool fresh = false;                 ///< boot the nodes even if there is a checkpoint
-  bool takes_long = false;            ///< see TakesLong()
-  bool real_time = false;             ///< see RealTime()
-  bool repro_only = false;            ///< see ReproOnly()
-  /// The part of the membership patch series that the case tests; see Part(). Empty: the case always passes.
+  bool takes_long = false;            ///< the case takes more than a minute on any host
+  bool real_time = false;             ///< the case needs real time and ignores --clock
+  bool repro_only = false;            ///< `o2lab run` skips the case; see ReproOnly()
+  /// The part of the membership patch series that the case tests; see Part(). If it is empty, the case must
+  /// pass with and without the series.
   std::string part;
   /// The first Linux version that contains the fix of `part`, such as "6.12". Empty: no release has the fix.
   std::string mended_in;
@@ -70,26 +71,36 @@ struct CaseSpec {
   bool reproduces_bug() const { return suite == kBugSuite; }
 };
 
-/// Returns the kernel flavour that this case uses in a run whose flavour is `of_run`.
-inline const std::string& flavour_in(const CaseSpec& spec, const std::string& of_run) {
-  return spec.flavour.empty() || spec.also_on.count(of_run) > 0 ? of_run : spec.flavour;
+/// Returns the kernel flavour that this case uses in a run whose flavour is `run_flavour`.
+inline const std::string& flavour_in(const CaseSpec& spec, const std::string& run_flavour) {
+  return spec.flavour.empty() || spec.also_on.count(run_flavour) > 0 ? run_flavour : spec.flavour;
 }
+//ALIAS /// The name of effective_flavour() in earlier releases.
+//ALIAS inline const std::string& flavour_in(const CaseSpec& spec, const std::string& flavour) {
+//ALIAS   return effective_flavour(spec, flavour);
+//ALIAS }
 
 /// Returns the name of the cluster stack of this case. That is CaseSpec::stack if it is set. Otherwise a
 /// Ready state with Pacemaker implies "pacemaker", user mode implies "o2cb-user", and the default is "o2cb".
 std::string stack_in(const CaseSpec& spec);
+//ALIAS /// The name of effective_stack() in earlier releases.
+//ALIAS inline std::string stack_in(const CaseSpec& spec) { return effective_stack(spec); }
 /// Returns whether disk heartbeat is running when the body of this case starts.
 bool begins_with_disk_heartbeat(const CaseSpec& spec);
 
-/// Returns the name or path of the topology of this case. `of_run` is the run's --topology, or empty. If the
-/// case uses a topology named stack-…, whose nodes boot the image `stack`, the result is stack-`of_run` where
-/// lab/ has that file.
-std::string topology_in(const CaseSpec& spec, const std::string& of_run);
+/// Returns the name or path of the topology of this case. `run_topology` is the run's --topology, which
+/// overrides the case's topology unless it is empty. A case whose own topology is named stack-… needs the
+/// guest image with corosync, so it gets "stack-" + `run_topology` if lab/ has that file.
+std::string topology_in(const CaseSpec& spec, const std::string& run_topology);
+//ALIAS /// The name of effective_topology_name() in earlier releases.
+//ALIAS inline std::string topology_in(const CaseSpec& spec, const std::string& topology) {
+//ALIAS   return effective_topology_name(spec, topology);
+//ALIAS }
 
 /// Returns the kernels of the nodes that do not run the case's main kernel, by node number. KernelOf()
 /// overrides Topology::kernels.
 std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topology,
-                                      const std::string& of_run);
+                                      const std::string& run_flavour);
 
 using CaseBody = void (*)(Lab&);
 using CaseOption = std::function<void(CaseSpec&)>;
@@ -174,7 +185,8 @@ inline CaseOption WithoutUmount() {
 inline CaseOption TakesLong() {
   return [](CaseSpec& s) { s.takes_long = true; };
 }
-/// Marks a case that depends on the host's real time. Its lab ignores --clock.
+/// Marks a case that depends on the host's real time. The lab's clock is not accelerated for the case, even
+/// with --clock.
 inline CaseOption RealTime() {
   return [](CaseSpec& s) { s.real_time = true; };
 }

@@ -67,7 +67,7 @@ bool is_meant_for(const CaseSpec& spec, const StackTarget& target) {
 
 RegisteredCase variant_for(RegisteredCase one, const StackTarget& target) {
   if (target.is_default_for(one.spec)) return one;
-  // The parts of the membership patch series apply to o2cb only.
+  // The variant drops the case's Part(), because the membership patch series changes only the stack o2cb.
   one.spec.part.clear();
   one.spec.name += target.suffix();
   if (target.stack != stack_in(one.spec) && has_topology(one.spec.topology) &&
@@ -144,8 +144,8 @@ void apply_stack_defaults(CaseSpec& spec) {
     spec.topology = fmt::format("{}-{}-node", row.image, spec.nodes > 3 ? "five" : "three");
 }
 
-Topology topology_of_case(const CaseSpec& spec, const std::string& of_run) {
-  Topology topology = find_topology(topology_in(spec, of_run));
+Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology) {
+  Topology topology = find_topology(topology_in(spec, run_topology));
   topology.fence_method = spec.fence_method;
   topology.heartbeat_mode = spec.heartbeat_mode;
   topology.stack = stack_in(spec);
@@ -186,7 +186,7 @@ std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std
     for (const StackTarget& requested : targets)
       for (const RegisteredCase& one : cases) {
         const bool named = pattern == one.full_name() || pattern == one.full_name() + requested.suffix();
-        // Without --fs, a case that is named in full keeps its file system.
+        // Without --fs, a case that the user names without wildcards keeps its own file system.
         const StackTarget own{requested.stack, one.spec.file_system};
         const StackTarget& target =
             named && !names_file_system && own.is_default_for(one.spec) ? own : requested;

@@ -11,16 +11,17 @@
 
 namespace o2lab {
 
-/// Sets the stack and file system of a case, then calls apply_stack_defaults(). Throws an input error if the
-/// stack is unknown, cannot mount this file system, or lacks the case's Ready state.
+/// Sets the stack and file system of a case, then calls apply_stack_defaults(). Throws ErrorKind::input if
+/// the stack is unknown, cannot mount this file system, or lacks the case's Ready state.
 void put_on_stack(CaseSpec& spec, const std::string& stack, const std::string& file_system);
 
-/// Sets the fields that follow from the stack of the case (stack_in()), however the case has declared it: the
-/// heartbeat mode, the state that Ready::mounted stands for, and the topology unless the case names one.
+/// Sets the fields of `spec` that follow from its cluster stack: the heartbeat mode, the Ready state in which
+/// that stack has the volumes mounted, and the topology unless the case names one.
 void apply_stack_defaults(CaseSpec& spec);
 
-/// Returns the topology of a case with the case's own settings applied. For `of_run`, see topology_in().
-Topology topology_of_case(const CaseSpec& spec, const std::string& of_run);
+/// Loads the topology of a case and overrides it with the case's settings, such as stack and file system.
+/// `run_topology` is the run's --topology, or empty.
+Topology topology_of_case(const CaseSpec& spec, const std::string& run_topology);
 
 /// Returns the variant of a registered case that `name` denotes, such as Suite.Name/dlm, or nothing if there
 /// is no such variant.
@@ -35,7 +36,7 @@ struct StackChoice {
 /// Registers the case variants that `choice` and `patterns` select, and returns the patterns for the run.
 /// With an empty `choice` these are `patterns` unchanged; otherwise they are the full names of the selected
 /// cases. A wildcard pattern selects only cases that are meant for the stack. A full name selects any case
-/// that can run on it. `nightly` lets wildcards select Nightly() cases. Throws an input error if a pattern
+/// that can run on it. `nightly` lets wildcards select Nightly() cases. Throws ErrorKind::input if a pattern
 /// selects nothing.
 std::vector<std::string> choose_stacks(StackChoice choice, const std::vector<std::string>& patterns,
                                        bool nightly);

@@ -340,8 +340,8 @@ std::unique_ptr<Appender> Lab::append(Node& node, const std::string& file, Durat
 }
 
 Duration Lab::usual_pause() const {
-  // On a corosync stack the lab can skip little idle time, so the o2cb timeouts of the topology do not matter
-  // there.
+  // With corosync the nodes are rarely idle, so the lab can hardly fast-forward its clock. A longer pause
+  // between writes would save no time there, and a fixed pause is used.
   return has_o2cb() ? std::max<Duration>(100ms, topology().dead_time() / 160) : 200ms;
 }
 
@@ -389,8 +389,8 @@ void Lab::wait_heartbeat_write(Node& node, int volume) {
   wait_until(fmt::format("a heartbeat write of {}", node.name()), 2 * Topology::heartbeat_period + 3s, [&] {
     DiskLog log(cluster_.path(node.number(), volume).log_file());
     log.refresh();
-    // A write that a fault delayed until now keeps its original start time, so it does not count as a new
-    // heartbeat.
+    // A disk write that a fault has delayed until now keeps its original start time, so the write does not
+    // count as a new heartbeat.
     for (const DiskRequest& request : log.requests())
       if (request.at > since && is_heartbeat_write(request, region, node.number())) written = request.at;
     return Seen{written.has_value(), "none yet"};

@@ -37,11 +37,11 @@ class ExpectedFence {
  public:
   ExpectedFence(Lab* lab, size_t index, std::string interval)
       : lab_(lab), index_(index), interval_(std::move(interval)) {}
-  /// Accepts `cause` as well, where either of two causes may come first.
+  /// Accepts `cause` as a second valid cause of the node's death. Use it when two timeouts race.
   ExpectedFence or_by(Cause cause) &&;
-  /// Waits for the node to die, checks the time against the window and records the latency. Throws a check
-  /// error if the node died of another cause, and a timeout error if it still runs 15 s after the end of the
-  /// window.
+  /// Waits for the node to die, checks the time against the window and records the latency. Throws
+  /// ErrorKind::check if the node died of another cause, and ErrorKind::timeout if it still runs 15 s after
+  /// the end of the window.
   Death wait();
 
  private:
@@ -53,7 +53,7 @@ class ExpectedFence {
 /// A scope guard for a fault. The destructor removes the fault, and now() removes it earlier.
 class Undo {
  public:
-  /// `failed` receives the exception if `undo` throws in the destructor.
+  /// `undo` removes the fault. `failed` receives the exception if `undo` throws in the destructor.
   explicit Undo(std::function<void()> undo, std::function<void(const std::exception&)> failed = nullptr)
       : undo_(std::move(undo)), failed_(std::move(failed)) {}
   Undo(Undo&& other) noexcept
@@ -79,7 +79,7 @@ class Lab {
   Cluster& cluster() { return cluster_; }
   /// Returns the interface to mounts, membership and time bounds that works on every cluster stack.
   ClusterStack& stack() const { return *stack_; }
-  /// Returns the o2cb-specific interface. Throws an input error if the stack has no o2cb.
+  /// Returns the o2cb-specific interface. Throws ErrorKind::input if the stack has no o2cb.
   O2cb& o2cb();
   bool has_o2cb() const { return stack_of(topology()).o2cb.has_value(); }
   bool has_disk_heartbeat() const { return stack_of(topology()).o2cb == HeartbeatMode::disk; }
@@ -134,8 +134,8 @@ class Lab {
   void restart(Node& node);
   /// Waits for SSH and configures the stack on a node that a fence agent has already rebooted.
   void configure_rebooted(Node& node);
-  /// Like restart(), but boots the case's main kernel instead of the kernel that KernelOf() assigned to the
-  /// node.
+  /// Powers a node on again and configures its stack, to simulate a rolling upgrade. The node boots the
+  /// case's main kernel instead of the kernel that KernelOf() assigned to it.
   void restart_upgraded(Node& node);
 
   /// Blocks all I/O from `node` to the volume until the guard is destroyed. If the case starts with disk
@@ -159,9 +159,11 @@ class Lab {
   /// Applies `policy` to every frame from `from` to `to`, in that direction only. A link has one policy at a
   /// time. For overlapping faults, see fault/link_faults.h.
   [[nodiscard]] Undo degrade(const NodeSet& from, const NodeSet& to, const LinkPolicy& policy);
-  /// Like degrade(), in both directions.
+  /// Applies `policy` (delay, loss, rate limit, …) to all frames between `one` and `other`, in both
+  /// directions, until the guard is destroyed.
   [[nodiscard]] Undo degrade_both_ways(const NodeSet& one, const NodeSet& other, const LinkPolicy& policy);
-  /// Like degrade(), for a list of one-way links, each given as {from, to}.
+  /// Applies `policy` (delay, loss, rate limit, …) to a list of one-way links until the guard is destroyed.
+  /// Each link is a pair of node numbers, {from, to}.
   [[nodiscard]] Undo degrade_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy) {
     return set_links(links, policy);
   }
@@ -191,7 +193,7 @@ class Lab {
   /// of the power cut once the node's stack is configured again.
   TimePoint reset(Node& node);
 
-  /// Waits until `predicate` holds, and throws a timeout error after `limit`. The predicate is evaluated
+  /// Waits until `predicate` holds, and throws ErrorKind::timeout after `limit`. The predicate is evaluated
   /// after every event, and every 100 ms.
   void wait_until(const std::string& what, Duration limit, const WaitHub::Predicate& predicate);
   /// Waits for a timeline event that matches `wanted` and was added after `position` (EventLog::position()),
@@ -205,7 +207,8 @@ class Lab {
   /// Records a measured interval and fails the case when it is outside its window.
   void interval(const std::string& name, Duration measured, Window window);
 
-  /// Allows kernel reports of this kind whose title contains `text`; they do not fail the case.
+  /// Allows kernel reports (WARN, BUG, hung task, …) of this kind whose title contains `text`. Such reports
+  /// then do not fail the case.
   void expect_report(ReportKind kind, const std::string& text);
 
   /// Declares that the audit `name` must report a finding that contains `text`. Use it in a case that
@@ -232,6 +235,8 @@ class Lab {
   /// Fails the case for lost or corrupted data. Unlike a timing failure, this failure stands even if a retry
   /// on a slower clock passes.
   void fail_by_data(const std::string& text);
+  //ALIAS /// The name of fail_with_data_corruption() in earlier releases.
+  //ALIAS void fail_by_data(const std::string& text) { fail_with_data_corruption(text); }
   /// Fails the case unless `reader` sees every record that was acknowledged to `writer`, intact and exactly
   /// once.
   void check_appended(Node& reader, const Appender& writer);
@@ -247,9 +252,10 @@ class Lab {
   /// acknowledging it. `pause` is the delay between records and defaults to usual_pause(). Under TCG a writer
   /// uses 6 % of a host CPU with a pause of 100 ms, and 22 % with 20 ms.
   std::unique_ptr<Appender> append(Node& node, const std::string& file, Duration pause = {});
-  /// Returns the default delay between two writes. It grows with the timeouts, because the lab can
-  /// fast-forward through idle time but not through work.
+  /// Returns the default delay between two writes of an Appender. The delay grows with the o2cb timeouts,
+  /// because the lab can fast-forward its clock only while the nodes are idle.
   Duration usual_pause() const;
+  //ALIAS Duration usual_pause() const { return default_write_pause(); }  ///< name in earlier releases
 
   /// Starts threads on these nodes that run several kinds of write operations on a volume. The host records
   /// every operation (workload/operation_log.h). The threads run until stop() is called or the object is
@@ -260,8 +266,8 @@ class Lab {
   void check_history(History& history, const std::vector<Node*>& readers);
 
  private:
-  /// Returns the guard for a fault. If `undo` throws, the case fails, unless the cause is that the node is
-  /// down.
+  /// Returns a scope guard that calls `undo` to remove a fault. If `undo` throws, the case fails, unless
+  /// `undo` failed because the node is down.
   Undo fault_guard(std::function<void()> undo);
   Undo set_links(const std::vector<std::pair<int, int>>& links, const LinkPolicy& policy);
 

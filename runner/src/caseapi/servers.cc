@@ -22,7 +22,8 @@ namespace o2lab {
 
 namespace {
 
-/// The timeout stays below one hour, after which the lab aborts any case.
+/// The time limit of the test script on the Debian servers. It stays below one hour, after which the lab
+/// aborts any case.
 constexpr Duration kServersTimeout = 58min;
 constexpr std::string_view kTwoOf = "TwoOf";
 

@@ -10,8 +10,9 @@
 
 namespace o2lab {
 
-/// The maximum number of servers in a case.
+/// The maximum number of Debian server VMs that one case starts.
 inline constexpr int kServers = 3;
+//ALIAS inline constexpr int kServers = kMaxDebianServers;  ///< name in earlier releases
 
 /// Returns a one-line reason why this host cannot run the servers of the case. The result is empty if it can,
 /// or if the case uses no servers.

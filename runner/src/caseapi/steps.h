@@ -28,7 +28,8 @@ inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume, 
     lab.check_appended(*node, *writer);
   }
 }
-/// Like the above, with a limit that also lets the nodes detect a death first.
+/// Checks that each of these nodes can write to the volume. The time limit is long enough for the nodes to
+/// detect and recover a dead peer first.
 inline void keep_working(Lab& lab, const std::vector<Node*>& nodes, int volume = 0) {
   keep_working(lab, nodes, volume, lab.stack().bounds().dead_latest + 30s);
 }
@@ -45,7 +46,7 @@ inline std::map<int, std::unique_ptr<Appender>> write_on_each(Lab& lab, int64_t 
   return writers;
 }
 
-/// Tries to mount the first volume. Returns "ok" or the name of the errno.
+/// Tries to mount the first volume on `node`. Returns "ok" or the name of the errno.
 inline std::string failed_mount(Lab& lab, Node& node) {
   return lab.calls(node).mount(o2cb_script::device(0), o2cb_script::mount_point(0), 120s);
 }

@@ -67,7 +67,7 @@ bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds) {
   if (std::time(nullptr) - marked.st_mtim.tv_sec >= 30 * 60) return false;
   return std::none_of(builds.begin(), builds.end(), [&](const fs::path& build) {
     struct stat built {};
-    // Compare the ctime, because a copied file keeps its mtime.
+    // Compare the ctime of the build, because a build that was copied into place keeps its old mtime.
     return ::stat(build.c_str(), &built) == 0 && at(built.st_ctim) > at(marked.st_mtim);
   });
 }
@@ -187,7 +187,8 @@ void CheckpointStore::prune(uint64_t max_bytes) {
     try {
       CheckpointStore(host.path()).remove_unused(kMaxUnusedAge);
     } catch (const std::exception&) {
-      // The directory belongs to another user. That does not affect this host's checkpoints.
+      // The checkpoint directory of another host may belong to another user and be impossible to remove. That
+      // does not affect this host's checkpoints.
     }
   }
 }

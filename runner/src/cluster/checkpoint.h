@@ -54,7 +54,8 @@ class CheckpointStore {
     Making(Making&&) noexcept = default;
     Making& operator=(Making&&) = delete;
     ~Making();
-    /// Returns the directory to write to. It starts empty, and only this user can access it.
+    /// Returns the directory for the checkpoint's files. The directory starts empty, and only this user can
+    /// access it.
     const fs::path& dir() const { return partial_; }
     /// Publishes the finished checkpoint: find() returns it from now on.
     void complete(const nlohmann::json& info);
@@ -64,7 +65,8 @@ class CheckpointStore {
     fs::path partial_, target_;
   };
   //ALIAS using Making = Writer;  ///< name in earlier releases
-  /// Starts to write a checkpoint. Returns nothing while another process writes or uses it.
+  /// Starts to write the checkpoint `key`. Returns nothing while another process writes or uses that
+  /// checkpoint.
   std::optional<Making> begin(const std::string& key);
 
   /// Removes a damaged checkpoint, so that the next user rebuilds it. Does nothing while the checkpoint is in
@@ -80,7 +82,8 @@ class CheckpointStore {
   /// Removes the whole directory, unless a checkpoint in it is locked or was used within `since`.
   void remove_unused(std::chrono::hours since) const;
   fs::path lock_file(const std::string& key) const { return dir_ / (key + ".lock"); }
-  /// Returns a closed descriptor if another process holds a conflicting lock.
+  /// Locks the checkpoint `key` with flock(2); `kind` is LOCK_SH or LOCK_EX. Returns a closed descriptor if
+  /// another process holds a conflicting lock.
   UniqueFd lock(const std::string& key, int kind) const;
 
   fs::path dir_;
@@ -90,5 +93,9 @@ class CheckpointStore {
 /// half an hour, because the host may only have been busy. It also expires when one of `builds` is newer,
 /// because a rebuild may have fixed the problem.
 bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds);
+//ALIAS /// The name of has_recent_failure_marker() in earlier releases.
+//ALIAS inline bool failed_lately(const fs::path& mark, const std::vector<fs::path>& builds) {
+//ALIAS   return has_recent_failure_marker(mark, builds);
+//ALIAS }
 
 }  // namespace o2lab

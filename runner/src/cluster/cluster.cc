@@ -228,7 +228,8 @@ void Cluster::restore(const Checkpoint& from, const std::map<int, Duration>& del
   const std::vector<Node*> all = nodes();
   on_each(all, [&](Node& node) { power_on(node, from.node(node.number())); });
   replay_events(from, *services_.events);
-  // Resume the nodes in parallel, apart from `delays`. A node that resumes late looks silent to the others.
+  // Resume the nodes in parallel, each after its entry in `delays`. Until a node resumes, its peers get no
+  // heartbeats or messages from it.
   const TimePoint first = Clock::now();
   on_each(all, [&](Node& node) {
     const auto delay = delays.find(node.number());
@@ -268,7 +269,7 @@ void Cluster::end_disk_fault(int number, int volume, int rule) {
 std::vector<WriteCache::Loss> Cluster::cut_disk_power(double probability, uint64_t seed) {
   if (!running_nodes().empty())
     fail(ErrorKind::infra, "cannot cut the power of the disks while nodes are running");
-  // Recreate the paths, because their sockets may still hold requests of dead nodes.
+  // Restart the disk paths (nbdkit processes), because their sockets may still hold requests of dead nodes.
   paths_.clear();
   make_paths();
   std::vector<WriteCache::Loss> out;

@@ -40,7 +40,7 @@ struct ClusterPlan {
   /// Whether frames, disk requests and trace events are recorded. Cases and audits need that. The benchmark
   /// turns it off to measure the overhead; a two-node cluster then also bypasses the switch.
   bool record = true;
-  bool savable = false;  ///< nodes keep their memory in disk_dir, for save()
+  bool savable = false;  ///< back each node's RAM by a file in disk_dir, as Cluster::save() needs
   /// Makes QEMU open the disk images itself with cache=none, without disk paths. QEMU then uses 4 KiB
   /// read-modify-write cycles on the sparse file. Concurrent writes of different nodes to adjacent sectors
   /// can then be lost. A self-test uses this to show that the storage case detects such a loss.
@@ -72,7 +72,7 @@ class Cluster {
   SharedDisk& disk(int volume = 0);
   DiskPath& path(int node, int volume = 0);
   Switch& network() { return network_; }
-  /// Returns the power switch that fence agents use. Throws an input error if the topology has none.
+  /// Returns the power switch that fence agents use. Throws ErrorKind::input if the topology has none.
   HostPower& host_power();
 
   /// Sets a function that is called for each node once it has booted, before boot() returns. Calls for
@@ -95,10 +95,13 @@ class Cluster {
   /// Removes every fault from a node's path to a volume. If the node is dead, its in-flight requests are
   /// dropped.
   void release_disk(int node, int volume = 0);
-  /// Like release_disk(), for one fault. `rule` is the return value of DiskPath::set().
+  /// Removes one fault from a node's path to a volume. `rule` is the value that DiskPath::set() returned for
+  /// the fault. If the node is dead, its in-flight writes are dropped.
   void end_disk_fault(int node, int volume, int rule);
-  /// Calls DiskPath::lift() for the paths of running nodes that have a fault.
+  /// With `on`, temporarily lets the disk requests of running nodes pass the injected faults that block them.
+  /// Without `on`, the faults apply again. See DiskPath::lift().
   void lift_disks(bool on);
+  //ALIAS void lift_disks(bool on) { bypass_disk_holds(on); }  ///< name in earlier releases
   /// Simulates a power loss of the shared disks (see WriteCache::lose()), which also drops all in-flight
   /// requests. All nodes must be off. Returns the lost writes of each disk.
   std::vector<WriteCache::Loss> cut_disk_power(double probability, uint64_t seed);
@@ -111,9 +114,10 @@ class Cluster {
   Duration cpu_time() const;
   /// Returns the CPU time that the nbdkit processes of the disk paths have used so far.
   Duration paths_cpu_time() const;
+  //ALIAS Duration paths_cpu_time() const { return disk_paths_cpu_time(); }  ///< name in earlier releases
 
  private:
-  /// Creates the path from each node to each volume.
+  /// Creates the disk path, an nbdkit process that can inject faults, from each node to each volume.
   void make_paths();
   Disk disk_of(int node, int volume);
   std::unique_ptr<DiskPath> make_path(int node, int volume);
@@ -124,7 +128,8 @@ class Cluster {
 
   NodeServices services_;
   ClusterPlan plan_;
-  /// The number of volumes, or 0 if QEMU opens the disk images itself (ClusterPlan::naive_disk).
+  /// The number of disk paths (nbdkit processes) of each node: one per volume, or 0 if QEMU opens the disk
+  /// images itself (ClusterPlan::naive_disk).
   const int paths_per_node_;
   LeftoverRecord* record_;
   Switch network_;
@@ -135,7 +140,7 @@ class Cluster {
   std::vector<pid_t> path_pids_;
   std::vector<std::unique_ptr<Node>> nodes_;
   std::function<void(Node&)> after_boot_;
-  std::unique_ptr<HostPower> host_power_;  ///< declared last, because it uses the nodes
+  std::unique_ptr<HostPower> host_power_;  ///< declared last, so that it is destroyed before nodes_
 };
 
 /// Returns the file name, within ClusterPlan::log_dir, of the request log of a node's path to a volume.

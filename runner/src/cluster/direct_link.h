@@ -8,7 +8,8 @@
 
 namespace o2lab {
 
-/// The QEMU of node 1 listens on the socket, and the QEMU of node 2 connects to it.
+/// A socket that connects the cluster interfaces of two nodes directly. The QEMU of node 1 listens on the
+/// socket, and the QEMU of node 2 connects to it.
 class DirectLink {
  public:
   explicit DirectLink(fs::path socket) : socket_(std::move(socket)) {}

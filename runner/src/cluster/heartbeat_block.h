@@ -30,8 +30,8 @@ struct HeartbeatBlock {
   /// hb_seq: the writer's clock in seconds since the epoch. It is 0 in an empty slot and after a clean
   /// shutdown.
   uint64_t sequence = 0;
-  int node = 0;             ///< hb_node
-  uint32_t checksum = 0;    ///< hb_cksum
+  int node = 0;             ///< hb_node: the writer's node number
+  uint32_t checksum = 0;    ///< hb_cksum: the CRC32 of the block
   uint64_t generation = 0;  ///< hb_generation: random per region start; 0 after a clean shutdown
   uint32_t dead_ms = 0;     ///< hb_dead_ms: the writer's dead time, milliseconds
 };

@@ -126,7 +126,7 @@ std::string HostPower::execute(const Request& request, Supply supply) {
 }
 
 void HostPower::reply(const Request& request, const std::string& text) {
-  // Ignore the result, because the sender may have died.
+  // Ignore a failure to send the reply, because the node that made the request may have died.
   ports_[static_cast<size_t>(request.sender - 1)]->send(fmt::format("{} {}\n", request.id, text));
 }
 

@@ -86,7 +86,7 @@ class HostPower {
   std::thread worker_;
 };
 
-/// Returns the name that events.jsonl uses.
+/// Returns the name of a power switch mode, as written to events.jsonl.
 const char* name_of(HostPower::Supply supply);
 
 }  // namespace o2lab

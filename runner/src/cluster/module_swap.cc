@@ -85,7 +85,8 @@ std::string unload() {
 
 std::string swap(const ModulePrefix& prefix) {
   std::string script = kUnload;
-  // The modules disk holds the trees of all prefixes, so a swap copies no data.
+  // The node's read-only modules disk holds a module tree for every prefix of the patch series, so a swap
+  // only mounts a tree and copies no data.
   script +=
       "image=/run/o2lab-modules\n"
       "[ -d $image ] || { mkdir $image && mount -t erofs -o ro /dev/vdb $image; }\n";
@@ -132,8 +133,9 @@ void swap_modules(Node& node, const ModulePrefix& prefix, EventLog& events) {
   const std::string error =
       result.ok() ? loaded_modules_error(result.out, prefix) : result.status_text() + ": " + result.err;
   if (!error.empty())
-    fail(ErrorKind::infra, "{}: modules of prefix {} (part {}): {}", node.name(), prefix.number, prefix.part,
-         error);
+    fail(ErrorKind::infra,
+         "{}: cannot load the modules built from prefix {} of the patch series (up to part {}): {}",
+         node.name(), prefix.number, prefix.part, error);
   events.add(node.number(), event_type::kModuleSwap,
              {{"prefix", prefix.number},
               {"part", prefix.part},

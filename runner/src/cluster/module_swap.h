@@ -27,28 +27,29 @@ struct ModulePrefix {
 };
 
 /// Reads prefixes.json and returns the prefixes in order, starting with 0. If the file is missing, incomplete
-/// or lacks build IDs, throws an environment error that ends with `remedy`.
+/// or lacks build IDs, throws ErrorKind::environment with a message that ends with `remedy`.
 std::vector<ModulePrefix> load_prefixes(const fs::path& kernel_dir, const std::string& remedy);
 
 /// These functions return shell scripts as text, so that they can be tested without a node.
 namespace module_swap_script {
 
-/// The script unloads the cluster modules, mounts the prefix's module tree, loads the modules from it, and
-/// prints "NAME BUILD-ID" for each loaded module. It stops at the first failing command. The node must have
-/// booted with the build's modules.erofs as its second disk, and no cluster may be configured.
+/// Returns a script that unloads the cluster modules, mounts the prefix's module tree, loads the modules from
+/// that tree, and prints "NAME BUILD-ID" for each loaded module. The script stops at the first failing
+/// command. The node must have booted with the build's modules.erofs as its second disk, and no cluster may
+/// be configured.
 std::string swap(const ModulePrefix& prefix);
-/// The script unloads the cluster modules.
+/// Returns a script that unloads the OCFS2 and o2cb kernel modules.
 std::string unload();
 
 }  // namespace module_swap_script
 
-/// Compares `printed`, the output of module_swap_script::swap(), with the prefix's build IDs. Returns a
+/// Compares `printed`, the output of the script from swap_to_prefix(), with the prefix's build IDs. Returns a
 /// one-line error if a required module is missing or a loaded module is from another build, and otherwise an
 /// empty string.
 std::string loaded_modules_error(const std::string& printed, const ModulePrefix& prefix);
 
-/// Swaps the modules, verifies them, and adds a module_swap event with the duration. Throws an infra error
-/// that names the node and the module.
+/// Replaces the node's cluster modules by those of `prefix`, verifies their build IDs, and adds a module_swap
+/// event with the duration. Throws ErrorKind::infra with a message that names the node and the module.
 void swap_modules(Node& node, const ModulePrefix& prefix, EventLog& events);
 
 }  // namespace o2lab

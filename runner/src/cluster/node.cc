@@ -48,15 +48,15 @@ Node::Node(const NodeServices& services, NodePlan plan) : services_(services), p
 
 Node::~Node() {
   services_.readers->untick(this);
-  // Destroy the readers first, as they call back into this object.
+  // Destroy the console and trace readers first, because they call back into this Node.
   console_.reset();
   trace_.reset();
 }
 
 std::string Node::domain_name() const {
   const std::lock_guard lock(mutex_);
-  // Each incarnation has its own name, so that late events of the previous one are not attributed to the
-  // current one.
+  // Each boot of a node gets its own libvirt domain name, so that late events of the previous boot are not
+  // attributed to the current one.
   return fmt::format("o2lab-{}-{}{}", plan_.run_id, name(),
                      incarnation_ > 1 ? fmt::format("-{}", incarnation_) : "");
 }
@@ -115,8 +115,8 @@ void Node::set_kernel(const KernelBuild& kernel) {
 void Node::power_on(const SavedNode& saved) {
   const std::lock_guard power(power_mutex_);
   if (running()) fail(ErrorKind::infra, "{}: the node is already powered on", name());
-  // Clean up the previous incarnation first, so that the end of its console is not mistaken for the death of
-  // the new one.
+  // Clean up the node's previous boot first, so that the end of the old console stream is not mistaken for a
+  // death of the new guest.
   services_.readers->untick(this);
   ssh_.reset();
   console_.reset();
@@ -243,7 +243,8 @@ void Node::cut_power() {
   }
   services_.events->add(number(), event_type::kPowerOff);
   if (domain_) domain_->destroy();
-  // Use a separate hub, so that an interrupted or failed case does not abort the power-off.
+  // Wait on a separate WaitHub. The lab's hub aborts every wait once the case has failed or is interrupted,
+  // but the power-off must complete.
   WaitHub().wait(
       fmt::format("QEMU of {} to end", name()), Deadline::of_host(20s),
       [this] {
@@ -284,7 +285,7 @@ void Node::suspend() {
   // calling thread could remove the fault, so the call needs a timeout.
   std::future<void> done = std::async(std::launch::async, [this] { domain().suspend(); });
   if (done.wait_for(kPauseTimeout) == std::future_status::timeout) {
-    // libvirt returns once QEMU's monitor is closed.
+    // Kill QEMU to unblock the pending suspend call: libvirt returns once QEMU's monitor is closed.
     if (const pid_t pid = domain().pid(); pid > 0) ::kill(pid, SIGKILL);
     done.wait();
     fail(ErrorKind::infra, "{}: cannot be paused while a fault blocks its disk requests; its QEMU was killed",
@@ -300,7 +301,7 @@ void Node::resume() {
 }
 
 bool Node::let_run() {
-  // SIGCONT has no effect on a running process.
+  // A fault may have stopped QEMU with SIGSTOP. SIGCONT is harmless if QEMU is running.
   if (const pid_t pid = domain().pid(); pid > 0) ::kill(pid, SIGCONT);
   if (!suspended_) return false;
   resume();
@@ -365,7 +366,8 @@ bool Node::halted() const {
 
 void Node::end_halted(TimePoint at) {
   if (domain_) domain_->cpu_time();  // caches the value before QEMU exits
-  // While create() runs, domain_ is not set yet. In that case create() terminates QEMU itself.
+  // While the hypervisor is still creating the domain, domain_ is null and QEMU's PID is unknown. The
+  // hypervisor's create() then terminates QEMU itself.
   end(at, domain_ ? domain_->pid() : 0);
 }
 
@@ -422,7 +424,8 @@ void Node::order(const std::string& what) {
   }
   if (!trace_->send(fmt::format("order={} {}\n", number, what)) && running())
     fail(ErrorKind::infra, "{}: cannot send {} to init: the trace port is closed", name(), what);
-  // Use a separate hub, because these commands also undo the faults of a case that has already failed.
+  // Wait on a separate WaitHub. The lab's hub aborts every wait once the case has failed, but init commands
+  // also undo the faults of a failed case.
   WaitHub().wait(
       fmt::format("{} to carry out {}", name(), what), Deadline::of_host(30s),
       [&] {

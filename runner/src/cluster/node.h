@@ -36,7 +36,7 @@ struct NodeServices {
   const RunKeys* keys = nullptr;
 };
 
-/// The configuration of a node, the same for all its incarnations.
+/// The configuration of a node, which stays the same across its reboots.
 struct NodePlan {
   int number = 1;
   std::string run_id;
@@ -49,11 +49,11 @@ struct NodePlan {
   NodeClock clock;
   fs::path runtime_dir;       ///< directory for sockets and fw_cfg files
   fs::path power_socket;      ///< the lab's power switch; empty: the node has no access
-  fs::path console_log;       ///< all console output of all incarnations
+  fs::path console_log;       ///< receives the console output of all boots
   std::string extra_cmdline;  ///< appended to the kernel command line
   bool record = true;         ///< sample the guest's clock, to convert trace timestamps to host time
   std::vector<Disk> disks;
-  fs::path cluster_socket;  ///< see NodeSpec
+  fs::path cluster_socket;  ///< the socket of the node's cluster network interface
   bool cluster_listens = false;
 };
 
@@ -68,13 +68,13 @@ struct SavedNode {
 /// Returns the QEMU configuration of a node, without its name and SSH port.
 NodeSpec spec_of(const NodePlan& plan);
 
-/// Describes how an incarnation of a node ended.
+/// Describes how a node died or was powered off.
 struct NodeGone {
   int node = 0;
   TimePoint at;
-  bool by_host = false;               ///< the host ended it with power_off()
-  bool by_watchdog = false;           ///< its watchdog fired
-  std::vector<KernelReport> reports;  ///< all kernel reports of this incarnation
+  bool by_host = false;               ///< the host called Node::power_off()
+  bool by_watchdog = false;           ///< the node's watchdog device fired
+  std::vector<KernelReport> reports;  ///< all kernel reports since the node's last boot
   std::string last_line;              ///< last console line
 };
 
@@ -93,8 +93,8 @@ class Node {
 
   int number() const { return plan_.number; }
   std::string name() const { return fmt::format("node{}", plan_.number); }
-  /// Returns the libvirt domain name of this incarnation, o2lab-RUN-nodeN. From the second incarnation on,
-  /// the incarnation number is appended.
+  /// Returns the libvirt domain name of the node's current boot, o2lab-RUN-nodeN. From the second boot on,
+  /// the number of the boot is appended.
   std::string domain_name() const;
   /// Set the listeners before the first power_on(). They are called on the reader thread.
   void on_gone(GoneListener listener) { gone_listener_ = std::move(listener); }
@@ -105,7 +105,7 @@ class Node {
   void power_on(const SavedNode& saved = {});
   /// Returns the kernel that the node runs, or will boot next.
   const KernelBuild& kernel() const { return *plan_.kernel; }
-  /// Sets the kernel for the next boot. Throws an infra error if the node is running.
+  /// Sets the kernel for the next boot. Throws ErrorKind::infra if the node is running.
   void set_kernel(const KernelBuild& kernel);
   /// Saves the device state. The memory is already in the file given to power_on(). The node must be paused
   /// and have no RemoteProcess left. The next call must be power_off().
@@ -117,11 +117,11 @@ class Node {
   /// old connection.
   void disconnect();
   /// Waits for init's ready line on the console and connects by SSH. Fails immediately if QEMU exits. If the
-  /// kernel panics, throws a kernel error with the report.
+  /// kernel panics, throws ErrorKind::kernel with the report.
   void wait_ready(Deadline deadline);
   /// Cuts the power and waits until QEMU is gone.
   void power_off();
-  /// Like power_off(), but returns only when the hypervisor confirms that the node's QEMU has exited and so
+  /// Cuts the power, and returns only when the hypervisor confirms that the node's QEMU has exited and so
   /// cannot write any more. The check also applies to a node that is already off.
   void fence();
   /// Returns whether the node is powered on and has not died.
@@ -129,7 +129,7 @@ class Node {
   /// Returns whether the node is dead but its QEMU is stopped to preserve the guest's memory. The next
   /// power_on() or power_off() discards the memory.
   bool memory_kept() const { return memory_kept_; }
-  /// Returns a descriptor that becomes readable when this incarnation ends.
+  /// Returns a file descriptor that becomes readable when the node next dies or is powered off.
   const StopFd& gone() const { return *gone_.back(); }
   /// Returns the number of power-ons so far.
   int incarnation() const;
@@ -137,8 +137,8 @@ class Node {
   TimePoint asked_at() const { return power_on_time_; }
   //ALIAS TimePoint asked_at() const { return power_on_time(); }  ///< name in earlier releases
 
-  /// Runs a shell command and returns its stdout. If the command fails, throws a check error with the node,
-  /// command, exit status and stderr.
+  /// Runs a shell command and returns its stdout. If the command fails, throws ErrorKind::check with the
+  /// node, command, exit status and stderr.
   std::string sh(const std::string& command, Duration limit = 30s);
   /// Runs a shell command. The caller must check its exit status.
   CommandResult run(const std::string& command, Duration limit = 30s);
@@ -146,7 +146,7 @@ class Node {
   std::unique_ptr<RemoteProcess> start(const std::string& command, RemoteShell::LineCallback line = {});
 
   /// Sends the command `what` (images/init/order.h) to the guest's init through the trace port, which needs
-  /// neither network nor SSH. Returns when init has executed it or the node has died. Throws a check error
+  /// neither network nor SSH. Returns when init has executed it or the node has died. Throws ErrorKind::check
   /// with the errno if the command failed.
   void order(const std::string& what);
   //ALIAS void order(const std::string& what) { run_init_command(what); }  ///< name in earlier releases
@@ -163,22 +163,22 @@ class Node {
   /// Pauses the node until resume().
   void suspend();
   void resume();
-  /// Whether suspend() has paused it.
+  /// Returns whether suspend() has paused the node.
   bool suspended() const { return suspended_; }
   /// Resumes a running node after suspend() or a SIGSTOP of its QEMU. Returns whether it was suspended.
   bool let_run();
   //ALIAS bool let_run() { return resume_if_paused(); }  ///< name in earlier releases
 
   Domain& domain();
-  /// Returns the CPU time that the QEMU processes of all incarnations have used so far.
+  /// Returns the CPU time that the node's QEMU processes have used so far, summed over all boots.
   Duration cpu_time() const;
   uint16_t ssh_port() const { return ssh_port_.number(); }
   const NodePlan& plan() const { return plan_; }
 
  private:
   NodeSpec spec() const;
-  void cut_power();  ///< call with power_mutex_ locked
-  /// Throws a kernel error if there is a fatal kernel report. Call with mutex_ locked.
+  void cut_power();  ///< destroys the domain; the caller must hold power_mutex_
+  /// Throws ErrorKind::kernel if there is a fatal kernel report. Call with mutex_ locked.
   void fail_if_kernel_failed() const;
   void console_line(const StampedLine& line);
   void console_closed(TimePoint at);
@@ -190,8 +190,8 @@ class Node {
   void handle(const KernelReport& report);
   /// Returns whether the guest kernel has reached the end of panic().
   bool halted() const;
-  /// Marks a node as dead whose guest has halted while QEMU still runs. Kills QEMU, or stops it if the
-  /// listener wants the memory.
+  /// Marks the node as dead after its guest has halted while QEMU still runs. Kills QEMU, or only stops QEMU
+  /// if the on_gone() listener wants a memory dump.
   void end_halted(TimePoint at);
   /// Marks the node as dead. `qemu` is the PID of QEMU if the guest has halted, and 0 otherwise.
   void end(TimePoint at, pid_t qemu = 0);
@@ -203,7 +203,8 @@ class Node {
   ReportListener report_listener_;
   std::mutex power_mutex_;  // serialises power_on and power_off; never locked by a reader
   mutable std::mutex mutex_;
-  // One entry per incarnation. Old entries stay, because remote processes refer to them.
+  // One descriptor per boot of the node, raised when that boot ends. Old entries stay, because RemoteProcess
+  // objects refer to them.
   std::vector<std::unique_ptr<StopFd>> gone_;
   std::unique_ptr<LineSource> console_;
   std::unique_ptr<LineSource> trace_;

@@ -13,7 +13,7 @@ namespace o2lab {
 /// port, but QEMU, which sets the same option, can listen on it after every restart.
 class TcpPort {
  public:
-  /// Throws an environment error if no port is available.
+  /// Throws ErrorKind::environment if no port is available.
   TcpPort();
   uint16_t number() const { return number_; }
 

@@ -44,7 +44,7 @@ struct Topology {
 
   std::string cluster = "lab";  ///< [cluster] name: 1..16 letters and digits (OCFS2_CLUSTER_NAME_LEN)
   int nodes = 3;                ///< [cluster] nodes: 1..16
-  std::string stack = "o2cb";   ///< [cluster] stack: the name of a row of stacks()
+  std::string stack = "o2cb";   ///< [cluster] stack: o2cb, dlm or another name in stacks()
   FenceMethod fence_method = FenceMethod::reset;
   HeartbeatMode heartbeat_mode = HeartbeatMode::disk;  ///< set by the case, not by the file
 
@@ -75,9 +75,9 @@ struct Topology {
   /// [o2net] in whole milliseconds. The kernel refuses keepalive >= idle at each single write. So when
   /// lowering its defaults (30 s, 2 s), write keepalive_delay_ms first; when raising them, idle_timeout_ms
   /// first (o2nm_cluster_*_store() in nodemanager.c). Writes work only before the first peer connects.
-  Duration idle_timeout = 4s;     ///< 500 ms..10 min
-  Duration keepalive_delay = 1s;  ///< 50 ms..10 min, less than idle_timeout
-  Duration reconnect_delay = 1s;  ///< 50 ms..10 min
+  Duration idle_timeout = 4s;     ///< o2net's idle_timeout_ms: 500 ms..10 min
+  Duration keepalive_delay = 1s;  ///< o2net's keepalive_delay_ms: 50 ms..10 min, below idle_timeout
+  Duration reconnect_delay = 1s;  ///< o2net's reconnect_delay_ms: 50 ms..10 min
 
   /// Returns how long a peer's slot must stay unchanged until the peer is declared dead: threshold x 2 s
   /// (o2hb_check_slot()). Each node also writes this value into its slot as hb_dead_ms, for the others to

@@ -28,11 +28,11 @@ namespace o2lab {
 namespace {
 
 constexpr int kDefaultTimeout = 900;  ///< the default time limit of a script, in seconds
-/// Limits the commands that are added to the timeline, which is kept in memory. Failure messages still name
-/// later commands.
+/// The maximum number of script commands that are added to the timeline, which is kept in memory. Failure
+/// messages still name later commands.
 constexpr int kMaxTimelineSteps = 10000;
 
-/// A setting with the parsers for its value.
+/// One "# Key: value" line of a script's header, with methods that parse the value.
 struct Entry : ScriptSetting {
   int number(int min, int max) const {
     int out = 0;
@@ -42,7 +42,7 @@ struct Entry : ScriptSetting {
     return out;
   }
 
-  /// Parses "node1=stock node3=@none".
+  /// Parses a value such as "node1=stock node3=@none" and returns the kernel names by node number.
   std::map<int, std::string> kernels() const {
     std::map<int, std::string> out;
     for (const std::string& word : split_words(value)) {
@@ -148,7 +148,8 @@ std::vector<RegisteredCase>& invalid_script_list() {
 std::string lab_id() {
   for (const LabRecord& lab : running_labs())
     if (lab.pid == ::getpid()) return lab.id;
-  fail(ErrorKind::infra, "this process is not in the list of running labs");
+  fail(ErrorKind::infra,
+       "cannot run the script: this worker's lab is missing from the registry of running labs");
 }
 
 /// Returns the nodes that died after this position in the timeline.

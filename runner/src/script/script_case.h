@@ -15,18 +15,20 @@ namespace o2lab {
 /// settings are optional:
 ///
 ///   # Guards: a file keeps its name when its node dies after fsync
-///   # Nodes: 2              likewise: Volumes, Format, Topology, Kernel, Kernels,
-///                           Ready, Mode, Stack, Fs, Selection and Timeout
+///   # Nodes: 2
+///
+/// The other keys are Volumes, Format, Topology, Kernel, Kernels, Ready, Mode, Stack, Fs, Selection and
+/// Timeout.
 ///
 /// The script runs on the host; lab/steps.bash defines the commands that it can use.
 CaseSpec script_spec(const fs::path& script, std::string_view text);
 
-/// Reads a script and returns its script_spec(). Throws an input error if bash would misread the file, or
+/// Reads a script and returns its script_spec(). Throws ErrorKind::input if bash would misread the file, or
 /// would ignore the result of a `! COMMAND` in it.
 CaseSpec load_script(const fs::path& script);
 
 /// Registers the script as a case and returns its full name. The default name is Script.NAME, with NAME
-/// derived from the file name. Throws an input error with file and line if the script is invalid.
+/// derived from the file name. Throws ErrorKind::input with file and line if the script is invalid.
 std::string register_script(const fs::path& script, const std::string& suite = "Script",
                             std::string name = {});
 
@@ -39,7 +41,7 @@ const std::vector<RegisteredCase>& invalid_scripts();
 /// Converts text to a part of a case name: "lost-append" to "LostAppend".
 std::string camel_case(std::string_view text);
 
-/// Throws an input error unless `name` is valid for a new case or bug. The message starts with `command`.
+/// Throws ErrorKind::input unless `name` is valid for a new case or bug. The message starts with `command`.
 void require_new_name(const char* command, const std::string& name);
 
 }  // namespace o2lab

@@ -36,7 +36,8 @@ std::function<void(CaseResult&)>& judge_of_tests() {
 std::string current_lab_id() {
   for (const LabRecord& lab : running_labs())
     if (lab.pid == ::getpid()) return lab.id;
-  fail(ErrorKind::infra, "this process is not in the list of running labs");
+  fail(ErrorKind::infra,
+       "cannot run the suite: this worker's lab is missing from the registry of running labs");
 }
 
 /// Returns the suite's last output line. Only the end of the file is read, because the file may be large and
@@ -136,7 +137,7 @@ std::string failed_tests(const std::vector<TestResult>& tests) {
                      failed > kMaxNames ? ", …" : "");
 }
 
-/// Reads the results of all commands.
+/// Reads the test results that the suite's command produced on each node, and merges them into one report.
 TestReport report_of(const Commands& commands, const CaseSpec& spec) {
   TestReport out;
   for (const auto& one : commands) {

@@ -39,8 +39,8 @@ std::string normalized_domain_xml(ClusterPlan plan) {
   spec.cluster_socket = "/switch";
   for (int volume = 0; volume < plan.volumes; ++volume)
     spec.disks.push_back({Disk::Kind::nbd, "/disk", fmt::format("shared{}", volume)});
-  // The content of the suite disk is not part of the key. All suite disks have the same size, and a node
-  // reads the disk only after the case has started.
+  // The content of the disk with the user's test suite is not part of the checkpoint key. All such disks have
+  // the same size, and a node reads the disk only after the case has started.
   if (suite_disk(plan.topology)) spec.disks.push_back({Disk::Kind::raw_file, "/suite", "suite"});
   return domain_xml(spec);
 }

@@ -24,7 +24,7 @@ class ConfigCalls {
   std::string rm(const std::string& link) { return call("rm", link); }
   std::string mkdir(const std::string& dir) { return call("mkdir", dir); }
   std::string rmdir(const std::string& dir) { return call("rmdir", dir); }
-  /// Writes exactly `text`, without a newline, in one write() call.
+  /// Writes exactly `text` to `file` on the node, without a newline, in one write() call.
   std::string write(const std::string& file, const std::string& text) { return call("write", file, &text); }
   /// Calls mount(2) for ocfs2 with heartbeat=local, without the preparations that mount.ocfs2 makes. `limit`
   /// is the timeout of the call.
@@ -39,11 +39,15 @@ class ConfigCalls {
 
   /// Returns a copy whose calls have the kernel's `nth` memory allocation (counted from 1) fail. The result
   /// line then starts with "injected ". Without that prefix, the call made fewer than `nth` allocations.
-  /// Requires allow_failing() and a kernel with fail-nth (Documentation/fault-injection/fault-injection.rst).
+  /// Requires enable_allocation_failures() and a kernel with fail-nth
+  /// (Documentation/fault-injection/fault-injection.rst).
   ConfigCalls failing(int nth) const;
-  /// Prepares the node for failing(); call it once per node. It lets sleeping allocations fail too, and
-  /// silences the kernel's fault injection messages.
+  //ALIAS /// The name of with_failing_allocation() in earlier releases.
+  //ALIAS ConfigCalls failing(int nth) const { return with_failing_allocation(nth); }
+  /// Prepares the node for with_failing_allocation(); call it once per node. It lets sleeping allocations
+  /// fail too, and silences the kernel's fault injection messages.
   void allow_failing();
+  //ALIAS void allow_failing() { enable_allocation_failures(); }  ///< name in earlier releases
 
   Node& node() const { return *node_; }
 

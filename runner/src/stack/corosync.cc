@@ -23,7 +23,8 @@ void Corosync::take_over(const std::vector<Node*>& nodes) {
 void Corosync::stop(Node& node) {
   started_.erase(node.number());
   node.sh("corosync-cfgtool -H", kCommand);
-  // The command only requests the shutdown. Wait for it, because a node can run only one corosync at a time.
+  // The stop command only requests corosync's shutdown. Wait until the process has exited, because a node can
+  // run only one corosync at a time.
   wait_ended(hub_, node, "corosync", kCommand);
 }
 

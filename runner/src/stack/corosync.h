@@ -15,7 +15,7 @@ namespace stack_config {
 /// Returns corosync.conf(5) for nodes 1 to `nodes`, with the transport knet over the cluster Ethernet. With
 /// two nodes it sets two_node, so that either node keeps quorum alone once both have been up.
 std::string corosync(const Topology& topology, int nodes, Duration token);
-/// Returns a script that writes that file and starts corosync.
+/// Returns a script that writes /etc/corosync/corosync.conf and starts corosync.
 std::string start_corosync(const Topology& topology, int nodes, Duration token);
 /// Returns a shell command that writes `text` verbatim to `file`.
 std::string into(const std::string& file, const std::string& text);
@@ -31,9 +31,11 @@ class Corosync {
   /// The token timeout. A node that is silent for this long is fenced, so the timeout must exceed the delays
   /// on a busy host.
   static constexpr Duration kToken = 10s;
+  //ALIAS static constexpr Duration kToken = kTokenTimeout;  ///< name in earlier releases
   /// The timeout for one corosync or Pacemaker command. Such a command takes seconds on a busy host without
   /// KVM.
   static constexpr Duration kCommand = 120s;
+  //ALIAS static constexpr Duration kCommand = kCommandTimeout;  ///< name in earlier releases
   /// Returns the maximum time until the survivors have formed a membership without a dead node. That is the
   /// token timeout, which grows with the number of nodes (corosync.conf(5)), plus 1.2 times as much for
   /// consensus.
@@ -52,6 +54,8 @@ class Corosync {
   /// Records that corosync already runs on these nodes, for example because they were restored from a
   /// checkpoint.
   void take_over(const std::vector<Node*>& nodes);
+  //ALIAS /// The name of mark_as_started() in earlier releases.
+  //ALIAS void take_over(const std::vector<Node*>& nodes) { mark_as_started(nodes); }
   /// Shuts corosync down cleanly on the node.
   void stop(Node& node);
   /// Restarts corosync with its existing configuration on a node where it was killed. Does not wait for the
@@ -61,7 +65,8 @@ class Corosync {
   void wait_members(const std::vector<Node*>& viewers, const NodeSet& expected, Duration token = kToken);
   /// Returns the running nodes on which corosync has been started.
   std::vector<Node*> started() const;
-  /// Returns the first node of started(). Throws an input error if there is none.
+  /// Returns the first running node on which corosync has been started. Throws ErrorKind::input if there is
+  /// none.
   Node& any() const;
   /// Copies these files from all running nodes to the directory of the console logs, as NODE.FILE.
   void keep_logs(const std::vector<std::string>& files);

@@ -23,7 +23,8 @@ struct DlmLine {
   int member = 0;
 };
 
-/// Returns nothing if the event is not such a console message.
+/// Parses a timeline event as a console message of fs/dlm about lockspace members. Returns nothing for any
+/// other event.
 std::optional<DlmLine> dlm_line_of(const Event& event);
 
 /// Returns the name of a GFS2 volume, which is also the name of its lockspace.

@@ -43,7 +43,8 @@ struct DaemonStatus {
   NodeSet members, to_fence;
 };
 
-/// Returns nothing if dlm_controld does not respond on this node.
+/// Runs `dlm_tool status` on the node and parses the output. Returns nothing if dlm_controld does not
+/// respond.
 std::optional<DaemonStatus> daemon_status(Node& node) {
   if (!node.running() || node.suspended()) return std::nullopt;
   const CommandResult answer = node.run("timeout 20 dlm_tool status", Corosync::kCommand);
@@ -76,7 +77,8 @@ class DlmStack : public ClusterStack {
             if (!status) continue;
             if (status->members.contains(dead.number()))
               return Seen{false, node->name() + " has not missed it"};
-            // A cluster without quorum fences no node, and needs this node to regain quorum.
+            // A cluster without quorum cannot fence the dead node and needs it to regain quorum, so wait for
+            // a pending fence only while there is quorum.
             if (status->quorate && status->to_fence.contains(dead.number()))
               return Seen{false, node->name() + " waits for its fence"};
           }

@@ -11,7 +11,7 @@ namespace o2lab {
 /// fenced.
 std::unique_ptr<ClusterStack> make_dlm_stack(const StackParts& parts, Duration fencing);
 
-/// Returns the row of the stack. Its first step starts corosync.
+/// Returns the description of the cluster stack "dlm". The first of its startup steps starts corosync.
 StackRow dlm_stack();
 
 }  // namespace o2lab

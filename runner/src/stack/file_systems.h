@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The table of the file systems that the lab can test. Generic code reads a property of the row instead of
-// comparing the name.
+// The table of the file systems that the lab can test. Generic code reads a property from this table instead
+// of comparing the file system's name.
 #pragma once
 
 #include <string>
@@ -20,8 +20,8 @@ struct FileSystemRow {
   std::string default_stack{};
   /// Whether the kernel's message about a journal replay names the dead node.
   bool replay_message_names_node = false;
-  /// A script that prints a 1 while the node still waits for a journal replay. Empty: the kernel does not
-  /// export that.
+  /// A shell script that prints a 1 while the node still waits for a journal replay. The script is empty if
+  /// the file system does not export that state.
   std::string replay_pending_script{};
   /// Whether a read-only fsck is reliable only after the journals have been replayed.
   bool fsck_needs_replay = false;
@@ -36,7 +36,7 @@ struct FileSystemRow {
 const std::vector<FileSystemRow>& file_system_rows();
 /// Returns an error message that lists the valid names, or an empty string if `name` is in the table.
 std::string file_system_error(const std::string& name);
-/// Throws an input error if `name` is not in the table.
+/// Returns the properties of the file system `name`. Throws ErrorKind::input if the name is unknown.
 const FileSystemRow& file_system_named(const std::string& name);
 inline const FileSystemRow& file_system_of(const Topology& topology) {
   return file_system_named(topology.file_system);

@@ -14,17 +14,20 @@ namespace o2lab {
 /// stack image. Fencing uses the lab's power switch (host_power.h) unless the case sets another command.
 class MemberWatch {
  public:
-  /// The timeouts of the watch. `lost` (--patience) must exceed the time that corosync needs to notice a loss
-  /// of quorum. `startup` (--startup-patience) must exceed the time needed to start the watch on all nodes.
+  /// The timeouts of `o2member watch`. `lost` (--patience) must exceed the time that corosync needs to notice
+  /// a loss of quorum. `startup` (--startup-patience) must exceed the time needed to start the daemon on all
+  /// nodes.
   struct Patience {
     Duration lost = 5s;
     Duration startup = 120s;
-    Duration stall = 0s;  ///< for a hung disk, connection or watch; 0: o2member's default
+    Duration stall = 0s;  ///< limit for a hung disk, connection or daemon; 0: o2member's default
   };
   //ALIAS using Patience = Timeouts;  ///< name in earlier releases
   /// The time that the power switch needs to fence a node, on a busy host without KVM.
   static constexpr Duration kFencing = 30s;
-  /// The time until all nodes have received the message about a fence, on such a host.
+  //ALIAS static constexpr Duration kFencing = kMaxFenceDuration;  ///< name in earlier releases
+  /// The maximum time until all nodes have received the message that a node was fenced, on a busy host
+  /// without KVM.
   static constexpr Duration kTold = 30s;
   //ALIAS static constexpr Duration kTold = kFenceAnnouncement;  ///< name in earlier releases
 
@@ -41,30 +44,33 @@ class MemberWatch {
   Duration fenced_latest() const;
   Duration unlinked_latest() const { return fenced_latest() + kTold; }
 
-  /// Sets the volumes that this node's watch manages from its next start on. The default is all volumes.
+  /// Sets the volumes that `o2member watch` on this node manages from its next start on. The default is all
+  /// volumes.
   void set_volumes(const Node& node, const std::vector<int>& volumes) { volumes_[node.number()] = volumes; }
-  /// Replaces the fence command of all watches from their next start on. The command gets the node's name as
-  /// its last argument and needs `duration` to succeed. An empty command selects o2member's default.
+  /// Replaces the fence command that `o2member watch` uses on all nodes from its next start on. The command
+  /// gets the node's name as its last argument and needs `duration` to succeed. An empty command selects
+  /// o2member's default.
   void set_fencing(std::string command, Duration duration);
-  /// Delays the fence command of this node's watch, from its next start on. The delayed command prints
-  /// kDelayed on the node's console.
+  /// Delays the fence command of `o2member watch` on this node, from the daemon's next start on. The delayed
+  /// command prints kFenceDelayedMessage on the node's console.
   void delay_fencing(const Node& node, std::chrono::seconds delay) { delays_[node.number()] = delay; }
   static constexpr const char* kDelayed = "o2lab: fencing is delayed";
+  //ALIAS static constexpr const char* kDelayed = kFenceDelayedMessage;  ///< name in earlier releases
   /// Returns the command line options of `o2member watch` for this node.
   std::string options(const Node& node) const;
-  /// Starts corosync on these nodes, and then the watch.
+  /// Starts corosync on these nodes, and then `o2member watch`.
   void start(const std::vector<Node*>& nodes);
-  /// Stops the watch cleanly on a node that has nothing mounted. The watch leaves its volumes and announces
-  /// that to its peers.
+  /// Stops `o2member watch` cleanly on a node that has nothing mounted. The daemon leaves its volumes and
+  /// announces that to its peers.
   void leave(Node& node);
-  /// Kills the watch, as a crash would.
+  /// Kills `o2member watch` on the node, as a crash would.
   void kill(Node& node);
-  /// Starts the watch on a node that runs corosync but no watch.
+  /// Restarts `o2member watch` on a node where corosync still runs.
   void start_again(Node& node);
-  /// Waits until this node's watch has logged `times` times, since its first start, that it watches `volumes`
-  /// volumes. The watch logs that after each connection to corosync.
+  /// Waits until `o2member watch` on this node has logged `times` times, since its first start, that it
+  /// watches `volumes` volumes. The daemon logs that line after each connection to corosync.
   void wait_watching(Node& node, int times, int volumes = 1);
-  /// Waits until the log of this node's watch contains `text` at least `times` times.
+  /// Waits until the log of `o2member watch` on this node contains `text` at least `times` times.
   void wait_said(Node& node, const std::string& text, int times, Duration limit);
   //ALIAS /// The name of wait_logged() in earlier releases.
   //ALIAS void wait_said(Node& node, const std::string& text, int times, Duration limit) {

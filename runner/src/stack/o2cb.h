@@ -15,7 +15,7 @@ namespace o2lab {
 
 /// A set of node numbers.
 using NodeSet = std::set<int>;
-std::string text_of(const NodeSet& nodes);  ///< returns "1 2 3" or "none"
+std::string text_of(const NodeSet& nodes);  ///< formats node numbers as "1 2 3", or "none"
 NodeSet numbers_of(const std::vector<Node*>& nodes);
 /// Parses the node numbers at the start of `text`, separated by blanks.
 NodeSet parse_nodes(const std::string& text);
@@ -32,7 +32,8 @@ class O2cb {
 
   /// Loads the modules and sets up cluster, nodes and timeouts on these nodes, in parallel.
   void configure(const std::vector<Node*>& nodes);
-  /// Like configure(), but gives one node a different dead threshold, which the o2net handshake must reject.
+  /// Configures o2cb on one node with a heartbeat dead threshold that differs from the topology's. The o2net
+  /// handshake with the other nodes must then fail.
   void configure_with_threshold(Node& node, unsigned dead_threshold);
   void unconfigure(const std::vector<Node*>& nodes);
   /// Formats every volume from this node.
@@ -57,6 +58,8 @@ class O2cb {
   void mount_everywhere(const std::vector<Node*>& nodes);
   /// Mounts all volumes on these nodes, whose heartbeat must already be running.
   void mount_over_heartbeat(const std::vector<Node*>& nodes);
+  //ALIAS /// The name of mount_with_running_heartbeat() in earlier releases.
+  //ALIAS void mount_over_heartbeat(const std::vector<Node*>& nodes) { mount_with_running_heartbeat(nodes); }
 
   /// Returns the volume's UUID as 32 upper-case hex digits, which is also the name of its region and its DLM
   /// domain.
@@ -80,7 +83,7 @@ class O2cb {
   /// Returns any node map of dlm_state, such as "Exit Domain Map", "Live Map" or "Recovery Map".
   NodeSet domain_map(Node& node, const std::string& name, int volume = 0);
 
-  /// Waits until each of `viewers` sees exactly `expected`.
+  /// Waits until each node in `viewers` sees exactly the nodes `expected` heartbeating.
   void wait_live(const std::vector<Node*>& viewers, const NodeSet& expected, Deadline deadline);
   void wait_connected(const std::vector<Node*>& viewers, const NodeSet& among, Deadline deadline);
   void wait_domain(const std::vector<Node*>& viewers, const NodeSet& expected, Deadline deadline,

@@ -65,7 +65,8 @@ std::string configure(const Topology& topology, int nodes, int self, bool trace)
   std::string script = kHeader;
   const std::string cluster = cluster_dir(topology);
   script += "modprobe -a ocfs2_nodemanager ocfs2_dlm ocfs2_stackglue ocfs2_stack_o2cb ocfs2 ocfs2_dlmfs\n";
-  // An unpatched kernel has no such events; code that needs them reports that itself.
+  // Enable the o2cb trace events if they exist. An unpatched kernel has none, and code that needs the events
+  // reports their absence itself.
   if (trace)
     script += "[ ! -d /sys/kernel/tracing/events/o2cb ] || echo 1 > /sys/kernel/tracing/events/o2cb/enable\n";
   script += raise_hung_task_timeout(topology);

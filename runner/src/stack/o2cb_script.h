@@ -21,27 +21,32 @@ std::string address(int node);
 /// Returns the configfs directory of the cluster.
 std::string cluster_dir(const Topology& topology);
 
-/// Loads the modules, mounts dlmfs on /dlm, creates the cluster with `nodes` nodes, sets all timeouts and
-/// reads them back, since the kernel ignores some bad values without an error
-/// (o2hb_heartbeat_group_threshold_store in fs/ocfs2/cluster/heartbeat.c). Node `self` is made local last.
+/// Returns a script that loads the modules, mounts dlmfs on /dlm, creates the cluster with `nodes` nodes, and
+/// sets all timeouts. The script reads each timeout back, since the kernel ignores some bad values without an
+/// error (o2hb_heartbeat_group_threshold_store in fs/ocfs2/cluster/heartbeat.c). Node `self` is marked as the
+/// local node last.
 std::string configure(const Topology& topology, int nodes, int self, bool trace = true);
 /// Undoes configure(): unmounts dlmfs, and removes heartbeat regions and their links, all nodes, the cluster
 /// and the modules. Fails while a volume is mounted.
 std::string unconfigure(const Topology& topology);
 /// For user mode: creates a region with links named node1 to node`nodes`. The link to `self` is created last.
 std::string make_region(const Topology& topology, const std::string& uuid, int nodes, int self);
-/// Removes the node's own link first, then the others, then the region.
+/// Returns a script that removes a user-mode heartbeat region: first the link to node `self`, then the other
+/// nodes' links, then the region's directory.
 std::string remove_region(const Topology& topology, const std::string& uuid, int self);
 /// For disk mode: these scripts take and drop a reference to the heartbeat of a volume.
 std::string start_heartbeat(int volume);
 std::string stop_heartbeat(int volume);
-/// Formats a volume for the topology's stack, which the superblock records as "o2cb" or "pcmk".
+/// Returns the mkfs command that formats a volume for the topology's stack, which the superblock records as
+/// "o2cb" or "pcmk".
 std::string mkfs(const Topology& topology, int volume);
 /// Returns the error message for a failed mkfs of the topology's file system.
 std::string mkfs_refusal(const Topology& topology);
+//ALIAS /// The name of mkfs_failure_message() in earlier releases.
+//ALIAS inline std::string mkfs_refusal(const Topology& topology) { return mkfs_failure_message(topology); }
 std::string mount(int volume);
-std::string device(int volume);       ///< /dev/shared0
-std::string mount_point(int volume);  ///< /mnt, /mnt1, …
+std::string device(int volume);       ///< returns a volume's device, such as /dev/shared0
+std::string mount_point(int volume);  ///< returns /mnt for volume 0, /mnt1 for volume 1, …
 
 }  // namespace o2cb_script
 }  // namespace o2lab

@@ -84,7 +84,8 @@ std::vector<StackStep> o2cb_steps(const ClusterPlan& plan) {
   return steps;
 }
 
-/// Uses shell builtins only, because under TCG each program started here costs 10 to 50 ms of host time.
+/// A script that prints a node's view of the o2cb membership. It uses shell builtins only, because under TCG
+/// each program that it started would cost 10 to 50 ms of host time.
 constexpr const char* kO2cbViews =
     "while read -r d m t o r; do case $t,$o in ocfs2,*heartbeat=[lg]*) echo mounted $d; esac; "
     "done < /proc/mounts; "
@@ -110,8 +111,8 @@ StackRow o2cb_stack() {
       .views_script = kO2cbViews,
       .lockspaces_script =
           "cd /sys/kernel/debug/o2dlm 2>/dev/null || exit 0; for d in *; do [ ! -e $d ] || echo $d $(grep -c ^NAME: $d/locking_state); done",
-      // fs_state is left out: without fixes/0046, reading it while an unmount hangs dereferences a NULL
-      // pointer.
+      // The debugfs file fs_state is not captured. Without the kernel patch fixes/0046, reading fs_state
+      // while an unmount hangs dereferences a NULL pointer.
       .state_script = "files o2dlm/*/* ocfs2/*/locking_state o2net/* o2hb/livenodes"};
 }
 

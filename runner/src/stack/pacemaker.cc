@@ -16,7 +16,7 @@ namespace o2lab {
 namespace {
 
 constexpr Duration kCommand = Corosync::kCommand;
-/// Polling more often would slow down the nodes.
+/// The interval between two crm_mon queries. Polling more often would slow down the nodes.
 constexpr Duration kCrmPollInterval = 3s;
 
 void read_resource(const pugi::xml_node& resource, PacemakerView& view) {
@@ -75,7 +75,7 @@ void Pacemaker::keeping_logs_on_error(const std::function<void()>& work) {
     try {
       keep_logs();
     } catch (const Error&) {
-      // Report the first error instead.
+      // Ignore a failure to copy the logs, so that the original error is reported.
     }
     throw;
   }

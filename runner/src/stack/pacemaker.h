@@ -15,7 +15,7 @@ struct PacemakerView {
   struct Member {
     bool online = false;
     bool standby = false;
-    bool unclean = false;  ///< will be fenced
+    bool unclean = false;  ///< Pacemaker has lost the node and will fence it
     bool pending = false;
   };
   std::string dc;  ///< the designated controller; empty if none is elected
@@ -27,7 +27,7 @@ struct PacemakerView {
   std::vector<std::string> failures;  ///< each like "node2 volume_start_0: the agent's message"
 };
 
-/// Parses the output of `crm_mon --output-as=xml`. Throws an infra error for any other text.
+/// Parses the output of `crm_mon --output-as=xml`. Throws ErrorKind::infra for any other text.
 PacemakerView parse_crm_mon(const std::string& xml);
 
 /// These functions return configuration files and scripts as text, so that they can be tested without a node.
@@ -72,13 +72,18 @@ class Pacemaker {
   /// The timeouts that stack_config sets: for electing a controller (election-timeout), for fencing a node
   /// (stonith-timeout), and for the resource agent to handle a notification.
   static constexpr Duration kElection = 120s;
+  //ALIAS static constexpr Duration kElection = kElectionTimeout;  ///< name in earlier releases
   static constexpr Duration kFencing = 60s;
+  //ALIAS static constexpr Duration kFencing = kFenceTimeout;  ///< name in earlier releases
   static constexpr Duration kNotify = 180s;
+  //ALIAS static constexpr Duration kNotify = kNotifyTimeout;  ///< name in earlier releases
   /// The timeout for all nodes to come online. Startup runs a chain of programs, each of which takes seconds
   /// on a busy host without KVM.
   static constexpr Duration kFormed = 300s;
-  /// The resource that mount_everywhere() adds.
+  //ALIAS static constexpr Duration kFormed = kAllOnlineTimeout;  ///< name in earlier releases
+  /// The ID of the Pacemaker resource that mounts the volume; see mount_everywhere().
   static constexpr const char* kVolume = "volume";
+  //ALIAS static constexpr const char* kVolume = kVolumeResource;  ///< name in earlier releases
   /// The maximum times from a node's death to its confirmed fence, and to the removal of its membership links
   /// on all nodes.
   static Duration fenced_latest(int nodes) { return Corosync::detected_latest(nodes) + kElection + kFencing; }
@@ -96,6 +101,7 @@ class Pacemaker {
   void bring_up();
   /// Records that corosync and Pacemaker already run on all nodes, for example after restoring a checkpoint.
   void take_over() { corosync_.take_over(cluster_.nodes()); }
+  //ALIAS void take_over() { mark_as_started(); }  ///< name in earlier releases
   /// Starts corosync on these nodes, waits until they are members together with those that already run it,
   /// and starts Pacemaker.
   void start(const std::vector<Node*>& nodes);
@@ -114,7 +120,7 @@ class Pacemaker {
 
   PacemakerView view();
   /// Waits until exactly these nodes are online, one is elected controller, no node is pending or unclean,
-  /// and the fencer of each node knows the devices.
+  /// and pacemaker-fenced on each node knows the fence devices.
   void wait_online(const NodeSet& expected, Duration limit);
   /// Calls wait_online() for all nodes of the cluster. Saves the logs if that fails.
   void wait_all_online();

@@ -11,14 +11,15 @@
 
 namespace o2lab {
 
-/// One call of a callback, as the probe recorded it (o2probe_events_show(), kernel-config/probe/events.c).
+/// One call of a heartbeat callback, as the test module o2probe recorded it (o2probe_events_show(),
+/// kernel-config/probe/events.c).
 struct ProbeEvent {
   uint64_t sequence = 0;  ///< number of the call since the module was loaded, from 1
   uint64_t time_ns = 0;   ///< the node's CLOCK_MONOTONIC at the start of the call
   bool up = false;
   int node = 0;
   std::string region;  ///< the region that the callback is bound to, or "-"
-  int depth = 0;       ///< calls in progress at that moment, including this one
+  int depth = 0;       ///< callbacks in progress at that moment, including this one
   std::string task;    ///< the task that delivered the event, such as "ln:123"
   int priority = 0;    ///< the callback's priority
 };
@@ -29,8 +30,8 @@ std::string text_of(const ProbeEvent& event);
 /// Formats several events, such as "global 2 up, A 2 up". No events give an empty string.
 std::string text_of(const std::vector<ProbeEvent>& events);
 
-/// Parses the module's event list. Throws a check error for a malformed line, or if the kernel reports lost
-/// events.
+/// Parses the module's event list. Throws ErrorKind::check for a malformed line, or if the kernel reports
+/// lost events.
 std::vector<ProbeEvent> parse_probe_events(const std::string& text);
 /// Checks the order of the events for each callback and node: "up" must come first, "up" and "down" must
 /// alternate, and calls must not overlap. Returns a one-line error, or an empty string if the order is
@@ -48,8 +49,9 @@ class Probe {
   /// The region name for a callback that is not bound to a region. Such a callback gets a node's first "up"
   /// and last "down" over all regions.
   static constexpr const char* kUnbound = "-";
+  //ALIAS static constexpr const char* kUnbound = kAllRegions;  ///< name in earlier releases
 
-  /// Throws a check error if the module cannot be loaded.
+  /// Loads the kernel module o2probe on `node`. Throws ErrorKind::check if that fails.
   explicit Probe(Node& node);
   ~Probe();
   Probe(const Probe&) = delete;
@@ -58,17 +60,21 @@ class Probe {
   /// Registers an "up" and a "down" callback. Callbacks with a lower priority are called first. They do not
   /// pin the region, except before part 10 of the membership patch series, where every bound callback does.
   std::string add(const std::string& region, int priority) { return listen(region, priority, ""); }
-  /// Registers callbacks that pin the region, as a DLM domain does.
+  /// Registers "up" and "down" heartbeat callbacks that pin the region, as a DLM domain does.
   std::string add_holder(const std::string& region, int priority) {
     return listen(region, priority, " hold");
   }
+  //ALIAS /// The name of add_pinning_callbacks() in earlier releases.
+  //ALIAS std::string add_holder(const std::string& region, int priority) {
+  //ALIAS   return add_pinning_callbacks(region, priority);
+  //ALIAS }
   std::string remove(const std::string& region, int priority);
-  /// Makes every callback sleep for this time from now on, in whole milliseconds.
+  /// Makes every heartbeat callback of o2probe sleep for this time from now on, in whole milliseconds.
   void delay(Duration time);
 
   /// Returns all callback invocations since the module was loaded.
   std::vector<ProbeEvent> events();
-  /// Returns the invocations since the last call of new_events() or new_events_text().
+  /// Returns the heartbeat callback invocations since the last call of new_events() or new_events_text().
   std::vector<ProbeEvent> news();
   std::string told() { return text_of(news()); }
   //ALIAS std::vector<ProbeEvent> news() { return new_events(); }  ///< name in earlier releases
@@ -77,6 +83,8 @@ class Probe {
   /// Returns the live nodes of a region, such as "1 2". With kUnbound it returns the nodes that are live in
   /// any region.
   std::string map(const std::string& region);
+  //ALIAS /// The name of live_nodes_in_region() in earlier releases.
+  //ALIAS std::string map(const std::string& region) { return live_nodes_in_region(region); }
   /// Returns "1" if the node is live in the region, and "0" otherwise.
   std::string status(const std::string& region, int node);
   /// Registers or unregisters a heartbeat backend named o2probe that creates no regions. `request` is
@@ -91,7 +99,7 @@ class Probe {
   std::string query(const std::string& file, const std::string& request);
 
   Node& node_;
-  uint64_t last_sequence_ = 0;  ///< of the last event that new_events() returned
+  uint64_t last_sequence_ = 0;  ///< sequence number of the last event that new_events() returned
 };
 
 }  // namespace o2lab

@@ -11,19 +11,19 @@ namespace o2lab {
 enum class Ready {
   booted,             ///< the nodes answer SSH; no cluster modules are loaded
   o2cb,               ///< o2cb is configured and the volumes are formatted; no heartbeat runs
-  configured = o2cb,  ///< the same state on any stack: the volumes can be mounted
+  configured = o2cb,  ///< a stack-neutral name for `o2cb`: the volumes can be mounted
   heartbeat,          ///< heartbeat runs on every node and volume, and all nodes see each other
   mounted,            ///< every volume is mounted on every node
-  /// Like o2cb, and corosync and Pacemaker run on every node. The only resource is the lab's power switch,
-  /// for fencing. The topology must use the image `stack`.
+  /// The volumes are formatted but not mounted, and corosync and Pacemaker run on every node. The only
+  /// resource is the lab's power switch, for fencing. The topology must use the image `stack`.
   pacemaker,
-  /// Like pacemaker, and a clone of ocf:o2lab:o2member (Pacemaker::kVolume) has mounted the first volume on
-  /// every node.
+  /// Pacemaker runs on every node, and a clone of the resource agent ocf:o2lab:o2member has mounted the first
+  /// volume on every node.
   managed,
 };
 
 const char* name_of(Ready ready);
-/// Parses a name that name_of() returns, or "configured".
+/// Parses the name of a Ready state, such as "mounted" or "configured". Returns nothing for an unknown name.
 std::optional<Ready> ready_named(std::string_view name);
 /// Returns whether Pacemaker runs on the nodes in this state.
 inline bool has_pacemaker(Ready ready) {

@@ -27,13 +27,14 @@ struct StackParts {
 /// checkpoint key includes their hash. Changing a script therefore invalidates old checkpoints.
 struct StackStep {
   std::string name{};
-  Ready leads_to = Ready::configured;  ///< the state that needs this step
+  Ready leads_to = Ready::configured;  ///< the first Ready state that requires this step
   /// The script for each node, by node number. The scripts run in parallel. $UUID0, $UUID1, … expand to the
   /// UUIDs of the OCFS2 volumes.
   std::map<int, std::string> scripts{};
   bool after_every_boot = false;  ///< also run the step when a node has rebooted
   Duration limit = 60s;
-  /// Waits until the step has taken effect on these nodes. It must not change anything on them.
+  /// Waits until the step has taken effect on these nodes. The function must not change anything on the
+  /// nodes.
   void (*settle)(const StackParts&, const std::vector<Node*>&) = nullptr;
   /// The error message for a failed script, followed by the first line of its stderr. If the message is
   /// empty, the error shows the command and its whole output.
@@ -46,8 +47,8 @@ std::map<int, std::string> on_nodes(int first, int last, const std::string& scri
 /// number.
 std::vector<StackStep> mount_steps(const ClusterPlan& plan, const std::function<std::string(int)>& script);
 
-/// The time bounds that follow from a stack's configuration. In user mode a cluster manager decides which
-/// nodes are dead, and the bounds are those of disk heartbeat.
+/// The time bounds for failure detection and fencing that follow from a stack's configuration. For o2cb in
+/// user mode, where a cluster manager decides which nodes are dead, the values are those of disk heartbeat.
 struct StackBounds {
   /// The time from a node's death until the survivors start its recovery.
   Duration dead_earliest{}, dead_latest{};
@@ -114,14 +115,15 @@ struct StackRow {
   /// the mounts.
   bool runs_any_case = false;
   uint16_t port = 0;  ///< the TCP port of the lock manager
-  /// Returns the startup steps. It must not need running nodes, because the checkpoint key is computed first.
+  /// Returns the stack's startup steps. The function must not need running nodes, because the checkpoint key
+  /// is computed from the steps before any node boots.
   std::vector<StackStep> (*steps)(const ClusterPlan&){};
   std::unique_ptr<ClusterStack> (*make)(const StackParts&){};
   /// Returns a one-line error if the plan does not meet the stack's requirements, and otherwise an empty
   /// string. May be null.
   std::string (*lacks)(const ClusterPlan&){};
-  /// Returns the stack's timing settings as text for results. If it is null, results show the topology's o2cb
-  /// settings.
+  /// Returns the stack's timing settings as text for the results. If the pointer is null, the results show
+  /// the topology's o2cb settings.
   std::string (*settings)(const Topology&){};
   /// A script that prints a node's view of the membership, in the input format of compare_views().
   const char* views_script = "";
@@ -133,7 +135,8 @@ struct StackRow {
 };
 
 const std::vector<StackRow>& stacks();
-/// Throws an input error that lists the valid names if `name` is unknown.
+/// Returns the description of the cluster stack `name`. Throws ErrorKind::input with the list of valid names
+/// if `name` is unknown.
 const StackRow& stack_named(const std::string& name);
 inline const StackRow& stack_of(const Topology& topology) {
   return stack_named(topology.stack);
@@ -149,7 +152,8 @@ std::string stack_lacks(const ClusterPlan& plan);
 /// Returns the steps that bring booted nodes to the state `until`.
 std::vector<StackStep> steps_until(const ClusterPlan& plan, Ready until);
 
-/// Return the rows of the two o2cb stacks, from which other stacks derive theirs.
+/// Return the descriptions of the stacks "o2cb" and "o2cb-user". The stack "pacemaker" is derived from the
+/// second.
 StackRow o2cb_stack();
 StackRow o2cb_user_stack();
 

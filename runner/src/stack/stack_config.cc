@@ -71,7 +71,7 @@ std::string power_switch(int nodes, const std::string& delays) {
 }
 
 std::string poison_pills(int nodes, const std::string& device) {
-  // A reset works at once, while an orderly power-off may hang on a broken node.
+  // sbd resets the fenced node, which works at once. An orderly power-off may hang on a broken node.
   return stonith("pills", "fence_o2sbd", nodes,
                  fmt::format(R"(    <nvpair id="pills-device" name="devices" value="{}"/>
     <nvpair id="pills-off" name="pcmk_off_action" value="reboot"/>

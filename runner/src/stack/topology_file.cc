@@ -85,7 +85,7 @@ void read_kernels(const TomlReader& in, Topology& out) {
                 name);
 }
 
-/// Checks the constraints between pairs of keys.
+/// Checks the constraints between pairs of topology keys, such as keepalive_delay < idle_timeout.
 void check_related_keys(const TomlReader& in, const Topology& out) {
   if (out.keepalive_delay >= out.idle_timeout)
     in.refuse("o2net.keepalive_delay",
@@ -110,7 +110,8 @@ Topology parse_topology(std::string_view text, const fs::path& display_path) {
   Topology out;
   read_stack(in, out);
   in.require("cluster.nodes");
-  // All time limits of the cases are computed from these, so the file must set each of them.
+  // All time limits of the cases are computed from the o2cb timeouts, so the topology file must set each
+  // timeout explicitly.
   if (stack_of(out).o2cb)
     for (const char* path :
          {"heartbeat.dead_threshold", "o2net.idle_timeout", "o2net.keepalive_delay", "o2net.reconnect_delay"})

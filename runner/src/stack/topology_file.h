@@ -11,16 +11,16 @@
 namespace o2lab {
 
 /// Reads a topology file. If a value is missing, unknown, of the wrong type, without its unit or out of
-/// range, throws an input error of the form `FILE:LINE: table.key: cause; remedy`.
+/// range, throws ErrorKind::input of the form `FILE:LINE: table.key: cause; remedy`.
 Topology load_topology(const fs::path& file);
 
-/// Like load_topology(), for the text of a file. `display_path` appears in messages and gives the topology
-/// its name.
+/// Parses and validates the text of a topology file, with the same errors as load_topology(). `display_path`
+/// appears in messages and gives the topology its name.
 Topology parse_topology(std::string_view text, const fs::path& display_path);
 
 /// Loads the topology that a --topology value denotes. A value with a '/' or the suffix .toml is a path, and
-/// any other value is a name in the repository's lab/. For an unknown name, throws an input error that lists
-/// the available ones.
+/// any other value is a name in the repository's lab/. For an unknown name, throws ErrorKind::input with a
+/// message that lists the available ones.
 Topology find_topology(const std::string& name_or_path);
 
 /// Returns whether lab/ has a topology of this name.

@@ -23,7 +23,7 @@ class UserRegion {
   std::string remove() { return calls_.rmdir(dir_); }
   /// Creates a link to node `number`. The link is named `as`, or nodeN if `as` is empty.
   std::string link(int number, const std::string& as = "");
-  /// Creates a link to an arbitrary path.
+  /// Creates a symlink named `as` in the region's directory that points to an arbitrary `target`.
   std::string link_path(const std::string& target, const std::string& as) {
     return calls_.ln(target, path(as));
   }

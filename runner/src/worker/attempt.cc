@@ -160,7 +160,8 @@ AuditContext CaseAttempt::audit_context(const CaseSpec& spec, const fs::path& ca
   try {
     topology = lab_.topology_for(spec);
   } catch (const Error&) {
-    // The attempt has already failed with this error.
+    // The exception needs no handling, because the attempt has already been recorded as failed with this
+    // error.
   }
   topology.nodes = spec.nodes;
   topology.volumes = spec.volumes;
@@ -195,7 +196,7 @@ bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool
     context.record.into(so_far);
     if (so_far.failure == FailureClass::infra) return "an infrastructure error occurred";
     if (!brought_up || !live_.is_up()) return "the nodes were never brought up";
-    return lab_.options().keep ? "the nodes were left to the user with --keep" : "";
+    return lab_.options().keep ? "--keep leaves the nodes untouched for inspection" : "";
   };
   if (const std::string reason = skip_reason(); !reason.empty()) {
     skip_audits(context, reason);
@@ -203,7 +204,7 @@ bool CaseAttempt::audit_failed(const CaseSpec& spec, AuditContext& context, bool
   }
   context.record.set_step("audit after the failure");
   recording_errors([&] { live_.cluster().heal(); });
-  // Use a separate hub. The lab's hub aborts every wait once the case has failed.
+  // Wait on a separate WaitHub, because the lab's hub aborts every wait once the case has failed.
   WaitHub hub;
   const WaitHub::Guard stops = hub.add_interrupt([this]() -> std::optional<Error> {
     if (lab_.interrupted()) return Error(ErrorKind::infra, "interrupted");
@@ -235,7 +236,8 @@ std::map<int, HeartbeatRegion> CaseAttempt::end(const CaseSpec& spec, const fs::
     if (!std::exchange(released, true)) source_.release(spec);
   };
   if (!record.failed()) recording_errors([&] { audit_passed(spec, context, release); });
-  // Check now, while the disks of the case still exist: they may be what fills the file system.
+  // Check the host's free disk space now, while the case's disk images still exist. The images may be what
+  // fills the file system.
   if (record.failed()) lab_.check_space();
   const bool saves_state = record.failed() && live_.is_up() && !lab_.interrupted();
   if (saves_state) save_failure_state();
@@ -268,7 +270,8 @@ void CaseAttempt::conclude(const CaseSpec& spec, const fs::path& case_dir,
   const std::optional<Finding> infra_failure = infrastructure_failure(lab_, first_event_);
   if (result.failure != FailureClass::none) {
     lab_.check_space();
-    // An infrastructure failure does not excuse a kernel report that a lost disk or node cannot cause.
+    // A failure of libvirt or nbdkit makes the result an infrastructure error, unless the kernel has reported
+    // a fault that a lost disk or node cannot cause.
     const bool lab_is_to_blame = (infra_failure || !lab_.broken().empty()) && !reports_kernel_fault(result);
     if (infra_failure)
       result.messages.insert(lab_is_to_blame ? result.messages.begin() : result.messages.end(),

@@ -32,7 +32,8 @@ class CaseAttempt {
   Duration behind() const;
 
  private:
-  /// Discards the evidence so far. Everything from now on counts for the case.
+  /// Discards the node deaths, kernel reports and findings recorded so far. Everything from now on counts for
+  /// the case.
   void reset_evidence();
   CaseResult begin(const RegisteredCase& test_case, uint64_t seed);
   /// Runs the audits, saves the state after a failure, and releases the nodes. Returns the heartbeat regions
@@ -64,8 +65,8 @@ class CaseAttempt {
   ClusterSource& source_;
   size_t first_event_ = 0;
   Duration initial_lag_{};  ///< the lab clock's lag when the attempt started
-  std::mutex state_mutex_;  ///< the body may use several threads
-  fs::path state_dir_;      ///< the case directory; cleared once the state is saved
+  std::mutex state_mutex_;  ///< needed because the case body may use several threads
+  fs::path state_dir_;      ///< the case directory; cleared once save_failure_state() has run
 };
 
 }  // namespace o2lab

@@ -17,7 +17,7 @@ namespace o2lab {
 inline constexpr const char* kBundleName = "bundle.tar.zst";
 inline constexpr const char* kManifestName = "MANIFEST.json";
 
-/// A "piece" is one file of a bundle. Its content is read or generated when the bundle is written.
+/// One file of a bundle. Its content is read or generated when the bundle is written.
 struct BundlePiece {
   std::string name;                   ///< the path within the bundle
   fs::path file;                      ///< source file; unused if `make` is set
@@ -31,16 +31,16 @@ struct BundleLimits {
   uint64_t total = 4ULL << 30;  ///< maximum bytes of all files; files that do not fit are left out
 };
 
-/// Writes the archive: all available pieces in the given order, then MANIFEST.json. The manifest is `head`
-/// plus "pieces", a list with {"name", "size", "sha256"} or {"name", "missing": reason} for each piece.
-/// Returns the manifest. Missing pieces are no error. If the archive itself cannot be written, throws an
-/// infra error and leaves no file.
+/// Writes the archive: all available `pieces` in the given order, then MANIFEST.json. The manifest is `head`
+/// plus "pieces", a list with {"name", "size", "sha256"} or {"name", "missing": reason} for each file.
+/// Returns the manifest. A missing file is no error. If the archive itself cannot be written, throws
+/// ErrorKind::infra and leaves no archive.
 nlohmann::ordered_json write_bundle(const fs::path& file, const std::string& top,
                                     const std::vector<BundlePiece>& pieces, nlohmann::ordered_json head,
                                     const BundleLimits& limits = {});
 
-/// Checks the pieces of an extracted bundle against the sizes and checksums in its MANIFEST.json, and returns
-/// the manifest. Throws an input error that names the piece that differs.
+/// Checks the files of an extracted bundle against the sizes and checksums in its MANIFEST.json, and returns
+/// the manifest. Throws ErrorKind::input with the name of the file that differs.
 nlohmann::json check_bundle(const fs::path& dir);
 
 }  // namespace o2lab

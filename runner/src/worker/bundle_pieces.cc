@@ -119,7 +119,8 @@ class BundleContents {
       if (used.missing.empty()) included += (included.empty() ? "" : ", ") + used.name;
     }
     if (!included.empty())
-      fmt::print(stderr, "o2lab: {}: the bundle includes these files beside the script: {}\n",
+      fmt::print(stderr,
+                 "o2lab: {}: the failure bundle also contains these files, which the script uses: {}\n",
                  source_.result->full_name(), included);
     file("lab/steps.bash", source_.repository / "lab/steps.bash");
   }
@@ -181,7 +182,8 @@ class BundleContents {
   std::vector<PatchLocation> patch_locations(const fs::path& series, const std::string& name) const {
     std::vector<PatchLocation> out{
         {patch_path_in_series(series, name), "kernel-config/patches/" + name, true}};
-    // The build may come from another checkout that uses the same cache.
+    // The kernel may have been built from another checkout that shares the build cache, so search that
+    // checkout too.
     for (const fs::path& root : {source_.repository, series.parent_path().parent_path().parent_path()}) {
       if (root.empty()) continue;
       std::set<fs::path> dirs{"kernel-config/fixes", "kernel-config/patches", "kernel-config/planted"};

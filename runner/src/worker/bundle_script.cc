@@ -27,7 +27,7 @@ if [ -n "$missing" ] && command -v dpkg-query >/dev/null; then
 fi
 # When run as root, libvirt 9.0 looks up this user before it reads its configuration.
 if [ "$(id -u)" = 0 ] && ! getent passwd libvirt-qemu >/dev/null; then
-  echo "{0}: a user is missing: useradd --system --user-group --no-create-home --shell /usr/sbin/nologin libvirt-qemu" >&2
+  echo "{0}: libvirt needs the system user libvirt-qemu; create it with: useradd --system --user-group --no-create-home --shell /usr/sbin/nologin libvirt-qemu" >&2
   exit 3
 fi
 )sh",

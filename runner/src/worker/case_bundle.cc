@@ -19,7 +19,7 @@ constexpr const char* kStagingName = ".bundles";
 /// A symlink in the case directory that points to the staging directory while the bundle is being collected.
 constexpr const char* kClaimName = "bundle.part";
 
-/// Locks the directory, so that only one worker of the run at a time counts the bundles.
+/// Locks a directory with flock(2), so that only one worker of the run at a time counts the existing bundles.
 UniqueFd lock_dir(const fs::path& dir) {
   UniqueFd fd(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd || ::flock(fd.get(), LOCK_EX) != 0) fail_errno(fmt::format("lock {}", dir.native()));
@@ -81,7 +81,8 @@ void CaseBundle::keep_memory(Cluster& cluster) noexcept {
       return;
     }
     const MemoryDumps dumps = dump_memory(domains, staging(), [&](bool on) { cluster.lift_disks(on); });
-    // Power off the nodes that were stopped for their memory. They have panicked and would only reboot.
+    // Power off the nodes whose QEMU was stopped to preserve their memory for the dump. Those nodes have
+    // panicked and would only reboot.
     for (Node* node : cluster.nodes())
       if (node->memory_kept()) node->power_off();
     uint64_t bytes = 0;

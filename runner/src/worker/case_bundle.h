@@ -22,10 +22,11 @@ struct BundleSource {
   const CaseResult* result = nullptr;
   const KernelBuild* kernel = nullptr;        ///< the nodes' kernel, with the modules that they ran
   std::map<int, const KernelBuild*> kernels;  ///< per-node overrides of `kernel`
-  /// The nodes' image, and the default image, which every run needs to start.
+  /// The guest images for the bundle: the image that the nodes booted, and the default image, without which
+  /// no run can start.
   std::vector<const ImageBuild*> images;
-  fs::path repository;        ///< checkout with the patches of bugs and planted defects
-  fs::path topology;          ///< the TOML file
+  fs::path repository;        ///< checkout with the patches of known and deliberately added bugs
+  fs::path topology;          ///< the topology's TOML file
   std::vector<Event> events;  ///< the timeline of the case
   fs::path case_dir;
   nlohmann::ordered_json repro;  ///< how to run the case again: see commands/repro/repro_bundle.cc
@@ -49,7 +50,7 @@ class CaseBundle {
   void keep_volumes(Cluster& cluster) noexcept;
   /// Records files below case/ that could not be collected. `pieces` maps each name to the reason.
   void lacks(Cluster& cluster, const std::map<std::string, std::string>& pieces);
-  /// Discards everything that was collected.
+  /// Discards the memory dumps, volume images and other files collected for the bundle.
   void drop() noexcept;
   /// Writes the bundle and lists it in `result`. If there is none, prints the reason to stderr.
   void leave(const BundleSource& source, CaseResult& result) noexcept;
@@ -66,7 +67,7 @@ class CaseBundle {
   const int limit_;
   EventLog& events_;
   fs::path case_dir_, cluster_dir_;
-  std::optional<TemporaryDir> staging_;  ///< set if this failure may have a bundle
+  std::optional<TemporaryDir> staging_;  ///< holds the collected files; unset if no bundle is due
   bool refused_ = false;
   std::map<std::string, std::string> missing_;  ///< the reason for each missing file, by name
 };

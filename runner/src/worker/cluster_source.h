@@ -15,8 +15,9 @@ class ClusterSource {
  public:
   virtual ~ClusterSource() = default;
 
-  /// Does preparatory work that does not count towards the case's duration. Returns false if nodes failed
-  /// meanwhile; the case then fails with the reason in the evidence. Never throws.
+  /// Does preparatory work, such as creating a checkpoint, that does not count towards the case's duration.
+  /// Returns false if nodes failed meanwhile; the reason is then recorded as a failure of the case. Never
+  /// throws.
   virtual bool get_ready(const CaseSpec&) { return true; }
   /// Brings the cluster to the state in which the case starts, using `seed` for random choices. Returns the
   /// key of the checkpoint that the nodes were restored from, or an empty string if they booted.

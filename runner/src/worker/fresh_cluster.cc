@@ -39,7 +39,8 @@ RestoreDelays random_restore_delays(const Topology& topology, int nodes, const s
   const auto up_to = [&](Duration max) {
     return Duration(std::uniform_int_distribution<Duration::rep>(0, max.count())(random));
   };
-  // Stay well below the idle timeout of o2net connections.
+  // Keep the delay between resuming nodes well below the o2net idle timeout, so that no connection is
+  // dropped.
   const Duration max =
       std::min<Duration>(Topology::heartbeat_period, (topology.idle_timeout - topology.keepalive_delay) / 2);
   RestoreDelays out;
@@ -101,7 +102,8 @@ void FreshCluster::report_no_checkpoint(const std::string& reason) {
 
 std::optional<CheckpointStore::Found> FreshCluster::find_or_make(const CaseSpec& spec) {
   const RunOptions& options = lab_.options();
-  // With the gcov kernel, every case's coverage would include the creation of the checkpoint.
+  // The gcov kernel uses no checkpoints, because every case's coverage would include the creation of the
+  // checkpoint.
   if (options.fresh || spec.fresh || options.naive_disk || !options.connect.empty() ||
       flavour_in(spec, options.flavour) == "gcov")
     return std::nullopt;
@@ -144,7 +146,7 @@ std::optional<CheckpointStore::Found> FreshCluster::find_or_make(const CaseSpec&
     return store_.find(key);
   } catch (const std::exception& error) {
     live_.drop();
-    // The caller reports the interruption.
+    // After Ctrl-C, return without a checkpoint. The caller reports the interruption.
     if (lab_.interrupted()) return std::nullopt;
     if (const auto death = evidence_.oracle.complaint(); death && !evidence_.record.failed())
       evidence_.record.fail(FailureClass::kernel, *death);
@@ -169,8 +171,8 @@ void FreshCluster::make(const CaseSpec& spec, const nlohmann::json& inputs,
     live_.prepare(spec);
   } catch (const Error& error) {
     // Record the error, because it would also have failed the case if the case had booted these nodes.
-    // Environment and infra errors are exempt: a host that cannot run savable nodes may still run ordinary
-    // ones.
+    // ErrorKind::environment and ErrorKind::infra are exempt: a host that cannot run savable nodes may still
+    // run ordinary ones.
     if (error.kind() != ErrorKind::environment && error.kind() != ErrorKind::infra)
       lab_.record(error, evidence_.record);
     throw;
@@ -235,7 +237,7 @@ bool FreshCluster::restore(const CaseSpec& spec, const CheckpointStore::Found& f
   Cluster& cluster = live_.cluster();
   RestoreDelays delays;
   if (begins_with_disk_heartbeat(spec) && delay_seed)
-    // All cases of a run share the seed, so mix in the case name.
+    // All cases of a run share the seed, so the case name is mixed in to give each case different delays.
     delays = random_restore_delays(cluster.topology(), cluster.size(),
                                    fmt::format("{} {}.{}", *delay_seed, spec.suite, spec.name));
   const TimePoint begun = Clock::now();

@@ -16,10 +16,12 @@ class FreshCluster : public ClusterSource {
  public:
   FreshCluster(LabContext& lab, LiveCluster& live, CaseEvidence& evidence);
 
-  /// Finds the checkpoint for this case, or creates it, which takes as long as starting the cluster.
+  /// Finds the checkpoint for this case, or creates the checkpoint if there is none. Creating one takes as
+  /// long as starting the cluster.
   bool get_ready(const CaseSpec& spec) override;
   std::string bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t seed) override;
-  /// Like bring_up(), but resumes the nodes without random delays.
+  /// Brings the cluster to the state in which the case starts, without the random delays that bring_up() adds
+  /// when it resumes restored nodes.
   std::string bring_up_as_saved(const CaseSpec& spec, const fs::path& dir);
   fs::path log_dir(const fs::path& case_dir) const override { return case_dir; }
   void release(const CaseSpec&) override { live_.power_off(); }
@@ -30,7 +32,8 @@ class FreshCluster : public ClusterSource {
   std::optional<CheckpointStore::Found> find_or_make(const CaseSpec& spec);
   void make(const CaseSpec& spec, const nlohmann::json& inputs, CheckpointStore::Making writer);
   std::string bring_up(const CaseSpec& spec, const fs::path& dir, std::optional<uint64_t> delay_seed);
-  /// Returns false if the checkpoint is unusable. The nodes are then off and the evidence is reset.
+  /// Restores the nodes from a checkpoint. Returns false if the checkpoint is unusable; the nodes are then
+  /// off, and their recorded deaths and kernel reports are discarded.
   bool restore(const CaseSpec& spec, const CheckpointStore::Found& found, std::optional<uint64_t> delay_seed);
   void report_no_checkpoint(const std::string& reason);
 
@@ -40,7 +43,7 @@ class FreshCluster : public ClusterSource {
   CheckpointStore store_;
   std::optional<CheckpointStore::Found> found_;  ///< the checkpoint for the next bring_up()
   fs::path failed_consoles_;                     ///< console logs of a failed checkpoint creation
-  bool reported_no_checkpoint_ = false;          ///< limits that warning to once per worker
+  bool reported_no_checkpoint_ = false;          ///< the "no checkpoint" warning has been printed
 };
 
 }  // namespace o2lab

@@ -176,7 +176,8 @@ void LabContext::check_space() {
 
 void LabContext::record(const Error& error, CaseRecord& record) {
   if (stop_.raised()) record.mark_interrupted();
-  // A kernel report or a death is already in the record; the error of the wait that it ended adds nothing.
+  // The case's record already has the kernel report or node death. The error from the wait that it aborted
+  // would only repeat it.
   if (error.kind() == ErrorKind::kernel && record.failed()) return;
   record.fail(class_of(error), error.what());
   if (error.kind() == ErrorKind::environment) unusable_reason_ = error.what();

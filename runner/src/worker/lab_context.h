@@ -30,11 +30,11 @@ class LabContext {
  public:
   using MakeHypervisor = std::function<std::unique_ptr<Hypervisor>(const fs::path& runtime_dir)>;
 
-  /// Finds the builds, probes KVM and creates the run directory. Input and environment errors are thrown
-  /// before anything is started. Ctrl-C and similar signals raise `stop`, which aborts any wait. `make`
-  /// creates the hypervisor; if it is empty, libvirt is used.
+  /// Finds the builds, probes KVM and creates the run directory. Throws ErrorKind::input or
+  /// ErrorKind::environment before anything is started. Ctrl-C and similar signals raise `stop`, which aborts
+  /// any wait. `make` creates the hypervisor; if `make` is empty, libvirt is used.
   LabContext(const RunOptions& options, const StopFd& stop, const MakeHypervisor& make = {});
-  /// The cluster must be destroyed first.
+  /// The lab's Cluster must be destroyed before this LabContext, because the nodes use its services.
   ~LabContext();
   LabContext(const LabContext&) = delete;
   LabContext& operator=(const LabContext&) = delete;
@@ -61,12 +61,13 @@ class LabContext {
   const KernelBuild& kernel(const std::string& flavour);
   const ImageBuild& image(const std::string& flavour);
   Topology topology_for(const CaseSpec& spec) const;
-  /// Returns the plan of the cluster that the case needs. For `record`, see ClusterPlan::record.
+  /// Returns the plan of the cluster that the case needs. `record` enables the recording of network frames,
+  /// disk requests and trace events.
   ClusterPlan plan_of(const CaseSpec& spec, const fs::path& log_dir, bool record = true);
 
   /// Returns the default speed of the lab clock, which a case can override.
   const Pace& usual_pace() const { return usual_pace_; }
-  /// Sets the clock for the next cluster. No cluster may be up.
+  /// Sets the speed of the lab clock for the next cluster. No cluster may be running.
   void set_clock(const Pace& wanted);
   /// Returns the lab clock, or null if the nodes use the host's clock.
   const LabClock* clock() const { return clock_.get(); }
@@ -79,7 +80,7 @@ class LabContext {
   /// Marks the lab as unusable if the disk is nearly full. A full disk causes all kinds of failures that must
   /// not be blamed on the kernel.
   void check_space();
-  /// Adds an error to the record of the running case. An environment error ends the run.
+  /// Adds an error to the record of the running case. An error of ErrorKind::environment also ends the run.
   void record(const Error& error, CaseRecord& record);
 
  private:

@@ -43,7 +43,8 @@ void LabControl::serve() {
     try {
       faults_.end_expired();
     } catch (const std::exception&) {
-      // The error is recorded in the timeline, and the next fault request will run into it too.
+      // Ending an expired fault has failed. The error is recorded in the timeline, and the next fault request
+      // will run into it too.
     }
     const UniqueFd peer(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!peer) continue;

@@ -13,11 +13,12 @@ namespace o2lab {
 
 /// Serves a unix socket in the lab's runtime directory that only the owner can open. Each connection carries
 /// one request, and requests are handled one at a time. A request is {"fault": FaultRequest}, {"faults":
-/// true} or {"heal": number}, plus the fields "program" and "lab" of Caller. The reply is {"lines": […]} or
-/// {"error": text, "kind": ErrorKind}.
+/// true} or {"heal": number}, plus the fields "program" and "lab" of UserInvocation. The reply is {"lines":
+/// […]} or {"error": text, "kind": ErrorKind}.
 class LabControl {
  public:
-  /// `before_request`, if set, is called before each request. For `remount`, see ManualFaults.
+  /// `before_request`, if set, is called before each request. With `remount`, a node that a request restarts
+  /// mounts its volumes again.
   LabControl(const fs::path& runtime_dir, Lab& lab, std::function<void()> before_request = {},
              bool remount = false);
   ~LabControl();
@@ -37,7 +38,7 @@ class LabControl {
 };
 
 /// Sends a request to the lab with this runtime directory. Returns the lines of the reply, or throws the
-/// error in it. Throws an input error if the lab has no control socket, as while it runs a C++ case.
+/// error in it. Throws ErrorKind::input if the lab has no control socket, as while it runs a C++ case.
 std::vector<std::string> ask_lab(const fs::path& runtime_dir, const nlohmann::json& request);
 
 }  // namespace o2lab

@@ -132,7 +132,7 @@ LabRecord find_lab(const std::string& id, const fs::path& repository) {
     all += fmt::format("{} {} ({}{})", all.empty() ? "" : ",", lab.id, lab.what,
                        here ? "" : " of " + lab.repository.native());
   }
-  if (!id.empty()) fail(ErrorKind::input, "no lab {}: choose one with --lab:{}", id, all);
+  if (!id.empty()) fail(ErrorKind::input, "no running lab has the ID {}: choose one with --lab:{}", id, all);
   if (open.empty())
     fail(ErrorKind::input, "no lab of this checkout was left running by `{} up`: choose one with --lab:{}",
          typed_program(), all);

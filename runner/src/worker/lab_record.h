@@ -17,7 +17,7 @@ namespace o2lab {
 struct LabRecord {
   struct NodeEntry {
     int number = 0;
-    uint16_t ssh_port = 0;  ///< on 127.0.0.1
+    uint16_t ssh_port = 0;  ///< the host port on 127.0.0.1 that is forwarded to the node's SSH
   };
   std::string id;
   pid_t pid = 0;  ///< the worker process
@@ -25,10 +25,10 @@ struct LabRecord {
   /// The worker's supervisor process, set by PublishedLab. Once it has exited, no process of the lab is left.
   pid_t supervisor = 0;
   unsigned long long supervisor_start_time = 0;
-  std::string started;   ///< wall time
+  std::string started;   ///< wall clock time at which the lab started
   std::string what;      ///< such as "up three-node" or "run Fencing.DiskHung"
-  std::string kernel;    ///< name and description; empty if an older o2lab wrote the record
-  std::string cluster;   ///< ClusterSettings::setup(); empty in older records
+  std::string kernel;    ///< kernel name and description; empty in older records
+  std::string cluster;   ///< one line with the cluster's settings; empty in older records
   bool by_hand = false;  ///< started by `o2lab up`, so `o2lab down` may end it
   bool kept = false;     ///< a case has failed, and the nodes stay up for inspection (--keep)
   fs::path repository;   ///< checkout of the lab; empty if an older o2lab wrote the record
@@ -57,14 +57,15 @@ class PublishedLab {
 /// Returns the labs whose worker is alive, oldest first, and deletes the records of dead workers.
 std::vector<LabRecord> running_labs();
 /// Returns the lab named `id`. If `id` is empty, returns the only lab of this checkout that `o2lab up` or
-/// --keep has left running. If there is no unique match, throws an input error that lists the running labs.
+/// --keep has left running. If there is no unique match, throws ErrorKind::input with a message that lists
+/// the running labs.
 LabRecord find_lab(const std::string& id, const fs::path& repository);
-/// Like find_lab(), for commands that only inspect nodes. If this checkout has exactly one lab, it is chosen
-/// even while it runs a case.
+/// Finds a running lab for commands that only inspect nodes. If `id` is empty and this checkout has exactly
+/// one lab, that lab is chosen even while it runs a case. Otherwise the rules of find_lab() apply.
 LabRecord lab_to_enter(const std::string& id, const fs::path& repository);
 /// Returns whether the lab belongs to this checkout. A record without a checkout matches any.
 bool is_of(const LabRecord& lab, const fs::path& repository);
-/// Finds a node by "node2" or "2"; throws an input error if the lab has no such node.
+/// Finds a node by "node2" or "2"; throws ErrorKind::input if the lab has no such node.
 LabRecord::NodeEntry find_node(const LabRecord& lab, const std::string& name);
 /// Writes a configuration file for ssh(1), scp(1) and similar programs, with the nodes as hosts node1, node2,
 /// …, and returns its path.

@@ -47,8 +47,8 @@ class LiveCluster {
 
  private:
   std::vector<SbdMessage> sbd_messages_so_far(const fs::path& dir, int nodes, int volumes);
-  /// Records a node's death, and returns true if it fails the case. For `since` and `messages`, see
-  /// death_of().
+  /// Records a node's death, and returns true if the death fails the case. `since` and `messages` are passed
+  /// to death_of(), which determines the cause of death.
   bool node_gone(const NodeGone& gone, TimePoint since,
                  const std::function<std::vector<SbdMessage>()>& messages);
   void domain_event(const DomainEvent& event);
@@ -61,7 +61,7 @@ class LiveCluster {
   std::unique_ptr<Cluster> cluster_;
   std::unique_ptr<O2cb> o2cb_;
   std::unique_ptr<PublishedLab> published_;
-  Duration qemu_cpu_ = Duration::zero();  ///< the CPU time of earlier clusters
+  Duration qemu_cpu_ = Duration::zero();  ///< QEMU CPU time of clusters already destroyed
 };
 
 }  // namespace o2lab

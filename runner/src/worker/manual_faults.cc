@@ -96,8 +96,9 @@ std::string ManualFaults::rejoin(Node& node, const Caller& caller) {
   const CaseSpec& spec = lab_.spec();
   if (spec.ready == Ready::booted || spec.ready == Ready::o2cb) return "";
   if (!stack_of(lab_.topology()).runs_any_case)
-    return fmt::format("; {} has not joined: in user mode you or the cluster manager decide that",
-                       node.name());
+    return fmt::format(
+        "; {} has not rejoined the cluster: on this stack, you or the cluster manager must add it",
+        node.name());
   if (spec.ready == Ready::heartbeat) {
     if (!stack_of(lab_.topology()).o2cb) return "";
     lab_.o2cb().start_heartbeat(node);
@@ -198,7 +199,8 @@ std::vector<std::string> ManualFaults::heal(int number, const Caller& caller) {
     one = active_.erase(one);
   }
   if (out.empty() && number != 0)
-    fail(ErrorKind::input, "no fault {} is active: see {}", number, caller.command("faults"));
+    fail(ErrorKind::input, "no active fault has the number {}: list the faults with {}", number,
+         caller.command("faults"));
   return out;
 }
 

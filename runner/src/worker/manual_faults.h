@@ -13,7 +13,7 @@ namespace o2lab {
 /// How the user invoked o2lab. Replies use it to suggest commands that can be pasted.
 struct Caller {
   std::string program = "o2lab";
-  std::string lab = {};  ///< as given by --lab
+  std::string lab = {};  ///< the lab ID that the user gave with --lab, if any
   /// Returns a command line such as "build/o2lab heal 1 --lab ID".
   std::string command(const std::string& arguments) const {
     return program + " " + arguments + (lab.empty() ? "" : " --lab " + lab);
@@ -27,13 +27,13 @@ class ManualFaults {
   /// restarted node is brought back to the lab's Ready state, so it mounts its volumes again.
   ManualFaults(Lab& lab, bool remount) : lab_(lab), remount_(remount) {}
 
-  /// Injects a fault. Returns one line that describes the fault and how to end it. Throws an input error if
+  /// Injects a fault. Returns one line that describes the fault and how to end it. Throws ErrorKind::input if
   /// the node is off or does not exist.
   std::string begin(const FaultRequest& request, const Caller& caller);
   /// Returns a line for each active fault.
   std::vector<std::string> held(const Caller& caller);
-  /// Ends the fault with this number, or all (0); returns a line for each. Throws an input error if no active
-  /// fault has this number.
+  /// Ends the fault with this number, or all (0); returns a line for each. Throws ErrorKind::input if no
+  /// active fault has this number.
   std::vector<std::string> heal(int number, const Caller& caller);
   /// Ends the faults whose time limit has passed.
   void end_expired();

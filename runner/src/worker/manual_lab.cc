@@ -28,7 +28,8 @@ void ManualLab::open_to_requests(const CaseSpec& spec) {
   spec_ = spec;
   lab_ = std::make_unique<Lab>(spec_, live_.cluster(), live_.o2cb(), context_.hub(), context_.events(),
                                evidence_.oracle, evidence_.record);
-  // Clear the evidence before each request, so that an earlier node death does not abort the next fault.
+  // Clear the recorded node deaths and kernel reports before each request, so that an earlier death does not
+  // abort the next fault.
   control_ = std::make_unique<LabControl>(
       context_.runtime_dir(), *lab_, [this] { evidence_.reset(); }, true);
 }

@@ -7,15 +7,18 @@
 
 namespace o2lab {
 
-/// Holds one cluster at a time. The destructor powers it off.
+/// A lab without cases that holds one cluster at a time. The destructor powers the cluster off.
 class ManualLab {
  public:
-  /// Throws the same errors as the constructor of LabContext.
+  /// Finds the builds and creates the run directory. Throws ErrorKind::input or ErrorKind::environment before
+  /// anything is started.
   ManualLab(const RunOptions& options, const StopFd& stop);
 
-  /// Boots a cluster and brings it to the Ready state of `spec`. For `record`, see ClusterPlan::record.
+  /// Boots a cluster and brings it to the Ready state of `spec`. `record` enables the recording of network
+  /// frames, disk requests and trace events.
   Cluster& boot(const CaseSpec& spec, bool record = true);
-  /// Like boot(), but restores a checkpoint if one exists or can be created.
+  /// Brings a cluster to the Ready state of `spec` by restoring a checkpoint. Boots the nodes if no
+  /// checkpoint exists or can be created.
   Cluster& restore(const CaseSpec& spec);
   /// True if the current cluster was restored from a checkpoint.
   bool came_from_checkpoint() const { return from_checkpoint_; }
@@ -34,7 +37,7 @@ class ManualLab {
   LiveCluster live_;
   FreshCluster source_;
   bool from_checkpoint_ = false;
-  CaseSpec spec_;  ///< must outlive lab_
+  CaseSpec spec_;  ///< declared before lab_, which refers to it
   std::unique_ptr<Lab> lab_;
   std::unique_ptr<LabControl> control_;
 };

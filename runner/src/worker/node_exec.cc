@@ -83,21 +83,22 @@ int run_on_one(SshStream& stream, Output& output, const NodeCommand& request, co
   try {
     output.finish();
   } catch (const std::exception&) {
-    // The output has been closed, and that error was already reported.
+    // This process's stdout or stderr has been closed, and that error was already reported.
   }
   if (!message.empty()) fmt::print(stderr, "o2lab: {}\n", message);
   return status;
 }
 
-/// Wraps the command in timeout(1), because dropbear does not kill a command when its channel closes. The
-/// node kills it shortly after the client has stopped waiting.
+/// Wraps the command in timeout(1), because the node's SSH server (dropbear) does not kill a command when its
+/// channel closes. timeout(1) kills the command shortly after the client has stopped waiting.
 std::string command_with_timeout(const NodeCommand& request) {
   if (!request.limit) return request.command;
   return shell_line({"exec", "timeout", "--kill-after=1",
                      fmt::format("{:.1f}", to_seconds(*request.limit) + 0.5), "sh", "-c", request.command});
 }
 
-/// Returns false for a background job, which the kernel would stop if it read from the terminal.
+/// Returns whether this process can read stdin. A background job cannot, because the kernel would stop it
+/// when it reads from the terminal.
 bool may_read_stdin() {
   return ::isatty(STDIN_FILENO) == 0 || ::tcgetpgrp(STDIN_FILENO) == ::getpgrp();
 }

@@ -18,7 +18,7 @@ namespace o2lab {
 constexpr int kNoConnection = 255;
 constexpr int kTimedOut = 124;
 
-/// One command for several nodes.
+/// A shell command to run on several nodes, with its options.
 struct NodeCommand {
   std::vector<SshTarget> nodes;
   std::string command;
@@ -35,7 +35,8 @@ std::map<int, int> exec_on_nodes(const NodeCommand& request, const StopFd& gone)
 /// Splits a stream into lines and puts `prefix` before each.
 class PrefixedLines {
  public:
-  /// An incomplete line is buffered in memory, so it is split when it reaches this length.
+  /// The maximum length of an output line in bytes. A longer line is split, because incomplete lines are
+  /// buffered in memory.
   static constexpr size_t kMaxLine = 1 << 20;
 
   explicit PrefixedLines(std::string prefix) : prefix_(std::move(prefix)) {}

@@ -6,7 +6,7 @@
 
 namespace o2lab {
 
-/// Throws an environment error with a one-line remedy if a required program or /etc/mtab is missing, or if
+/// Throws ErrorKind::environment with a one-line remedy if a required program or /etc/mtab is missing, or if
 /// the file system of `results` has less than 256 MiB free. For scale, one case with three nodes has used 40
 /// MiB.
 void require_host(const fs::path& results);

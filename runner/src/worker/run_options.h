@@ -21,26 +21,26 @@ inline constexpr const char* kShortTimeouts = "short";
 struct RunOptions {
   fs::path repository;
   std::string flavour = "lab";
-  std::string topology;  ///< name or file; empty: what each case asks for
+  std::string topology;  ///< name or path of a topology; empty: each case's own
   Accel accel = Accel::automatic;
   std::optional<Pace> clock;  ///< speed of the lab's clock relative to the host's; empty: default_pace()
-  std::string connect;        ///< libvirt URI; empty: embedded
+  std::string connect;        ///< libvirt URI; empty: use libvirt's embedded QEMU driver
   fs::path results;           ///< the parent directory of run directories
   std::string command;        ///< command line that repeats this run
   uint64_t seed = 0;
   std::optional<Schedule> schedule;  ///< faults to inject; empty: each case derives them from the seed
   int shrink = 8;                    ///< maximum tries to find a smaller failing schedule; 0: none
   bool keep = false;                 ///< stop at the first failure and keep its nodes up
-  bool naive_disk = false;           ///< see ClusterPlan::naive_disk
+  bool naive_disk = false;           ///< QEMU opens the shared disk images itself, without nbdkit
   bool fresh = false;                ///< boot nodes for every case; neither use nor make a checkpoint
   bool no_faults = false;            ///< inject no faults, to verify that the cases then fail
-  std::string run_id;                ///< run that this lab belongs to; empty: a run of its own
+  std::string run_id;                ///< ID of the run that this worker joins; empty: start a new run
   int lab = 0;                       ///< number of this lab in the run, from 1
   int bundles = 3;                   ///< maximum number of failures in the run that get a bundle
   /// Returns true if cases/expected.toml expects this failure, in which case no bundle is written. May be
   /// empty.
   std::function<bool(const CaseResult&)> as_expected;
-  std::function<void()> on_stay;  ///< called when `keep` holds a failed case for inspection
+  std::function<void()> on_stay;  ///< called when --keep holds a failed case for inspection
 };
 
 }  // namespace o2lab

@@ -51,7 +51,7 @@ void SwappedCluster::choose(const RegisteredCase& test_case, const ModulePrefix&
 std::string SwappedCluster::bring_up(const CaseSpec& spec, const fs::path& case_dir, uint64_t) {
   const bool boots = !live_.is_up();
   if (boots) {
-    // The logs grow for as long as the nodes live. end() copies the part that belongs to each attempt.
+    // The logs grow for as long as the nodes live. end_case() copies the part that belongs to each attempt.
     copied_bytes_.clear();
     fs::create_directories(dir_);
     const ClusterPlan plan = lab_.plan_of(spec, dir_);
@@ -91,7 +91,8 @@ bool SwappedCluster::reset_nodes(const CaseSpec& spec) {
       evidence_.record.was_interrupted() ||
       (so_far.failure != FailureClass::none && so_far.failure != FailureClass::expectation);
   if (!live_.is_up() || unsafe_to_reuse || !so_far.kernel_reports.empty() || !spec.umount) return false;
-  // The daemons of other stacks keep their modules in use.
+  // Nodes on a stack other than o2cb cannot be reused, because its daemons keep the modules from being
+  // unloaded.
   if (!stack_of(live_.cluster().topology()).o2cb) return false;
   evidence_.record.set_step("empty the nodes");
   // With patches applied, unloading the modules must not leak anything except the known upstream leak.

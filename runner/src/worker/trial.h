@@ -18,7 +18,7 @@ struct Trial {
   bool boots = false;      ///< boot new nodes instead of restoring a checkpoint or reusing nodes
   std::string as = {};     ///< if set, replaces the case name (without the suite) in the results
   bool known_red = false;  ///< a failure is expected, so no bundle is written
-  int side = 0;            ///< an opaque tag that the strategy gets back with the result
+  int side = 0;            ///< the caller's tag for the trial, such as its side in an A/B test
   std::string label = {};  ///< shown after the case name in progress output; not sent to the worker
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Trial, test, repetition, kernel, prefix, boots, as, known_red, side)

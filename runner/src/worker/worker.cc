@@ -259,7 +259,8 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
     source.run = &lab_.result();
     source.result = &result;
     source.kernel = &lab_.kernel(flavour_in(spec, options.flavour));
-    // The build that the swapped modules come from is bootable, so the bundle needs no other kernel.
+    // The build directory of the swapped modules also has a bootable kernel, so the bundle needs only that
+    // build.
     std::optional<KernelBuild> of_modules;
     if (modules_)
       source.kernel = &of_modules.emplace(

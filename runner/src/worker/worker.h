@@ -14,7 +14,7 @@
 namespace o2lab {
 
 /// The main function of a worker process. Runs the trials that arrive on `fd` (worker/json_lines.h) until the
-/// stream ends or `stop` is raised, and returns an exit code. `number` becomes RunOptions::lab.
+/// stream ends or `stop` is raised, and returns an exit code. `number` is the lab's number in the run.
 int serve_trials(const RunOptions& options, const StopFd& stop, int number, int fd);
 
 /// Returns the case with the trial's overrides applied: Trial::kernel and Trial::boots.
@@ -23,7 +23,8 @@ RegisteredCase case_for(RegisteredCase one, const Trial& trial);
 /// Runs cases in one lab, one after another.
 class Worker {
  public:
-  /// Throws the same errors as the constructor of LabContext.
+  /// Finds the builds and creates the run directory. Throws ErrorKind::input or ErrorKind::environment before
+  /// anything is started.
   Worker(const RunOptions& options, const StopFd& stop, const LabContext::MakeHypervisor& make = {});
 
   /// Runs a case. The case is retried once after an infrastructure error, and retried on a slower lab clock
@@ -64,8 +65,8 @@ class Worker {
   CaseBundle bundle_;
   std::optional<ModulePrefix> modules_;  ///< modules to swap in; empty: the kernel's own
   size_t first_event_ = 0;               ///< position of the last attempt's first event
-  Duration clock_lag_{};                 ///< CaseAttempt::clock_lag() of the last attempt
-  Pace pace_;                            ///< the clock speed for the next attempt
+  Duration clock_lag_{};  ///< how far the nodes lagged behind the lab clock in the last attempt
+  Pace pace_;             ///< the clock speed for the next attempt
 };
 
 }  // namespace o2lab
