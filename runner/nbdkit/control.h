@@ -11,12 +11,13 @@
 
 namespace o2lab {
 
-/// Serves any number of clients, one command at a time. Each command and each reply is one line.
+/// The server of the control socket. It serves any number of clients, one command at a time. Each command and
+/// each reply is one line.
 class Control {
  public:
   using Handler = std::function<std::string(const std::string&)>;
 
-  /// Throws an infra error if the socket cannot be created.
+  /// Throws ErrorKind::infra if the socket cannot be created.
   Control(const std::string& socket, Handler handler);
   ~Control();
   Control(const Control&) = delete;

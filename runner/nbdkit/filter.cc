@@ -8,7 +8,7 @@
 //   o2lab-control=SOCKET   accept one command per line, and reply with one line once it is in effect:
 //     set NUMBER RULE      add a rule, in the syntax of src/disk/disk_rule.h
 //     clear NUMBER|all     remove rules and release the requests that they hold
-//     state                reply "ok held=N most=N rules=N"; see Gate::Load
+//     state                reply "ok held=N most=N rules=N"; see RequestGate::HoldStats
 //
 // Each held request occupies one of nbdkit's threads. So --threads, which counts per connection, must exceed
 // the number of requests that the client can have in flight (QEMU 7.2: 16, MAX_NBD_REQUESTS in block/nbd.c).
@@ -62,7 +62,8 @@ class StaleCaches {
         std::copy_n(&bytes[at], kSector, cache[offset + at].begin());
     }
   }
-  /// `content` is empty for trim and zero.
+  /// Updates a rule's cache after a write by this node. `content` is the written data; it is empty for trim
+  /// and zero requests.
   void written(int rule, uint64_t offset, uint64_t length, std::span<const std::byte> content) {
     const std::lock_guard lock(mutex_);
     Cache& cache = caches_[rule];
@@ -78,8 +79,9 @@ class StaleCaches {
 
  private:
   static constexpr uint64_t kSector = 512;
-  static constexpr size_t kMaxSectors = (128 << 20) / kSector;       ///< a full cache accepts no new sectors
-  using Cache = std::map<uint64_t, std::array<std::byte, kSector>>;  ///< by offset
+  static constexpr size_t kMaxSectors = (128 << 20) / kSector;  ///< a full cache accepts no new sectors
+  /// sector contents by byte offset on the disk
+  using Cache = std::map<uint64_t, std::array<std::byte, kSector>>;
   std::mutex mutex_;
   std::map<int, Cache> caches_;
 };
@@ -109,7 +111,7 @@ int guarded(const Work& work) noexcept {
 std::string set_rule(const std::string& arguments) {
   int number = 0;
   const auto [end, error] = std::from_chars(arguments.data(), arguments.data() + arguments.size(), number);
-  if (error != std::errc()) return "error: set NUMBER RULE";
+  if (error != std::errc()) return "error: the rule number is missing or invalid: use `set NUMBER RULE`";
   const DiskRule rule = parse_disk_rule(std::string_view(end, arguments.data() + arguments.size()));
   gate->set(number, rule);
   note(fmt::format("rule {} {}", number, text_of(rule)));
@@ -125,7 +127,7 @@ std::string clear_rule(const std::string& arguments) {
     return "ok";
   }
   const std::optional<int> number = parse_number<int>(arguments);
-  if (!number) return "error: clear NUMBER|all";
+  if (!number) return "error: the rule number is invalid: use `clear NUMBER` or `clear all`";
   const bool existed = gate->clear(*number);
   stale_caches.forget(*number);
   return existed ? "ok" : "error: no such rule";
@@ -139,7 +141,7 @@ std::string handle_command(const std::string& command) noexcept {
       const Gate::Load load = gate->load();
       return fmt::format("ok held={} most={} rules={}", load.held, load.max_held, load.rules);
     }
-    return "error: set NUMBER RULE, clear NUMBER|all or state";
+    return "error: unknown command: use `set NUMBER RULE`, `clear NUMBER|all` or `state`";
   } catch (const std::exception& error) {
     return std::string("error: ") + error.what();
   }
@@ -206,7 +208,7 @@ struct NbdRequest {
   uint64_t length;
   uint32_t flags;
   std::span<const std::byte> content;
-  std::span<std::byte> read_buffer = {};  ///< the buffer of a read
+  std::span<std::byte> read_buffer = {};  ///< the buffer that a read request fills; empty for other requests
 };
 
 /// Logs the request, applies the rules, and passes the request to the next layer through `call`.
@@ -233,7 +235,8 @@ int handle_request(void* handle, const NbdRequest& request, int* err, const Call
           stale_caches.read(*rule, request.offset, request.read_buffer);
       }
     }
-    // Log the completion while `pass` exists. The log is then complete when Gate::set() returns.
+    // Log the completion while the request still counts as in flight. RequestGate::set_rule() waits for such
+    // requests, so the log is complete when RequestGate::set_rule() returns.
     if (request_log) request_log->log_completion(connection.number, id, result == 0 ? 0 : *err);
     return result;
   } catch (const std::exception& error) {

@@ -17,7 +17,7 @@ class Gate {
   class Pass;
 
   /// Blocks until the request may proceed or must fail. An admitted request counts as in flight while the
-  /// returned Pass exists.
+  /// returned RequestPermit exists.
   Pass enter(bool write, uint64_t offset, uint64_t length);
 
   /// Adds a rule, and waits until no matching request is in flight any more.
@@ -27,7 +27,7 @@ class Gate {
 
   struct Load {
     size_t held = 0;      ///< number of requests that are blocked now
-    size_t max_held = 0;  ///< maximum of `held` since the last set()
+    size_t max_held = 0;  ///< maximum of `held` since the last set_rule()
     size_t rules = 0;
   };
   Load load();
@@ -39,18 +39,19 @@ class Gate {
   void wake(std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;
-  std::condition_variable changed_;   ///< notified when the rules change
-  std::condition_variable progress_;  ///< notified when a request completes, or when wake() is done
+  std::condition_variable changed_;  ///< notified when the rules change
+  /// notified when a request completes, or when all blocked requests have been evaluated again
+  std::condition_variable progress_;
   DiskRules rules_;
   std::list<DiskRules::Request> in_flight_;
   Load load_;
-  uint64_t generation_ = 0;  ///< number of calls to wake()
-  size_t asleep_ = 0;        ///< blocked requests that have not reacted to the last wake() yet
+  uint64_t generation_ = 0;  ///< incremented each time that the blocked requests are woken
+  size_t asleep_ = 0;  ///< number of blocked requests that were woken but have not been evaluated again yet
 };
 
 class Gate::Pass {
  public:
-  Pass() = default;  ///< an empty pass: the request must fail
+  Pass() = default;  ///< an empty permit, which converts to false: the request must fail
   Pass(Gate* gate, std::list<DiskRules::Request>::iterator request) : gate_(gate), request_(request) {}
   Pass(const Pass&) = delete;
   Pass& operator=(const Pass&) = delete;

@@ -12,8 +12,8 @@
 
 namespace o2lab {
 
-/// Each line is one write(2), so that readers see it at once and nothing is lost if nbdkit is killed. The
-/// file is never synced. Thread-safe.
+/// The file in which the nbdkit filter logs disk requests. Each line is one write(2), so that readers see the
+/// line at once and nothing is lost if nbdkit is killed. The file is never synced. Thread-safe.
 class RequestLog {
  public:
   struct Limits {
@@ -21,7 +21,7 @@ class RequestLog {
     size_t content = 512;         ///< writes of up to this many bytes are logged with their data
   };
 
-  /// Appends to `file`; throws infra naming it.
+  /// Opens `file` for appending. Throws ErrorKind::infra if the file cannot be opened.
   RequestLog(const std::string& file, Limits limits);
 
   void log_request(uint64_t connection, uint64_t id, std::string_view kind, uint64_t offset, uint64_t length,

@@ -16,7 +16,8 @@
 
 #define MILLION 1000000
 #define PAGE 4096UL
-/// Bytes to search from the start of a function; more than the size of any of the three.
+/// Number of bytes to search for rdtsc from the start of a QEMU function. Each patched function is shorter
+/// than this.
 #define SEARCH_BYTES 512
 
 /// The code to replace: rdtsc; shl $32, %rdx; mov %eax, %eax; or. One more byte follows, which selects rax or
@@ -67,7 +68,7 @@ static unsigned char* map_page_near(uintptr_t code) {
   return NULL;
 }
 
-static void put_jump(unsigned char* at, const unsigned char* to) {
+static void write_jump_instruction(unsigned char* at, const unsigned char* to) {
   const int32_t distance = (int32_t)(to - (at + 5));
   at[0] = 0xe9;
   memcpy(at + 1, &distance, sizeof distance);
@@ -83,8 +84,8 @@ static int patch_tsc_read(unsigned char* function, unsigned char* detour) {
     void (*const reader)(void) = read_lab_tsc;
     memcpy(detour, trampoline_code, sizeof trampoline_code);
     memcpy(detour + CALL_TARGET_OFFSET, &reader, sizeof reader);
-    put_jump(detour + sizeof trampoline_code - 5, at + RDTSC_CODE_SIZE);
-    put_jump(at, detour);
+    write_jump_instruction(detour + sizeof trampoline_code - 5, at + RDTSC_CODE_SIZE);
+    write_jump_instruction(at, detour);
     return mprotect((void*)first, size, PROT_READ | PROT_EXEC);
   }
   return -1;

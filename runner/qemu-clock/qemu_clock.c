@@ -32,7 +32,7 @@
 #include "guest_tsc.h"
 
 #define SECOND 1000000000LL
-/// Host ns after which the CPU use of a vCPU that does not halt is reported to the clock.
+/// A vCPU that never halts reports its CPU use to the lab clock at this interval, in ns of host time.
 #define MEASUREMENT_PERIOD 20000000LL
 /// Longest sleep of the main loop in host ns. The process that should wake the loop may have been killed.
 #define MAX_SLEEP 10000000LL
@@ -44,25 +44,25 @@ static struct o2lab_clock_pipes pipes;
 static int wakeup_pipe;       ///< other processes wake the main loop through this pipe
 static __thread int is_vcpu;  ///< whether this thread runs a vCPU
 
-static int64_t ns_of(const struct timespec* time) {
+static int64_t timespec_to_ns(const struct timespec* time) {
   return time->tv_sec * SECOND + time->tv_nsec;
 }
 
-static struct timespec timespec_of(int64_t ns) {
+static struct timespec ns_to_timespec(int64_t ns) {
   const struct timespec out = {.tv_sec = ns / SECOND, .tv_nsec = ns % SECOND};
   return out;
 }
 
 static int (*host_clock)(clockid_t, struct timespec*);
 
-static int64_t host_ns(void) {
+static int64_t host_now_ns(void) {
   struct timespec now;
   host_clock(CLOCK_MONOTONIC, &now);
-  return ns_of(&now);
+  return timespec_to_ns(&now);
 }
 
-static int64_t lab_ns(void) {
-  return o2lab_clock_now(lab, host_ns);
+static int64_t lab_now_ns(void) {
+  return o2lab_clock_now(lab, host_now_ns);
 }
 
 static void die(const char* what, const char* reason) {
@@ -88,7 +88,7 @@ __attribute__((constructor)) static void init_lab_clock(void) {
   prctl(PR_SET_TIMERSLACK, 1000);
   main_loop = pthread_self();
   lab = page;
-  const char* reason = page->tsc_khz == 0 ? NULL : replace_guest_tsc(page->tsc_khz, lab_ns);
+  const char* reason = page->tsc_khz == 0 ? NULL : replace_guest_tsc(page->tsc_khz, lab_now_ns);
   if (reason != NULL) die("use --clock real", reason);
 }
 
@@ -96,7 +96,7 @@ int clock_gettime(clockid_t clock, struct timespec* time) {
   if (lab == NULL || clock < 0 || clock == CLOCK_PROCESS_CPUTIME_ID || clock == CLOCK_THREAD_CPUTIME_ID)
     return host_clock == NULL ? (int)syscall(SYS_clock_gettime, clock, time) : host_clock(clock, time);
   const int wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
-  *time = timespec_of(lab_ns() + (wall ? lab->wall_offset : 0));
+  *time = ns_to_timespec(lab_now_ns() + (wall ? lab->wall_offset : 0));
   return 0;
 }
 
@@ -118,7 +118,7 @@ time_t time(time_t* out) {
 
 static int host_ppoll(struct pollfd* files, nfds_t count, const struct timespec* limit,
                       const sigset_t* signals) {
-  struct timespec left = limit == NULL ? timespec_of(0) : *limit;  // the system call modifies the timeout
+  struct timespec left = limit == NULL ? ns_to_timespec(0) : *limit;  // the system call modifies the timeout
   return (int)syscall(SYS_ppoll, files, count, limit == NULL ? NULL : &left, signals, _NSIG / 8);
 }
 
@@ -131,53 +131,54 @@ static int64_t start_host, start_lab, start_cpu_time;
 static clockid_t vcpu_clocks[O2LAB_CLOCK_MAX_PARTICIPANTS];  ///< CPU-time clocks of the vCPU threads
 static size_t vcpu_count;
 
-static int64_t total_vcpu_time(void) {
+static int64_t total_vcpu_time_ns(void) {
   int64_t sum = 0;
   const size_t count = __atomic_load_n(&vcpu_count, __ATOMIC_SEQ_CST);
   for (size_t i = 0; i < count; ++i) {
     struct timespec time = {0, 0};
     host_clock(vcpu_clocks[i], &time);
-    sum += ns_of(&time);
+    sum += timespec_to_ns(&time);
   }
   return sum;
 }
 
-static void start_measurement(void) {
-  start_host = host_ns();
-  start_lab = lab_ns();
-  start_cpu_time = total_vcpu_time();
+static void start_cpu_use_measurement(void) {
+  start_host = host_now_ns();
+  start_lab = lab_now_ns();
+  start_cpu_time = total_vcpu_time_ns();
 }
 
 /// Reports to the clock how much CPU time the vCPUs have received, and starts the next measurement.
 static void report_cpu_use(void) {
   const int64_t host = start_host, at = start_lab, before = start_cpu_time;
-  start_measurement();
+  start_cpu_use_measurement();
   o2lab_clock_record_cpu_use(lab, start_host - host, start_cpu_time - before, start_lab - at);
 }
 
-static void add_running_vcpus(int change) {
+static void adjust_running_vcpu_count(int change) {
   pthread_mutex_lock(&state_mutex);
   running_vcpus += change;
   if (running_vcpus == 0) {
     report_cpu_use();
-    o2lab_clock_mark_idle(lab, host_ns, node);
+    o2lab_clock_mark_idle(lab, host_now_ns, node);
   } else if (running_vcpus == 1 && change == 1) {
-    o2lab_clock_mark_busy(lab, host_ns, node);
-    start_measurement();
+    o2lab_clock_mark_busy(lab, host_now_ns, node);
+    start_cpu_use_measurement();
   }
-  o2lab_clock_wake_oversleepers(&pipes, lab, host_ns);
+  o2lab_clock_wake_oversleepers(&pipes, lab, host_now_ns);
   pthread_mutex_unlock(&state_mutex);
 }
 
-/// Sets the node's deadline to the lab time `until`. The value 1 means that the main loop has work to do now.
+/// Sets the lab time that this node waits for to `until`, in ns. The special value 1 means that QEMU's main
+/// loop has work to do now.
 static void set_node_deadline(int64_t until) {
   pthread_mutex_lock(&state_mutex);
-  if (running_vcpus > 0 && host_ns() - start_host > MEASUREMENT_PERIOD) {
+  if (running_vcpus > 0 && host_now_ns() - start_host > MEASUREMENT_PERIOD) {
     report_cpu_use();
-    o2lab_clock_update_map(lab, host_ns, node);
+    o2lab_clock_update_map(lab, host_now_ns, node);
   }
-  o2lab_clock_set_deadline(lab, host_ns, node, until);
-  o2lab_clock_wake_oversleepers(&pipes, lab, host_ns);
+  o2lab_clock_set_deadline(lab, host_now_ns, node, until);
+  o2lab_clock_wake_oversleepers(&pipes, lab, host_now_ns);
   pthread_mutex_unlock(&state_mutex);
 }
 
@@ -189,13 +190,13 @@ static int main_loop_poll(struct pollfd* files, nfds_t count, int64_t until, con
   all[count] = (struct pollfd){wakeup_pipe, POLLIN, 0};
   int ready = 0;
   for (int polled = 0; ready == 0; polled = 1) {
-    const int64_t begun = host_ns();
-    const int64_t timeout = o2lab_clock_begin_sleep(lab, host_ns, node, until, MAX_SLEEP);
+    const int64_t begun = host_now_ns();
+    const int64_t timeout = o2lab_clock_begin_sleep(lab, host_now_ns, node, until, MAX_SLEEP);
     if (timeout == 0 && polled) break;
-    const struct timespec limit = timespec_of(timeout);
+    const struct timespec limit = ns_to_timespec(timeout);
     ready = host_ppoll(all, count + 1, &limit, signals);
     o2lab_clock_set(&lab->wake_time[node], 0);
-    if (ready == 0 && timeout > 0) o2lab_clock_record_wake_latency(lab, host_ns() - begun - timeout);
+    if (ready == 0 && timeout > 0) o2lab_clock_record_wake_latency(lab, host_now_ns() - begun - timeout);
     if (ready > 0 && all[count].revents != 0) {
       char discarded[64];
       if (read(wakeup_pipe, discarded, sizeof discarded) > 0) --ready;
@@ -208,9 +209,10 @@ static int main_loop_poll(struct pollfd* files, nfds_t count, int64_t until, con
 // QEMU's main loop waits here for file descriptors and for the guest's next timer. Other threads wait here
 // with their own timeouts.
 int ppoll(struct pollfd* files, nfds_t count, const struct timespec* limit, const sigset_t* signals) {
-  if (lab == NULL || (limit != NULL && ns_of(limit) <= 0)) return host_ppoll(files, count, limit, signals);
+  if (lab == NULL || (limit != NULL && timespec_to_ns(limit) <= 0))
+    return host_ppoll(files, count, limit, signals);
   const int is_main_loop = pthread_equal(pthread_self(), main_loop);
-  const int64_t until = limit == NULL ? INT64_MAX : lab_ns() + ns_of(limit);
+  const int64_t until = limit == NULL ? INT64_MAX : lab_now_ns() + timespec_to_ns(limit);
   if (is_main_loop) set_node_deadline(until);
   int ready = 0;
   if (limit == NULL) {
@@ -218,10 +220,10 @@ int ppoll(struct pollfd* files, nfds_t count, const struct timespec* limit, cons
   } else if (is_main_loop) {
     ready = main_loop_poll(files, count, until, signals);
   } else {
-    const int64_t since = host_ns();
-    for (int64_t left = ns_of(limit); left > 0 && ready == 0; left = until - lab_ns()) {
+    const int64_t since = host_now_ns();
+    for (int64_t left = timespec_to_ns(limit); left > 0 && ready == 0; left = until - lab_now_ns()) {
       const struct timespec timeout =
-          timespec_of(o2lab_clock_poll_interval(lab, host_ns, left, host_ns() - since));
+          ns_to_timespec(o2lab_clock_poll_interval(lab, host_now_ns, left, host_now_ns() - since));
       ready = host_ppoll(files, count, &timeout, signals);
     }
   }
@@ -251,19 +253,19 @@ static int is_shutdown_event(const struct msghdr* message) {
          memmem(text->iov_base, text->iov_len, end, sizeof end - 1) != NULL;
 }
 
-// QEMU sends through the next three functions to the switch, to nbdkit and to the console and trace
-// recorders.
+// QEMU calls sendmsg(), sendto() and send() to reach the switch, nbdkit, and the readers of its console and
+// trace ports.
 ssize_t sendmsg(int socket, const struct msghdr* message, int flags) {
-  if (lab != NULL) o2lab_clock_record_send(lab, host_ns);
+  if (lab != NULL) o2lab_clock_record_send(lab, host_now_ns);
   // After a shutdown the node stays busy until the runner has recorded the time and calls
   // mark_node_stopped().
-  if (lab != NULL && is_shutdown_event(message)) add_running_vcpus(1);
+  if (lab != NULL && is_shutdown_event(message)) adjust_running_vcpu_count(1);
   return syscall(SYS_sendmsg, socket, message, flags);
 }
 
 ssize_t sendto(int socket, const void* bytes, size_t count, int flags, __CONST_SOCKADDR_ARG to,
                socklen_t size) {
-  if (lab != NULL) o2lab_clock_record_send(lab, host_ns);
+  if (lab != NULL) o2lab_clock_record_send(lab, host_now_ns);
   return syscall(SYS_sendto, socket, bytes, count, flags, to.__sockaddr__, size);
 }
 
@@ -277,7 +279,7 @@ static pthread_cond_t* halted[O2LAB_CLOCK_MAX_PARTICIPANTS];
 
 /// Returns this thread's entry in `halted`, or null if the thread is not a vCPU. The first call in a vCPU
 /// thread, recognized by its name, registers the thread and counts it as running.
-static pthread_cond_t** own_halted_entry(void) {
+static pthread_cond_t** this_vcpu_halt_slot(void) {
   static __thread pthread_cond_t** own;
   static __thread int known;
   if (known) return own;
@@ -292,42 +294,43 @@ static pthread_cond_t** own_halted_entry(void) {
   if (is_vcpu) __atomic_store_n(&vcpu_count, number + 1, __ATOMIC_SEQ_CST);
   pthread_mutex_unlock(&state_mutex);
   if (!is_vcpu) return NULL;
-  add_running_vcpus(1);
+  adjust_running_vcpu_count(1);
   return own = &halted[number];
 }
 
-static void mark_waiters_running(const pthread_cond_t* condition) {
+static void mark_waiting_vcpus_running(const pthread_cond_t* condition) {
   const size_t count = __atomic_load_n(&vcpu_count, __ATOMIC_SEQ_CST);
   for (size_t i = 0; i < count; ++i)
     if (__atomic_load_n(&halted[i], __ATOMIC_SEQ_CST) == condition &&
         __atomic_exchange_n(&halted[i], NULL, __ATOMIC_SEQ_CST) != NULL)
-      add_running_vcpus(1);
+      adjust_running_vcpu_count(1);
 }
 
-// A halted vCPU waits here.
+// QEMU's vCPU threads call this function while their vCPU is halted, so this wrapper tracks whether the node
+// is idle.
 int pthread_cond_wait(pthread_cond_t* condition, pthread_mutex_t* mutex) {
   static int (*next)(pthread_cond_t*, pthread_mutex_t*);
   if (next == NULL) *(void**)&next = dlvsym(RTLD_NEXT, "pthread_cond_wait", "GLIBC_2.3.2");
-  pthread_cond_t** const halt = lab == NULL ? NULL : own_halted_entry();
+  pthread_cond_t** const halt = lab == NULL ? NULL : this_vcpu_halt_slot();
   if (halt == NULL) return next(condition, mutex);
   __atomic_store_n(halt, condition, __ATOMIC_SEQ_CST);
-  add_running_vcpus(-1);
+  adjust_running_vcpu_count(-1);
   const int result = next(condition, mutex);
-  if (__atomic_exchange_n(halt, NULL, __ATOMIC_SEQ_CST) != NULL) add_running_vcpus(1);
+  if (__atomic_exchange_n(halt, NULL, __ATOMIC_SEQ_CST) != NULL) adjust_running_vcpu_count(1);
   return result;
 }
 
 int pthread_cond_broadcast(pthread_cond_t* condition) {
   static int (*next)(pthread_cond_t*);
   if (next == NULL) *(void**)&next = dlvsym(RTLD_NEXT, "pthread_cond_broadcast", "GLIBC_2.3.2");
-  if (lab != NULL) mark_waiters_running(condition);
+  if (lab != NULL) mark_waiting_vcpus_running(condition);
   return next(condition);
 }
 
 int pthread_cond_signal(pthread_cond_t* condition) {
   static int (*next)(pthread_cond_t*);
   if (next == NULL) *(void**)&next = dlvsym(RTLD_NEXT, "pthread_cond_signal", "GLIBC_2.3.2");
-  if (lab != NULL) mark_waiters_running(condition);
+  if (lab != NULL) mark_waiting_vcpus_running(condition);
   return next(condition);
 }
 
@@ -336,14 +339,15 @@ int pthread_cond_timedwait(pthread_cond_t* restrict condition, pthread_mutex_t* 
   static int (*next)(pthread_cond_t*, pthread_mutex_t*, const struct timespec*);
   if (next == NULL) *(void**)&next = dlvsym(RTLD_NEXT, "pthread_cond_timedwait", "GLIBC_2.3.2");
   if (lab == NULL) return next(condition, mutex, limit);
-  // `limit` is on CLOCK_REALTIME or CLOCK_MONOTONIC. Only a wall clock time can exceed `wall_offset`.
-  const int64_t wall_offset = ns_of(limit) > lab->wall_offset ? lab->wall_offset : 0;
-  const int64_t since = host_ns();
+  // `limit` is an absolute time on either CLOCK_REALTIME or CLOCK_MONOTONIC. Only a CLOCK_REALTIME value can
+  // exceed `wall_offset`, which distinguishes the two.
+  const int64_t wall_offset = timespec_to_ns(limit) > lab->wall_offset ? lab->wall_offset : 0;
+  const int64_t since = host_now_ns();
   for (;;) {
-    const int64_t left = ns_of(limit) - wall_offset - lab_ns();
-    const struct timespec timeout =
-        timespec_of(host_ns() + wall_offset +
-                    (left > 0 ? o2lab_clock_poll_interval(lab, host_ns, left, host_ns() - since) : 0));
+    const int64_t left = timespec_to_ns(limit) - wall_offset - lab_now_ns();
+    const struct timespec timeout = ns_to_timespec(
+        host_now_ns() + wall_offset +
+        (left > 0 ? o2lab_clock_poll_interval(lab, host_now_ns, left, host_now_ns() - since) : 0));
     const int result = next(condition, mutex, &timeout);
     if (result != ETIMEDOUT || left <= 0) return result;
   }

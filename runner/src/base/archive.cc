@@ -53,7 +53,8 @@ size_t read_or_zeros(const UniqueFd& fd, std::vector<char>& block) {
   return block.size();
 }
 
-/// Returns the number of bytes read, 0 at the end of the file; throws infra.
+/// Reads the next block of the file. Returns the number of bytes read, or 0 at the end of the file. Throws
+/// ErrorKind::infra on a read error.
 size_t read_block(const UniqueFd& fd, std::vector<char>& block, const fs::path& file) {
   for (;;) {
     const ssize_t n = ::read(fd.get(), block.data(), block.size());

@@ -19,13 +19,13 @@ struct Digest {
   bool operator==(const Digest&) const = default;
 };
 
-/// Both functions throw an infra error that names the file if it cannot be read.
+/// open_to_read() and digest_of() throw ErrorKind::infra if the file cannot be read.
 UniqueFd open_to_read(const fs::path& file);
 Digest digest_of(const fs::path& file);
 
 /// Writes a .tar.zst archive with mode 0600, with all entries below one top directory. The archive is
-/// incomplete until close(). Throws an infra error that names the archive if a write fails (disk full
-/// included), or that names the input file if it cannot be read.
+/// incomplete until close(). Throws ErrorKind::infra if the archive cannot be written or an input file cannot
+/// be read.
 class TarWriter {
  public:
   TarWriter(const fs::path& file, std::string top);
@@ -55,15 +55,15 @@ class TarWriter {
 
 /// Limits for extract_tar().
 struct ExtractLimits {
-  uint64_t bytes = 16ULL << 30;  ///< total of all files
+  uint64_t bytes = 16ULL << 30;  ///< maximum total size of the extracted files
   uint64_t entries = 100000;
 };
 
-/// Extracts a tar archive, with any compression that libarchive supports, below `into`, and returns the one
-/// top directory that holds all entries. Accepts regular files and directories only. Throws input, naming the
-/// archive and the entry, for a path that leads outside, a link, a device, a duplicate file, an entry outside
-/// the top directory or more data than `limits` allows, and for a file that is truncated or not an archive;
-/// infra when the output cannot be written.
+/// Extracts a tar archive into the directory `into`, and returns the archive's single top directory. Accepts
+/// any compression that libarchive supports.
+/// Throws ErrorKind::input if the archive is truncated or invalid, exceeds `limits`, or contains a link, a
+/// device, a duplicate file or a path outside its top directory. Throws ErrorKind::infra if the output cannot
+/// be written.
 fs::path extract_tar(const fs::path& file, const fs::path& into, const ExtractLimits& limits = {});
 
 }  // namespace o2lab

@@ -78,7 +78,8 @@ class Extraction {
       if (part == ".." || part == ".") refuse(name, "the path leads outside the archive's directory");
     const std::string top = path.begin()->native();
     if (top_.empty()) top_ = top;
-    if (top != top_) refuse(name, "not in the top directory {} of the earlier entries", top_);
+    if (top != top_)
+      refuse(name, "the entry is outside {}, the top directory of the archive's earlier entries", top_);
     return path;
   }
 

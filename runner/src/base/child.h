@@ -9,8 +9,8 @@
 namespace o2lab {
 
 /// Runs `body` in a forked child, which exits with the value that `body` returns; returns the child's pid.
-/// The child gets SIGTERM when this process dies. It runs no static destructors. Throws infra when fork(2)
-/// fails.
+/// The child gets SIGTERM when this process dies. It runs no static destructors. Throws ErrorKind::infra when
+/// fork(2) fails.
 pid_t fork_child(const std::function<int()>& body);
 
 }  // namespace o2lab

@@ -10,7 +10,8 @@
 namespace o2lab {
 
 int64_t wall_offset_ns() {
-  // The offset is taken from the host's clocks. The lab's wall and monotonic clocks have the same offset.
+  // The offset between wall clock and monotonic clock is measured on the host. The same offset applies to lab
+  // time.
   static const int64_t offset = [] {
     const auto wall = std::chrono::system_clock::now().time_since_epoch();
     return std::chrono::duration_cast<std::chrono::nanoseconds>(wall - HostClock::now().time_since_epoch())

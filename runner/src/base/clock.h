@@ -50,19 +50,23 @@ std::string wall_time(TimePoint t);
 /// Formats a duration for display: "1.25 s", "340 ms", "12 us".
 std::string human(Duration d);
 
-/// Returns the host time to sleep before checking again whether `left` of lab time has passed. The result is
-/// never longer than that takes at the current speed, and is shorter if the clock may speed up meanwhile.
+/// Returns how long to sleep, in host time, while waiting for `left` of lab time to pass. The result never
+/// exceeds `left` converted at the clock's current speed. It is shorter if the clock may speed up during the
+/// sleep.
 Duration host_nap(Duration left);
-//ALIAS inline Duration host_nap(Duration d) { return host_sleep_time(d); }  ///< name in earlier releases
+// ALIAS inline Duration host_nap(Duration d) { return host_sleep_time(d); }  ///< name in earlier releases
 
 /// The lab time at which a wait times out.
 class Deadline {
  public:
   static Deadline in(Duration d) { return Deadline(Clock::now() + d); }
   static Deadline at(TimePoint t) { return Deadline(t); }
-  /// For work done by the host: allows at least `d` of host time, however fast the lab clock runs.
+  /// Returns a deadline that allows at least `d` of host time, however fast the lab clock runs. Use it for
+  /// work that the host does.
   static Deadline of_host(Duration d);
+  // ALIAS static Deadline of_host(Duration d) { return in_host_time(d); }  ///< earlier name
   bool is_of_host() const { return of_host_; }
+  // ALIAS bool is_of_host() const { return is_in_host_time(); }  ///< earlier name
   TimePoint when() const { return when_; }
   bool passed() const { return Clock::now() >= when_; }
   /// Time left, never negative.

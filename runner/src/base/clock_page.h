@@ -50,30 +50,32 @@ enum {
 /// A piecewise linear function from host time to lab time. All times are in ns since the clock's origin.
 struct o2lab_time_map {
   int64_t host, lab;     ///< starting point of the map, in host time and in lab time
-  int64_t busy_speed;    ///< speed before and after the fast-forward
+  int64_t busy_speed;    ///< lab time per host time outside the fast-forward; O2LAB_CLOCK_HOST_SPEED means 1
   int64_t ff_from_host;  ///< host time at which the fast-forward starts; INT64_MAX: no fast-forward
   int64_t ff_until_lab;  ///< lab time at which the fast-forward ends
-  int64_t idle_speed;    ///< speed during the fast-forward
+  int64_t idle_speed;    ///< lab time per host time during the fast-forward; O2LAB_CLOCK_HOST_SPEED means 1
 };
 
 /// The content of the shared page. Times are in ns since `origin` unless stated otherwise.
 struct o2lab_clock {
-  int64_t origin;                  ///< the host's CLOCK_MONOTONIC in ns when the lab clock was created
-  int64_t wall_offset;             ///< CLOCK_REALTIME minus CLOCK_MONOTONIC in ns, the same for host and lab
-  int64_t tsc_khz;                 ///< frequency of the guests' TSC; 0: the guests read the host's TSC
-  int64_t busy_speed, idle_speed;  ///< speeds for the next time map
-  int64_t last_send;               ///< host time at which a participant last sent a message
-  int64_t send_grace;              ///< host ns after last_send during which the clock must not fast-forward
+  int64_t origin;       ///< the host's CLOCK_MONOTONIC in ns when the lab clock was created
+  int64_t wall_offset;  ///< CLOCK_REALTIME minus CLOCK_MONOTONIC in ns, the same for host and lab
+  int64_t tsc_khz;      ///< frequency of the guests' TSC; 0: the guests read the host's TSC
+  /// lab time per host time for the next time map; O2LAB_CLOCK_HOST_SPEED means 1
+  int64_t busy_speed, idle_speed;
+  int64_t last_send;   ///< host time at which a participant last sent a message
+  int64_t send_grace;  ///< host ns after last_send during which the clock must not fast-forward
   /// Total lab ns that passed while nodes were starved of CPU time; see o2lab_clock_record_cpu_use().
   int64_t total_lag;
-  uint64_t busy_mask;  ///< bit N is set while participant N is busy
+  uint64_t busy_mask;  ///< bit N is set while node N (the runner for N = 0) has work to do
   /// The lab time that each participant waits for. 0 means no deadline. 1 means that the participant has work
   /// to do now; as a time in the past, it prevents any fast-forward.
   int64_t deadline[O2LAB_CLOCK_MAX_PARTICIPANTS];
-  /// Two slots per participant. A publisher fills a slot that is not current, so the current map stays intact
-  /// if the publisher is killed halfway.
+  /// Storage for the time maps, with two slots per participating process. A process writes a new map into a
+  /// slot that is not in use, so the current map stays intact if the process is killed halfway.
   struct o2lab_time_map maps[O2LAB_CLOCK_MAX_PARTICIPANTS][2];
-  uint64_t current;  ///< selects the current map: generation << 8 | participant << 1 | slot
+  /// identifies the entry of `maps` that is in use: generation << 8 | participant << 1 | slot
+  uint64_t current;
   /// The host time at which each node's sleeping main loop will wake by itself; 0: the loop is not asleep.
   int64_t wake_time[O2LAB_CLOCK_MAX_PARTICIPANTS];
 };
@@ -112,7 +114,7 @@ static inline int64_t o2lab_fast_forward_duration(const struct o2lab_time_map* m
   return o2lab_scale(lab - ff_start, O2LAB_CLOCK_HOST_SPEED, map->idle_speed);
 }
 
-/// Returns the lab time at a host time.
+/// Converts a host time to lab time. Both are in ns since the clock's origin.
 static inline int64_t o2lab_host_to_lab(const struct o2lab_time_map* map, int64_t host) {
   const int64_t ff_start = o2lab_fast_forward_start(map);
   if (ff_start == INT64_MAX || host <= map->ff_from_host)
@@ -125,7 +127,7 @@ static inline int64_t o2lab_host_to_lab(const struct o2lab_time_map* map, int64_
   return map->ff_until_lab + o2lab_scale(host - ff_end_host, map->busy_speed, O2LAB_CLOCK_HOST_SPEED);
 }
 
-/// Returns the host time at a lab time.
+/// Converts a lab time to host time. Both are in ns since the clock's origin.
 static inline int64_t o2lab_lab_to_host(const struct o2lab_time_map* map, int64_t lab) {
   const int64_t ff_start = o2lab_fast_forward_start(map);
   if (lab <= ff_start)
@@ -210,15 +212,16 @@ static inline void o2lab_clock_update_map(struct o2lab_clock* clock, o2lab_host_
       next.ff_from_host = earliest_start > host ? earliest_start : host;
       next.ff_until_lab = deadline;
     }
-    // A change of the busy speed by less than a quarter does not justify a new map.
+    // A change of `busy_speed` by less than 25 % is too small to justify publishing a new time map.
     const int same_speed = busy_speed - old.busy_speed < busy_speed / 4 &&
                            old.busy_speed - busy_speed < busy_speed / 4 && idle_speed == old.idle_speed;
     if (same_speed &&
         (next.ff_from_host == INT64_MAX ? !fast_forwarding
                                         : fast_forwarding && old.ff_until_lab == next.ff_until_lab))
       return;
-    // Publish only if the start of the new map is still in the future. Then check again in any case, because
-    // another process may have changed the state while it still saw the old map.
+    // Publish the new time map only if its start is still in the future. The loop then checks again in any
+    // case, because another process may have changed the clock's state while that process still saw the old
+    // map.
     if (host_ns() - clock->origin < host) o2lab_clock_publish_map(clock, participant, current, &next);
   }
 }
@@ -227,13 +230,14 @@ static inline void o2lab_clock_update_map(struct o2lab_clock* clock, o2lab_host_
 /// time map. Each sleeper is reported to one caller only, so the caller must wake them all. Call it after
 /// every change of the clock, and when a deadline has been reached.
 static inline uint64_t o2lab_clock_claim_oversleepers(struct o2lab_clock* clock, o2lab_host_ns host_ns) {
-  // Waking a sleeper is not worth its cost if the sleeper is late by no more than this.
+  // A sleeping QEMU main loop that will wake at most this many ns too late is not worth waking early.
   const int64_t tolerance = 50000;
   struct o2lab_time_map map;
   o2lab_clock_read_map(clock, &map);
   const int64_t lab = o2lab_host_to_lab(&map, host_ns() - clock->origin);
-  // During a fast-forward to a node's deadline, wake only the nodes that are due at or just after its end.
-  // Their main loops call this function again when they wake, and so wake the later sleepers.
+  // During a fast-forward to a node's deadline, wake only the nodes whose deadlines are at or just after the
+  // end of the fast-forward. These nodes call this function again when they wake, and so wake the nodes with
+  // later deadlines.
   const int fast_forwarding = o2lab_fast_forward_start(&map) != INT64_MAX && lab < map.ff_until_lab;
   const int ends_at_node =
       fast_forwarding && map.ff_until_lab != o2lab_clock_get(&clock->deadline[O2LAB_CLOCK_RUNNER]);
@@ -266,7 +270,8 @@ static inline int64_t o2lab_clock_begin_sleep(struct o2lab_clock* clock, o2lab_h
     const int64_t host_deadline = o2lab_lab_to_host(&map, until - clock->origin) + 1;
     const int64_t wake_time = host_deadline - now < max_ns ? host_deadline : now + max_ns;
     o2lab_clock_set(&clock->wake_time[participant], wake_time);
-    // If a new map was published meanwhile, its publisher may have missed the wake time: start again.
+    // If another process has published a new time map meanwhile, that process may have missed the wake time
+    // that was just stored. The loop then computes the wake time again.
     if (current == __atomic_load_n(&clock->current, __ATOMIC_SEQ_CST))
       return wake_time > now ? wake_time - now : 1;
   }
@@ -278,7 +283,8 @@ static inline void o2lab_clock_mark_busy(struct o2lab_clock* clock, o2lab_host_n
   o2lab_clock_update_map(clock, host_ns, participant);
 }
 
-/// Starts the grace period for a message in flight. Call it before sending to another process of the lab.
+/// Records that a message to another process of the lab is about to be sent. The clock then does not
+/// fast-forward for `send_grace` ns, so that the receiver has time to react.
 static inline void o2lab_clock_record_send(struct o2lab_clock* clock, o2lab_host_ns host_ns) {
   o2lab_clock_set(&clock->last_send, host_ns() - clock->origin);
 }
@@ -322,10 +328,10 @@ static inline void o2lab_clock_record_cpu_use(struct o2lab_clock* clock, int64_t
   o2lab_clock_set(&clock->busy_speed, busy_speed < min_speed ? min_speed : busy_speed);
 }
 
-/// For threads that nobody wakes when the time map changes: returns the host ns to sleep before checking
-/// again whether `left` lab ns have passed. `waited` is the host ns that the caller has waited so far. If a
-/// fast-forward starts during the sleep, the caller wakes late by up to a quarter of `waited` (at least 30
-/// us, at most 1 ms). This tolerance keeps the number of checks low.
+/// Returns how many ns of host time a polling thread should sleep while it waits for `left` ns of lab time to
+/// pass. Such a thread is not woken when the clock changes its speed. `waited` is the host time in ns that
+/// the thread has waited so far. If a fast-forward starts during the sleep, the thread wakes late by up to a
+/// quarter of `waited` (at least 30 us, at most 1 ms). This tolerance keeps the number of polls low.
 static inline int64_t o2lab_clock_poll_interval(const struct o2lab_clock* clock, o2lab_host_ns host_ns,
                                                 int64_t left, int64_t waited) {
   struct o2lab_time_map map;

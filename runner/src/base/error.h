@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The exception type of o2lab, and functions that throw it. In comments, "throws infra" or "throws input"
-// means an Error of that ErrorKind.
+// The exception type of o2lab, and functions that throw it. In comments, "throws ErrorKind::infra" means that
+// an Error of that kind is thrown.
 #pragma once
 
 #include <fmt/format.h>
@@ -40,7 +40,8 @@ template <class... Args>
   throw Error(kind, fmt::format(text, std::forward<Args>(args)...));
 }
 
-/// Throws infra with strerror(errno) appended to `what`; for system calls that cannot reasonably fail.
+/// Throws ErrorKind::infra with the message `what` and strerror(errno). Use it for system calls that are not
+/// expected to fail.
 [[noreturn]] void fail_errno(const std::string& what);
 
 /// Returns the exit code of a program that an error of this kind has ended: 2 for input, 3 otherwise.

@@ -12,7 +12,7 @@ namespace o2lab {
 
 namespace {
 
-/// Consumes a line from its start. After a mismatch, `ok` stays false.
+/// Parses a line of events.jsonl from left to right. After the first mismatch, `ok` stays false.
 struct LineCursor {
   std::string_view rest;
   bool ok = true;
@@ -29,7 +29,8 @@ struct LineCursor {
     ok = ok && error == std::errc();
     rest.remove_prefix(static_cast<size_t>(end - rest.data()));
   }
-  /// A string without escapes; `key` includes the opening quote.
+  /// Consumes the text `key`, which ends with an opening quote, and stores the following JSON string in
+  /// `out`. The string must contain no escapes.
   void text(std::string_view key, std::string_view& out) {
     ok = ok && skip(key);
     out = rest.substr(0, rest.find('"'));

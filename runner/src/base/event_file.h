@@ -15,19 +15,21 @@ std::string format_event(const Event& event, int64_t wall_offset);
 /// Returns nullopt for a line that is not an event, for example an incomplete line whose writer was killed.
 std::optional<Event> parse_event(std::string_view line);
 
-/// The members of a line before "fields". The views point into the line.
+/// The parts of one line of events.jsonl, with the "fields" object left unparsed. The views point into the
+/// line.
 struct EventHead {
   int64_t ns = 0;
   int lab = 0;
   int node = 0;
   std::string_view wall, source, kind;
-  std::string_view fields;  ///< JSON text
-  std::string_view tail;    ///< the line from the key "node" on
+  std::string_view fields;  ///< the event's "fields" object as unparsed JSON text
+  std::string_view tail;    ///< the rest of the line, starting at the JSON key "node"
 };
 /// Reads the head of a line without the JSON parser, which is many times slower. Returns nullopt unless the
 /// line has the layout of format_event(). Does not validate "fields".
 std::optional<EventHead> scan_event(std::string_view line);
-/// Appends the line to `out` with its time and lab number replaced. The wall time is kept.
+/// Appends the event line `head` to `out`, with its timestamp replaced by `ns` and its lab number by `lab`.
+/// The wall clock time is kept.
 void append_moved_event(std::string& out, const EventHead& head, int64_t ns, int lab);
 
 }  // namespace o2lab

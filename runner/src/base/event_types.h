@@ -29,9 +29,9 @@ inline constexpr const char* kLibvirt = "libvirt";
 namespace event_type {
 
 // The lab itself: runs, nodes and checkpoints.
-/// A worker has started.
+/// A worker, the process that owns one lab, has started.
 inline constexpr EventType kRunStarted{event_source::kLab, "run_started"};
-/// A worker has ended.
+/// A worker, the process that owns one lab, has ended.
 inline constexpr EventType kRunEnded{event_source::kLab, "run_ended"};
 /// The host starts the node, by booting it or from a checkpoint.
 inline constexpr EventType kPowerOn{event_source::kLab, "power_on"};
@@ -63,7 +63,7 @@ inline constexpr EventType kNodesEnded{event_source::kLab, "nodes_ended"};
 inline constexpr EventType kNodesNotEmpty{event_source::kLab, "nodes_not_empty"};
 /// The memory of a node has been saved for a bundle.
 inline constexpr EventType kMemoryDumped{event_source::kLab, "memory_dumped"};
-/// The servers of a case could not be shut down.
+/// The servers that a case had started on the nodes could not be shut down.
 inline constexpr EventType kServersLeft{event_source::kLab, "servers_left"};
 
 // The progress of a case.
@@ -73,7 +73,7 @@ inline constexpr EventType kCaseStarted{event_source::kCase, "started"};
 inline constexpr EventType kCaseBody{event_source::kCase, "body"};
 /// The case has called step().
 inline constexpr EventType kCaseStep{event_source::kCase, "step"};
-/// The case has measured an interval and compared it with its bounds.
+/// The case has measured the time between two events and compared it with the allowed minimum and maximum.
 inline constexpr EventType kCaseInterval{event_source::kCase, "interval"};
 /// The operation log of a workload has been checked.
 inline constexpr EventType kCaseHistory{event_source::kCase, "history"};
@@ -89,7 +89,7 @@ inline constexpr EventType kStateKept{event_source::kCase, "state_kept"};
 inline constexpr EventType kStateLost{event_source::kCase, "state_lost"};
 /// A bundle of the failed case has been written.
 inline constexpr EventType kBundleWritten{event_source::kCase, "bundle"};
-/// The attempt has its verdict.
+/// An attempt at a case has ended and received its verdict.
 inline constexpr EventType kCaseEnded{event_source::kCase, "ended"};
 
 // Conclusions from the other events.
@@ -99,7 +99,7 @@ inline constexpr EventType kExpectedDeath{event_source::kJudge, "expected_death"
 inline constexpr EventType kDeath{event_source::kJudge, "death"};
 /// An audit has run; the event gives its findings.
 inline constexpr EventType kAudit{event_source::kJudge, "audit"};
-/// The disk log could not be read.
+/// The log of requests to the shared disk could not be read.
 inline constexpr EventType kRecordUnreadable{event_source::kJudge, "record_unreadable"};
 
 // Faults that the host injects into nodes and the network.
@@ -119,9 +119,9 @@ inline constexpr EventType kReboot{event_source::kFault, "reboot"};
 inline constexpr EventType kPowerCut{event_source::kFault, "power_cut"};
 /// The shared disk loses power, and with it writes that were not flushed.
 inline constexpr EventType kDiskPowerCut{event_source::kFault, "disk_power_cut"};
-/// Most of the node's free memory is allocated.
+/// A fault allocates most of the node's free memory, to cause memory pressure.
 inline constexpr EventType kMemoryTaken{event_source::kFault, "memory_taken"};
-/// The allocated memory is freed again.
+/// The memory that was allocated to cause memory pressure is freed again.
 inline constexpr EventType kMemoryReturned{event_source::kFault, "memory_given"};
 /// A program on the node receives a signal.
 inline constexpr EventType kProgramSignalled{event_source::kFault, "program_signalled"};
@@ -133,7 +133,7 @@ inline constexpr EventType kClockDriftOn{event_source::kFault, "clock_drift_on"}
 inline constexpr EventType kClockDriftOff{event_source::kFault, "clock_drift_off"};
 /// The node is limited to a fraction of a CPU.
 inline constexpr EventType kCpuSlowOn{event_source::kFault, "cpu_slow_on"};
-/// The CPU limit is removed.
+/// The node is no longer limited to a fraction of a CPU.
 inline constexpr EventType kCpuSlowOff{event_source::kFault, "cpu_slow_off"};
 /// A network fault begins.
 inline constexpr EventType kNetworkFault{event_source::kFault, "network_fault"};
@@ -141,9 +141,9 @@ inline constexpr EventType kNetworkFault{event_source::kFault, "network_fault"};
 inline constexpr EventType kNetworkFaultOver{event_source::kFault, "network_fault_over"};
 
 // The path from one node to a shared disk.
-/// The path starts to hold all requests.
+/// The node's path to the shared disk starts to block all requests.
 inline constexpr EventType kDiskHang{event_source::kDisk, "disk_hang"};
-/// The path releases the requests that it held.
+/// The node's path to the shared disk releases the requests that it had blocked.
 inline constexpr EventType kDiskReleased{event_source::kDisk, "disk_released"};
 /// A disk fault rule is set.
 inline constexpr EventType kDiskFaultOn{event_source::kDisk, "disk_fault_on"};
@@ -157,9 +157,9 @@ inline constexpr EventType kLoseWritesOff{event_source::kDisk, "lose_writes_off"
 inline constexpr EventType kFailWritesOn{event_source::kDisk, "fail_writes_on"};
 /// Writes succeed again. Only runs of earlier releases have this event.
 inline constexpr EventType kFailWritesOff{event_source::kDisk, "fail_writes_off"};
-/// Held requests fill the queue of QEMU, so that other requests wait too.
+/// Blocked disk requests fill QEMU's request queue, so that requests outside the fault's range wait too.
 inline constexpr EventType kDiskPathFull{event_source::kDisk, "disk_path_full"};
-/// The nbdkit process of the path has exited unexpectedly.
+/// The nbdkit process that serves the shared disk to the node has exited unexpectedly.
 inline constexpr EventType kDiskPathDied{event_source::kDisk, "disk_path_died"};
 
 // The virtual Ethernet switch.
@@ -175,15 +175,15 @@ inline constexpr EventType kCaptureFailed{event_source::kSwitch, "capture_failed
 // The power switch that fence agents on the nodes use.
 /// A node has requested a power action for this node.
 inline constexpr EventType kPowerRequested{event_source::kPower, "asked"};
-/// The power switch has replied to the request.
+/// The simulated power switch has replied to a fence agent's request.
 inline constexpr EventType kPowerDone{event_source::kPower, "done"};
-/// The power switch starts or stops serving requests.
+/// The simulated power switch starts or stops serving the requests of fence agents.
 inline constexpr EventType kPowerSupply{event_source::kPower, "supply"};
 
 // Messages on the SBD device, derived from the disk log.
-/// A message to this node has been written.
+/// A message for this node has been written to its slot on the SBD device.
 inline constexpr EventType kSbdMessage{event_source::kSbd, "message"};
-/// The sender may now assume that the message has taken effect.
+/// The sender of an SBD message may now assume that the target node has acted on it.
 inline constexpr EventType kSbdMessageEffective{event_source::kSbd, "counts"};
 
 // Commands on the nodes.

@@ -37,7 +37,8 @@ StopFd::StopFd() : fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
 
 void StopFd::raise() const {
   const uint64_t one = 1;
-  // The counter cannot overflow in practice and a full one is readable anyway.
+  // A failed write is ignored: the eventfd's counter cannot overflow in practice, and a full eventfd is
+  // readable anyway.
   [[maybe_unused]] const auto n = ::write(fd_.get(), &one, sizeof one);
 }
 

@@ -30,7 +30,7 @@ class UniqueFd {
   int fd_ = -1;
 };
 
-/// An eventfd(2) that stays readable once raised: adds a stop request to any poll loop.
+/// A stop request that poll(2) can wait for: an eventfd(2) that stays readable once raise() has been called.
 class StopFd {
  public:
   StopFd();
@@ -45,25 +45,26 @@ class StopFd {
 /// Listening unix stream socket (SOCK_CLOEXEC, non-blocking); an old socket at `path` is replaced. Path is at
 /// most 107 bytes (unix(7)).
 UniqueFd listen_unix(const fs::path& path, int backlog = 4);
-/// Connected unix stream socket; throws infra when nobody listens.
+/// Returns a stream socket that is connected to the unix socket `path`. Throws ErrorKind::infra if no process
+/// listens there.
 UniqueFd connect_unix(const fs::path& path);
 
 /// Opens a file for reading and writing. Returns an invalid descriptor for a symbolic link or for a file of
 /// another user.
 UniqueFd open_own(const fs::path& path);
-//ALIAS inline UniqueFd open_own(const fs::path& p) { return open_if_owned(p); }  ///< earlier name
+// ALIAS inline UniqueFd open_own(const fs::path& p) { return open_if_owned(p); }  ///< earlier name
 /// Reads from the current position to the end of the file or to the first read error.
 std::string read_rest(const UniqueFd& fd);
-/// Returns the content of a file. Throws an infra error that names the file.
+/// Returns the content of a file. Throws ErrorKind::infra if the file cannot be read.
 std::string read_file(const fs::path& path);
 /// Returns the content of a file, or an empty string if the file cannot be read.
 std::string read_file_or_empty(const fs::path& path);
-/// Replaces the file atomically, by renaming a temporary file in the same directory. Throws an infra error
-/// that names the file, also if the disk is full.
+/// Replaces the file atomically, by renaming a temporary file in the same directory. Throws ErrorKind::infra
+/// if writing fails, for example on a full disk.
 void write_file(const fs::path& path, std::string_view text, unsigned mode = 0644);
 /// Writes an output file that the user has named. An existing file is overwritten in place, as by the shell's
-/// `>`: a device, FIFO or link is not replaced, and a file keeps its owner and mode. Throws like
-/// write_file().
+/// `>`: a device, FIFO or link is not replaced, and a file keeps its owner and mode. Throws ErrorKind::infra
+/// if writing fails.
 void write_output(const fs::path& path, std::string_view text);
 
 }  // namespace o2lab

@@ -8,8 +8,8 @@
 
 namespace o2lab {
 
-/// Replaces a file atomically like write_file(), for a text that is too large to hold in memory. Without
-/// commit(), the file stays as it was. Throws an infra error that names the file.
+/// Replaces a file atomically with text that is too large to hold in memory. Without commit(), the file stays
+/// as it was. Throws ErrorKind::infra if writing fails.
 class FileWriter {
  public:
   explicit FileWriter(fs::path path, unsigned mode = 0644);
@@ -17,7 +17,7 @@ class FileWriter {
   FileWriter(const FileWriter&) = delete;
   FileWriter& operator=(const FileWriter&) = delete;
 
-  /// Writes without buffering.
+  /// Appends `text` to the temporary file, without buffering.
   void write(std::string_view text);
   void commit();
 

@@ -14,7 +14,7 @@ namespace o2lab {
 
 namespace {
 
-/// PREFIX/share/o2lab; empty for a program that is not installed.
+/// Returns the data directory PREFIX/share/o2lab, or an empty path if this program is not an installed one.
 fs::path installed_files() {
   std::error_code error;
   const fs::path folder = fs::read_symlink("/proc/self/exe", error).parent_path();
@@ -63,7 +63,8 @@ fs::path installed_root() {
 
 fs::path own_cases() {
   std::error_code error;
-  // The cases of a checkout are part of its own program.
+  // In a source checkout (recognised by kernel-config/), cases/ holds the built-in cases, not cases of the
+  // user.
   if (!is_installed() || fs::exists("kernel-config", error) || !fs::is_directory("cases", error)) return {};
   return fs::absolute("cases");
 }

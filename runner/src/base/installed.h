@@ -33,7 +33,8 @@ std::string typed_program();
 /// When o2lab starts another copy of itself, this environment variable passes on the name that the user
 /// typed.
 inline constexpr const char* kCalledAs = "O2LAB_CALLED_AS";
-/// These return the command that a user types to build a kernel or a node image.
+/// kernel_build_command() and image_build_command() return the command that a user types to build a kernel or
+/// a node image.
 std::string command_for_kernel(const std::string& kernel);
 std::string command_for_image(const std::string& image);
 /// Returns the default parent of run directories. An installed program uses results/ in the working directory

@@ -23,19 +23,19 @@ namespace {
 /// Fast-forward speed of an `auto` clock. At this speed, a node that wakes 100 us late is 6 ms late in lab
 /// time.
 constexpr int kAutoIdleSpeed = 64;
-/// Initial grace period: the time for a request to travel from a node to its nbdkit and back, or to another
-/// node.
+/// Initial value of the time for which the clock does not fast-forward after a message was sent. It is the
+/// time that a request needs from a node to its nbdkit and back, or to another node.
 constexpr Duration kInitialSendGrace = 200us;
 
-/// The shared page; null while Clock is the host's clock. The page is never unmapped, because any thread may
-/// be reading it.
+/// The shared memory page with the state of the lab clock; null while Clock is the host's clock. The page is
+/// never unmapped, because any thread may be reading it.
 std::atomic<o2lab_clock*> current_page = nullptr;
 
 std::mutex clock_mutex;                     ///< held while this process changes the clock
 int busy_threads = 0;                       ///< number of threads in a BusyScope
 std::multiset<TimePoint> runner_deadlines;  ///< the times of all ClockDeadline objects
 thread_local bool thread_is_busy = false;
-o2lab_clock_pipes pipes{};  ///< wakeup pipes of the current clock
+o2lab_clock_pipes pipes{};  ///< the named pipes through which the runner wakes each node's QEMU
 
 int64_t host_ns() {
   return Duration(HostClock::now().time_since_epoch()).count();
@@ -50,7 +50,8 @@ o2lab_clock* map_clock_page(const fs::path& file, int flags) {
   return static_cast<o2lab_clock*>(page);
 }
 
-/// Wakes the nodes that would oversleep after a change of the clock.
+/// Wakes the QEMUs that would otherwise sleep past their next timer, because the speed of the clock has
+/// changed.
 void wake_nodes(o2lab_clock* page) {
   o2lab_clock_wake_oversleepers(&pipes, page, host_ns);
 }

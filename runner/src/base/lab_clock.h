@@ -15,8 +15,9 @@ namespace o2lab {
 
 /// The speeds of the lab clock, as multiples of the host clock's speed.
 struct Pace {
-  int busy = 1;  ///< speed while a node or the runner is busy, 1 to kMaxSpeed
-  int idle = 1;  ///< speed while all nodes and the runner are idle, `busy` to kMaxSpeed
+  int busy = 1;  ///< multiple of the host clock's speed while a node or the runner is busy, 1 to kMaxSpeed
+  /// multiple of the host clock's speed while all nodes and the runner are idle, busy_factor to kMaxSpeed
+  int idle = 1;
 
   static constexpr int kMaxSpeed = 64;
   bool real() const { return idle == 1; }
@@ -25,9 +26,9 @@ struct Pace {
 };
 
 /// Parses "real", "auto" (idle time is fast-forwarded) or a constant speed from 1 to ClockSpeed::kMaxSpeed.
-/// Throws an input error for any other text.
+/// Throws ErrorKind::input for any other text.
 Pace pace_from(const std::string& text);
-/// The inverse of parse_clock_speed().
+/// Formats a clock speed as "real", "auto" or a number, which parse_clock_speed() accepts.
 std::string text_of(const Pace& pace);
 /// Returns a slower speed, for retrying work that may have failed because the clock was too fast. Repeated
 /// calls end at real time.
@@ -56,8 +57,8 @@ class LabClock {
   o2lab_clock* page_;
 };
 
-/// Makes Clock in this process follow the LabClock that another process has created in `file`. Throws an
-/// infra error that names the file.
+/// Makes Clock in this process follow the LabClock that another process has created in `file`. Throws
+/// ErrorKind::infra if the file cannot be mapped.
 void follow_clock(const fs::path& file);
 
 /// Marks a node as idle and removes its deadline. Call it after the node's QEMU has exited or was stopped,

@@ -54,7 +54,8 @@ RecordedProcess recorded_from(const json& object) {
   return {object.value("pid", 0), object.value("start_time", 0ULL)};
 }
 
-// The last line may be incomplete because the writer was killed; the other lines are used.
+// Parses the file in which a run has recorded its processes. An incomplete last line, left by a killed
+// writer, is ignored.
 DeadRun parse(const std::string& text) {
   DeadRun run;
   std::istringstream lines(text);
@@ -113,14 +114,15 @@ std::string clean_up(const DeadRun& run) {
   std::error_code error;
   if (had_dir) fs::remove_all(run.runtime_dir, error);
   if (error)
-    return fmt::format("run {} was killed: ended {} processes, but {} cannot be removed: {}", run.id, ended,
-                       run.runtime_dir.native(), error.message());
+    return fmt::format(
+        "the earlier run {} was killed: stopped {} of its leftover processes, but its directory {} cannot be removed: {}",
+        run.id, ended, run.runtime_dir.native(), error.message());
   if (ended == 0 && !had_dir) return {};
-  return fmt::format("run {} was killed: ended {} of its processes{}", run.id, ended,
+  return fmt::format("the earlier run {} was killed: stopped {} of its leftover processes{}", run.id, ended,
                      had_dir ? " and removed " + run.runtime_dir.native() : "");
 }
 
-// The record may have been edited, and the id becomes part of a path.
+// Checks that a run id is safe to use in a path. The id comes from a record file that may have been edited.
 bool is_plain_name(const std::string& id) {
   return !id.empty() && id.find('/') == std::string::npos;
 }
@@ -149,7 +151,8 @@ LeftoverRecord::LeftoverRecord(const std::string& id, const fs::path& runtime_di
     fail(ErrorKind::environment, "{}: cannot be created: {}: {}", records_dir().native(), error.message(),
          kRemedy);
   if (fs::exists(file_)) fail(ErrorKind::input, "{}: a run with this id is already recorded", file_.native());
-  // Lock the file before it gets its final name, so that no sweep ever finds it unlocked.
+  // Lock the record file before it gets its final name. Otherwise sweep_leftovers() could find the file
+  // unlocked and take this run for dead.
   const fs::path unnamed = file_.native() + ".new";
   fd_ = UniqueFd(::open(unnamed.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
   if (!fd_ || ::flock(fd_.get(), LOCK_EX | LOCK_NB) != 0)

@@ -17,9 +17,9 @@ namespace o2lab {
 /// by pid and start time, never by program name. Thread-safe.
 class LeftoverRecord {
  public:
-  /// Records this process and its supervisor, and tells the supervisor to remove `runtime_dir`. Throws
-  /// environment or infra when the record cannot be written, input when a run with that id is already
-  /// recorded.
+  /// Records this process and its supervisor, and makes the supervisor remove `runtime_dir` at exit. Throws
+  /// ErrorKind::environment or ErrorKind::infra if the record cannot be written, and ErrorKind::input if a
+  /// run with this id is already recorded.
   LeftoverRecord(const std::string& id, const fs::path& runtime_dir);
   /// Removes the record: the run has cleaned up after itself.
   ~LeftoverRecord();

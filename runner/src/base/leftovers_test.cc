@@ -72,7 +72,7 @@ TEST_F(Leftovers, KillsTheProcessesOfAKilledRun) {
   write_file(dir / "socket", "x");
   dead_run("r1", dir, {left.pid()});
   EXPECT_THAT(sweep_leftovers(),
-              ElementsAre(HasSubstr("r1 was killed: ended 1 of its processes and removed")));
+              ElementsAre(HasSubstr("r1 was killed: stopped 1 of its leftover processes and removed")));
   EXPECT_FALSE(alive(left));
   EXPECT_FALSE(fs::exists(dir));
   EXPECT_FALSE(fs::exists(file_of("r1")));

@@ -26,7 +26,8 @@ void LineSplitter::append(std::string_view part, TimePoint at) {
     line_.at = at;
     open_ = true;
   }
-  // Two spare bytes, so that the CRs of a line of exactly the limit do not count as content.
+  // Allow two bytes more than the limit. Trailing carriage returns are stripped later, and must not make a
+  // line of exactly the maximum length count as truncated.
   const size_t room = limit_ + 2 - std::min(line_.text.size(), limit_ + 2);
   if (part.size() > room) line_.cut = true;
   line_.text.append(part.substr(0, room));

@@ -28,6 +28,7 @@ class OnceCache {
     const std::lock_guard lock(mutex_);
     return values_;
   }
+  // ALIAS std::map<Key, Value> known() const { return computed_values(); }  ///< earlier name
 
  private:
   mutable std::mutex mutex_;

@@ -8,7 +8,7 @@
 
 namespace o2lab {
 
-/// Throws nlohmann::json::exception.
+/// Parses JSON text. Throws nlohmann::json::exception if the text is invalid.
 nlohmann::json parse_json(std::string_view text);
 /// Returns a value with is_discarded() for text that is not JSON.
 nlohmann::json try_parse_json(std::string_view text);

@@ -7,7 +7,8 @@
 
 namespace o2lab {
 
-/// Waits until `until`. Interrupts of `hub` end the wait early.
+/// Sleeps until the lab time `until`. If `hub` reports an error meanwhile, such as a node's panic, that error
+/// is thrown at once.
 inline void pass_time(WaitHub& hub, const std::string& what, TimePoint until) {
   const ClockDeadline exact(until);
   hub.wait(

@@ -20,7 +20,8 @@ fs::path xdg_dir(const char* variable, const char* below_home) {
     const char* home = std::getenv("HOME");
     if (home == nullptr || home[0] != '/')
       fail(ErrorKind::environment, "neither {} nor HOME is set to an absolute path: set one", variable);
-    // Do not create a missing HOME. Root would succeed, and would leave a stray directory.
+    // Do not create a missing home directory. For the root user that would succeed and leave a stray
+    // directory behind.
     if (!fs::exists(home, error) && !error)
       fail(ErrorKind::environment, "HOME={}: no such folder: set HOME or {} to a writable directory", home,
            variable);

@@ -12,10 +12,10 @@ namespace o2lab {
 fs::path state_dir();
 /// `$XDG_CACHE_HOME/o2lab` (default ~/.cache/o2lab): kernels, images, libvirt's capability cache.
 fs::path cache_dir();
-/// The file by which other processes find the lab `id` while it runs.
+/// Returns the path of the file through which other processes find the running lab `id`.
 fs::path published_lab_file(const std::string& id);
 /// Creates a directory for the sockets of one lab, mode 0700, with a random name, in one of
-/// runtime_parents().
+/// runtime_dir_parent_candidates().
 fs::path make_runtime_dir();
 /// Points the symbolic link RESULTS/latest to this run; ignores errors.
 void link_latest(const fs::path& results, const std::string& run);

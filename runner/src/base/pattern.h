@@ -13,7 +13,8 @@ namespace o2lab {
 /// seconds of compile time to each file that uses it.
 class Pattern {
  public:
-  /// Throws an input error: "is not a valid regular expression: …".
+  /// Compiles the expression. Throws ErrorKind::input if it is invalid; the caller puts the expression's name
+  /// in front of the message.
   explicit Pattern(const std::string& expression);
   ~Pattern();
   Pattern(const Pattern&) = delete;
@@ -23,7 +24,7 @@ class Pattern {
     std::vector<std::string> groups;  ///< the whole match, then each group; empty for an unmatched group
     std::string before, after;
   };
-  /// Matches all of the text.
+  /// Returns the match if the expression matches the whole of `text`, like std::regex_match().
   std::optional<Match> whole(const std::string& text) const;
   std::optional<Match> first(const std::string& text) const;
   std::string replace_all(const std::string& text, const char* by) const;

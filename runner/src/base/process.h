@@ -29,11 +29,11 @@ class Process {
   struct Options {
     std::vector<std::string> argv;           ///< argv[0] is looked up in PATH
     std::map<std::string, std::string> env;  ///< added to the environment
-    fs::path out;                            ///< stdout and stderr appended here; empty: inherited
-    int in = -1;                             ///< stdin; -1: /dev/null
+    fs::path out;  ///< file to which stdout and stderr are appended; if empty, both are inherited
+    int in = -1;   ///< file descriptor for the child's stdin; -1 means /dev/null
   };
 
-  /// Starts the program; throws environment when it is not found.
+  /// Starts the program; throws ErrorKind::environment when it is not found.
   static Process start(const Options& options);
 
   Process(Process&&) noexcept;
@@ -66,7 +66,7 @@ struct RunOutput {
 };
 
 /// Runs a program to completion and captures its output. If the deadline passes, kills the program and throws
-/// a timeout error.
+/// ErrorKind::timeout.
 RunOutput run_program(const std::vector<std::string>& argv, Deadline deadline);
 
 /// Full path of a program in PATH (and the sbin directories, which an ordinary user's PATH lacks), empty when

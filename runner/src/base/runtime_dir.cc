@@ -37,7 +37,7 @@ RuntimeEnvironment runtime_environment() {
   const char* xdg = std::getenv("XDG_RUNTIME_DIR");
   const uid_t user = ::geteuid();
   std::error_code ignored;
-  // sd_login(3) uses the same check to find out whether logind is running.
+  // logind is running if this directory exists; sd_login(3) uses the same check.
   const bool logind = fs::exists("/run/systemd/seats", ignored);
   return {xdg != nullptr ? xdg : "", user, logind && !lingers(user)};
 }

@@ -14,10 +14,10 @@ namespace o2lab {
 /// Incremental SHA-256 (FIPS 180-4), by OpenSSL.
 class Sha256 {
  public:
-  /// Throws infra when OpenSSL has no SHA-256.
+  /// Throws ErrorKind::infra when OpenSSL has no SHA-256.
   Sha256();
   void add(const void* bytes, size_t size);
-  /// 64 hex digits in lower case; nothing can be added afterwards.
+  /// Finishes the hash and returns it as 64 lower-case hex digits. No data can be added afterwards.
   std::string end();
 
  private:

@@ -29,8 +29,8 @@ class SignalStop {
   std::array<struct sigaction, signals_.size()> before_{};
 };
 
-/// Returns the file descriptor of the current SignalStop, or -1 if there is none. The descriptor becomes
-/// readable at the first signal. Use it in code that has no access to the run's StopFd.
+/// Returns the file descriptor of the current StopSignalHandler, or -1 if there is none. The descriptor
+/// becomes readable at the first signal. Use it in code that has no access to the run's StopFd.
 int stop_signal_fd();
 
 }  // namespace o2lab

@@ -52,7 +52,8 @@ std::string first_line(std::string_view text) {
 }
 
 std::string last_line(std::string_view text) {
-  // npos + 1 is 0, which is the right length and the right start when nothing is found.
+  // If a search finds nothing, npos + 1 wraps to 0. That gives an empty text here, and the start of the text
+  // in the next step.
   text = text.substr(0, text.find_last_not_of(kWhiteSpace) + 1);
   return std::string(text.substr(text.rfind('\n') + 1));
 }

@@ -26,9 +26,9 @@ namespace o2lab {
 
 namespace {
 
-// Paths to remove after a child has exited. They are in memory shared with the supervisor, as the child may
-// die at any moment. A nested supervisor has a slot in the same memory: when it is killed together with its
-// child, the outer one removes the paths of both.
+// The paths that the supervisor removes after its child has exited. They are stored in memory that both
+// processes share, because the child may die at any moment. A nested supervisor has a slot in the same
+// memory. If a nested supervisor is killed together with its child, the outer supervisor removes their paths.
 struct CleanupPaths {
   std::array<char, 1024> folder;
   std::array<char, 1024> file;
@@ -88,8 +88,9 @@ std::vector<pid_t> own_children() {
   return children;
 }
 
-// Kills direct children only: nobody else can reap them, so their pids cannot have been reused. When they
-// die, their children become ours, so every round reaches the next generation.
+// Kills all descendants, one generation per iteration. Only direct children are signalled, because no other
+// process can reap them and so their pids cannot have been reused. When a child dies, its children become
+// children of this process (the subreaper).
 void kill_descendants(Child& child, int signals) {
   const Deadline deadline = Deadline::in(10s);
   while (reap(child)) {
@@ -139,7 +140,7 @@ void watch(Child& child, int signals) {
     fmt::print(stderr, "o2lab: {}\n", e.what());
   }
   std::fflush(nullptr);
-  // No static destructors: libvirt's threads may still run.
+  // Exit without running static destructors, because libvirt's threads may still be running.
   ::_exit(result);
 }
 

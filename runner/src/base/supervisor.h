@@ -17,7 +17,7 @@ namespace o2lab {
 /// The calling process becomes the child subreaper (prctl(2)) of all descendants, so daemons that detach
 /// (libvirt's QEMUs) become its children and are reaped at once. SIGINT, SIGTERM and SIGHUP are forwarded to
 /// the child. However the child ends, SIGKILL included, all remaining descendants are killed and the paths
-/// named by leave_clean() are removed. When the supervisor itself dies, the child gets SIGTERM.
+/// named by remove_at_exit() are removed. When the supervisor itself dies, the child gets SIGTERM.
 ///
 /// Call it before any thread exists; it also reaps children that the caller already had. A child may start
 /// nested supervisors (in a forked process): if such a supervisor and its child both die, the outer one
@@ -28,10 +28,11 @@ int run_under_supervisor(const std::function<int()>& body);
 /// call replaces the previous paths; an empty path means none. Has no effect without a supervisor. Paths
 /// longer than 1,023 bytes are ignored.
 void leave_clean(const fs::path& folder, const fs::path& file);
-/// Like remove_at_exit(), for the file by which other processes find the lab (published_lab_file()).
+/// Registers the file through which other processes find the lab (lab_discovery_file()), so that the
+/// supervisor removes it when the child has exited.
 void leave_clean_published(const fs::path& file);
 
-/// In the child: pid of its supervisor; 0 when there is none.
+/// Returns the pid of this process's supervisor, or 0 if it has none.
 pid_t supervisor_pid();
 
 }  // namespace o2lab

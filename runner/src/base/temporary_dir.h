@@ -10,8 +10,8 @@ namespace o2lab {
 /// next TemporaryDir in the same parent removes it.
 class TemporaryDir {
  public:
-  /// Creates the directory in `parent`, and `parent` if necessary. Throws an environment error that names
-  /// `parent`.
+  /// Creates the directory in `parent`, and `parent` itself if necessary. Throws ErrorKind::environment on
+  /// failure.
   explicit TemporaryDir(const fs::path& parent);
   ~TemporaryDir();
   TemporaryDir(const TemporaryDir&) = delete;

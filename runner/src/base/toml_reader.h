@@ -15,9 +15,9 @@
 
 namespace o2lab {
 
-/// Formats a duration the way TomlReader::duration() reads it: "4 s", "400 ms", "1 min".
+/// Formats a duration the way TomlReader::read_duration() reads it: "4 s", "400 ms", "1 min".
 std::string spell(Duration d);
-/// Formats a size the way TomlReader::size() reads it: "256 MiB", "1 GiB".
+/// Formats a size the way TomlReader::read_byte_size() reads it: "256 MiB", "1 GiB".
 std::string spell_size(uint64_t bytes);
 
 /// A table of a TOML file and its allowed keys; an empty name means the top level of the file.
@@ -26,21 +26,24 @@ struct TomlSection {
   std::vector<const char*> keys;
 };
 
-/// Reads values from a TOML file. Every error is a one-line input error with the file, line, key and remedy.
-/// A path is "key" or "table.key". If a key is missing, the output variable is left unchanged.
+/// Reads values from a TOML file. An invalid value throws ErrorKind::input with the file, line, key and
+/// remedy. A `path` parameter is "key" or "table.key". If a key is missing, the output variable is left
+/// unchanged.
 class TomlReader {
  public:
-  /// `shown` names the file in messages. `example` names a complete file, for messages about missing keys.
+  /// Parses `text`. Error messages call the file `shown`. A message about a missing key refers the user to
+  /// the example file `example`.
   TomlReader(std::string_view text, const fs::path& shown, std::vector<TomlSection> sections,
              std::string example);
   TomlReader(const TomlReader&) = delete;
   TomlReader& operator=(const TomlReader&) = delete;
 
-  /// Throws at the first table or key that is not among the sections.
+  /// Throws ErrorKind::input at the first table or key that the constructor's `sections` do not list.
   void refuse_unknown() const;
   bool has(const char* path) const { return find(path) != nullptr; }
 
-  /// `hint` follows the range when the value is too low, e.g. " (samples of 2 s); use at least 4".
+  /// Reads an integer from `low` to `high` into `value`. If the integer is too low, `hint` is appended to the
+  /// error message, for example " (samples of 2 s); use at least 4".
   template <class T>
   void integer(const char* path, T& value, int64_t low, int64_t high, const char* hint = "") const {
     int64_t number = static_cast<int64_t>(value);
@@ -55,7 +58,8 @@ class TomlReader {
   void strings(const char* path, std::vector<std::string>& value) const;
   void require(const char* path) const;
 
-  /// Throws input for `path`, with its line number if it is in the file.
+  /// Throws ErrorKind::input about the key `path`. The message has the key's line number if the key is in the
+  /// file.
   template <class... Args>
   [[noreturn]] void refuse(const char* path, fmt::format_string<Args...> text, Args&&... args) const {
     const toml::node* node = find(path);

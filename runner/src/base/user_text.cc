@@ -11,7 +11,8 @@ namespace o2lab {
 
 namespace {
 
-/// Returns invalid UTF-16 unchanged, so that a partial conversion is not mistaken for the whole text.
+/// Converts UTF-16 to UTF-8. Invalid UTF-16 is returned unchanged, so that a partial conversion is not
+/// mistaken for the whole text.
 std::string from_utf16(std::string in) {
   iconv_t converter = ::iconv_open("UTF-8", "UTF-16");
   if (reinterpret_cast<intptr_t>(converter) == -1) return in;

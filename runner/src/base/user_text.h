@@ -13,8 +13,8 @@ namespace o2lab {
 /// and drops CRs at the end of lines. All other bytes are kept.
 std::string unix_text(std::string_view saved);
 
-/// Reads a file that the user has supplied and applies unix_text(). Throws an input error if the file cannot
-/// be read.
+/// Reads a file that the user has supplied and applies normalize_user_text(). Throws ErrorKind::input if the
+/// file cannot be read.
 std::string read_text(const fs::path& file);
 
 }  // namespace o2lab

@@ -11,7 +11,7 @@ namespace o2lab {
 
 struct Utf8Char {
   uint32_t code = 0;
-  size_t length = 0;  ///< 0: not UTF-8
+  size_t length = 0;  ///< length of the character in bytes; 0 if the bytes are not valid UTF-8
 };
 /// Decodes the first character of `text`, which must not be empty. Rejects overlong forms and surrogates (RFC
 /// 3629).

@@ -65,7 +65,7 @@ void WaitHub::wait(const std::string& what, Deadline deadline, const Predicate& 
   const TimePoint start = Clock::now();
   std::optional<IdleScope> idle;
   if (!deadline.is_of_host()) idle.emplace();
-  // Keeps the wait in pending_ until it ends, also when it throws.
+  // This guard keeps the wait listed in active_waits_ until the function returns or throws.
   struct PendingGuard {
     PendingGuard(WaitHub& hub, Pending pending) : owner(hub) {
       const std::lock_guard lock(owner.mutex_);

@@ -20,18 +20,20 @@ struct Seen {
   bool done = false;
   std::string last;
 };
+// ALIAS using Seen = PredicateResult;  ///< earlier name
 
 /// Announces changes and waits for them. One per lab; thread-safe.
 ///
-/// A wait ends when its predicate holds, when its deadline passes (Error timeout, with the last state seen),
-/// or at once when an interrupt reports an error (a node panicked, a QEMU exited, the user pressed Ctrl-C).
+/// A wait ends when its predicate holds, when its deadline passes (ErrorKind::timeout, with the last state
+/// seen), or at once when an interrupt reports an error (a node panicked, a QEMU exited, the user pressed
+/// Ctrl-C).
 class WaitHub {
  public:
   /// Called in every iteration of every wait; if it returns an error, the wait throws it.
   using Interrupt = std::function<std::optional<Error>()>;
   using Predicate = std::function<Seen()>;
 
-  /// Announces a change: waits check their predicates again, except polled ones.
+  /// Makes all waits in the mode Ask::on_notice evaluate their predicates again.
   void notify();
 
   /// Keeps an interrupt installed while the guard exists.
@@ -48,16 +50,20 @@ class WaitHub {
   };
   [[nodiscard]] Guard add_interrupt(Interrupt interrupt);
 
-  /// Throws the first error that an interrupt reports; for long work that is not a wait.
+  /// Throws the error of the first interrupt callback that reports one. Call it regularly during long work,
+  /// so that Ctrl-C or a node's panic ends that work.
   void check();
 
   /// When a wait checks its predicate again.
   enum class Ask {
-    on_notice,  ///< after every notify(), and after `every`: for state known to this process
-    polled,  ///< after `every`, or 2 % of the time waited so far: for state fetched from a node, where each
-             ///< check keeps the clock from skipping idle time
+    /// evaluate after each notify() and at the interval `every`; for state that this process holds
+    on_notice,
+    /// evaluate at the interval `every`, or after 2 % of the time waited so far; for state that is fetched
+    /// from a node, because each fetch keeps the clock from fast-forwarding
+    polled,
   };
-  /// Waits until `predicate` is done. Interrupts end the wait at once in both modes.
+  /// Waits until `predicate` reports that it is done. Throws ErrorKind::timeout at the deadline. An error
+  /// from an interrupt callback ends the wait at once.
   void wait(const std::string& what, Deadline deadline, const Predicate& predicate, Duration every = 100ms,
             Ask ask = Ask::on_notice);
 
@@ -65,13 +71,14 @@ class WaitHub {
   /// there is none.
   std::string longest_wait() const;
 
-  /// Sets the callback that before_release() calls.
+  /// Sets the function to call just before a case releases a fault, a lock or a writer; see before_release().
   void on_letting_go(std::function<void()> callback);
-  /// Call this before releasing a fault, a lock or a writer in the lab. The callback can then inspect the lab
-  /// while that fault, lock or writer is still in place.
+  /// Call this just before a case removes a fault, releases a lock or stops a writing process. It runs the
+  /// callback of on_before_release(), which can inspect the lab while the fault, lock or writer is still in
+  /// place.
   void letting_go();
-  //ALIAS void on_letting_go(std::function<void()> f) { on_before_release(std::move(f)); }  ///< earlier name
-  //ALIAS void letting_go() { before_release(); }  ///< name in earlier releases
+  // ALIAS void on_letting_go(std::function<void()> f) { on_before_release(std::move(f)); }  ///< earlier name
+  // ALIAS void letting_go() { before_release(); }  ///< name in earlier releases
 
  private:
   struct Pending {
@@ -80,7 +87,7 @@ class WaitHub {
     std::string last;
   };
   mutable std::mutex mutex_;
-  std::list<Pending> pending_;  ///< oldest first
+  std::list<Pending> pending_;  ///< the waits in progress, oldest first
   std::condition_variable changed_;
   uint64_t generation_ = 0;
   std::list<Interrupt> interrupts_;

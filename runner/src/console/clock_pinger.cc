@@ -11,7 +11,8 @@ namespace o2lab {
 namespace {
 
 constexpr Duration kPingInterval = 1s;
-/// If no reply comes within this time, it was lost with the trace buffer, or the guest is suspended.
+/// Timeout for the reply to a clock request. A missing reply was lost from the guest's trace buffer, or the
+/// guest is suspended.
 constexpr Duration kReplyTimeout = 10s;
 constexpr Duration kSlowReply = 10ms;
 constexpr int kFollowUps = 4;

@@ -24,11 +24,13 @@ class ClockPinger {
   using Send = std::function<bool(std::string_view)>;
   explicit ClockPinger(Send send) : send_(std::move(send)) {}
 
-  /// Sends a request when one is due. Call it regularly (ReaderLoop::tick()).
+  /// Sends a request when one is due. Call it regularly (ReaderLoop::add_periodic_job()).
   void tick(TimePoint now);
   /// Consumes the line if it is a reply to a clock request, and returns whether it was.
   bool take(const TraceLine& line, TimePoint at);
-  /// The guest clock from all samples so far.
+  // ALIAS /// Name in earlier releases.
+  // ALIAS bool take(const TraceLine& line, TimePoint at) { return consume_clock_reply(line, at); }
+  /// Returns the mapping from guest time to host time that follows from all samples so far.
   GuestClock clock() const;
 
  private:

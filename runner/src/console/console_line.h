@@ -10,8 +10,9 @@ namespace o2lab {
 /// info_print_prefix).
 struct ConsoleLine {
   std::string_view body;
-  std::string_view caller;  ///< "T123", "C0"; empty without PRINTK_CALLER
-  bool stamped = false;     ///< has a time stamp, so the kernel printed it
+  /// printk's caller id: "T123" for a task, "C0" for a CPU; empty without CONFIG_PRINTK_CALLER
+  std::string_view caller;
+  bool stamped = false;  ///< has a time stamp, so the kernel printed it
 };
 
 /// Parses one console line. The time stamp may also be inside the line, where a kernel message follows a

@@ -34,7 +34,8 @@ ClockPoint point_of(const Bounds& b) {
 
 ClockStretch stretch_of(const std::vector<Bounds>& forward, std::vector<Bounds> all,
                         const std::vector<int64_t>& round_trips) {
-  // The bounds from a later sample also constrain the earlier samples.
+  // Pass backwards over the samples, because the offset range of a later sample also limits that of the
+  // earlier samples.
   for (size_t i = all.size() - 1; i-- > 0;) all[i].intersect(all[i + 1]);
   for (size_t i = 0; i < all.size(); ++i) {
     all[i].low = std::max(all[i].low, forward[i].low);
@@ -95,8 +96,8 @@ std::optional<HostMoment> GuestClock::host(int64_t guest_ns, int64_t arrived_ns)
   size_t at = 0;
   while (at + 1 < stretches_.size() && stretches_[at + 1].points.front().guest_ns <= guest_ns) ++at;
   HostMoment moment = host_time_in(stretches_[at], guest_ns);
-  // An event between two stretches happened after the pause, unless it had already arrived at the host by
-  // then.
+  // The guest was paused between two stretches of samples. An event whose guest time is between them is taken
+  // to have happened after the pause, unless the event reached the host before the pause ended.
   if (at + 1 < stretches_.size() && guest_ns > stretches_[at].points.back().guest_ns) {
     const HostMoment later = host_time_in(stretches_[at + 1], guest_ns);
     if (later.ns - later.error_ns <= arrived_ns) moment = later;

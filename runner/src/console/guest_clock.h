@@ -12,7 +12,7 @@ namespace o2lab {
 /// One clock sample: the host sends a request, the guest reads its clock, and the host receives the reply.
 struct ClockSample {
   int64_t sent_ns = 0;      ///< host time before the request was sent
-  int64_t guest_ns = 0;     ///< guest time, between the other two; ftrace truncates it to microseconds
+  int64_t guest_ns = 0;     ///< guest time when the request was handled; ftrace truncates it to microseconds
   int64_t received_ns = 0;  ///< host time after the reply had arrived
   int64_t round_trip_ns() const { return received_ns - sent_ns; }
 };
@@ -21,7 +21,7 @@ struct ClockSample {
 struct ClockPoint {
   int64_t guest_ns = 0;
   int64_t offset_ns = 0;
-  int64_t error_ns = 0;  ///< half the width of the range that the samples allow, including drift
+  int64_t error_ns = 0;  ///< maximum error of offset_ns in either direction, including clock drift
   bool operator==(const ClockPoint&) const = default;
 };
 
@@ -51,6 +51,8 @@ class GuestClock {
   /// Returns the host time of an event with the guest time stamp `guest_ns`. The result is never later than
   /// `arrived_ns`, the time at which the event reached the host. It is empty if there are no samples.
   std::optional<HostMoment> host(int64_t guest_ns, int64_t arrived_ns) const;
+  // ALIAS /// Name in earlier releases.
+  // ALIAS auto host(int64_t guest, int64_t arrived) const { return to_host_time(guest, arrived); }
   const std::vector<ClockStretch>& stretches() const { return stretches_; }
 
  private:
@@ -58,7 +60,8 @@ class GuestClock {
   std::vector<ClockStretch> stretches_;
 };
 
-/// [{"samples", "round_trip_ns", "points": [[guest_ns, offset_ns, error_ns], …]}, …]
+/// Serializes the clock as an array with one object per ClockStretch: {"samples", "round_trip_ns", "points":
+/// [[guest_ns, offset_ns, error_ns], …]}.
 void to_json(nlohmann::json& out, const GuestClock& clock);
 void from_json(const nlohmann::json& in, GuestClock& clock);
 

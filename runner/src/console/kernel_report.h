@@ -20,7 +20,7 @@ namespace o2lab {
 enum class ReportKind {
   // Faults of the kernel.
   warning,       ///< WARN(), list and object debugging, refcount_t: kernel/panic.c __warn
-  bug,           ///< BUG(), and "BUG: …" of no other kind: kernel/…
+  bug,           ///< BUG(), and any "BUG: …" line that no more specific kind covers
   oops,          ///< page fault, NULL, general protection, …: arch/x86/mm/fault.c, traps.c
   lockdep,       ///< kernel/locking/lockdep.c, suspicious RCU usage included
   atomic_sleep,  ///< sleeping or scheduling where it is not allowed: kernel/sched/core.c
@@ -37,14 +37,16 @@ enum class ReportKind {
   ocfs2_fence,         ///< the node fences itself: fs/ocfs2/cluster/quorum.c o2quo_fence_self
   o2hb_write_timeout,  ///< fs/ocfs2/cluster/heartbeat.c o2hb_write_timeout
   quorum_decision,     ///< fs/ocfs2/cluster/quorum.c o2quo_make_decision, whether it fences or not
-  own_link_removed,    ///< user mode: the node's own link was removed while mounted, so it will fence itself
-  oom_kill,            ///< mm/oom_kill.c
-  boot,                ///< "Linux version …": a kernel starts
-  init_started,        ///< "Run … as init process"
-  ready,               ///< "o2lab: ready node=N …"
-  lost_lines,          ///< the kernel dropped lines of this console: kernel/printk/printk.c
-  power_down,          ///< kernel/reboot.c
-  restart,             ///< kernel/reboot.c
+  /// the node's own configfs heartbeat link was removed while a volume was mounted, so the node will fence
+  /// itself
+  own_link_removed,
+  oom_kill,      ///< mm/oom_kill.c
+  boot,          ///< "Linux version …": a kernel starts
+  init_started,  ///< the kernel has started init and printed "Run … as init process"
+  ready,         ///< the guest's init has finished and printed "o2lab: ready node=N …"
+  lost_lines,    ///< the kernel dropped lines of this console: kernel/printk/printk.c
+  power_down,    ///< the kernel powers the node off: kernel/reboot.c
+  restart,       ///< the kernel reboots the node: kernel/reboot.c
 };
 
 const char* name_of(ReportKind kind);
@@ -77,9 +79,9 @@ class KernelReportParser {
 
   /// Parses the next line, given without its newline.
   void feed(std::string_view text, TimePoint at);
-  /// Ends blocks that got no line for 500 ms.
+  /// Finishes the multi-line reports that have received no line for 500 ms.
   void flush(TimePoint now);
-  /// Ends all blocks, at the end of the console.
+  /// Finishes all unfinished reports. Call it when the console has closed.
   void finish();
 
  private:
@@ -87,7 +89,9 @@ class KernelReportParser {
     KernelReport report;
     std::vector<std::string> bodies;
     TimePoint last;
-    bool tail = false;  ///< the main part has ended; only lines that pass is_tail_line() still belong to it
+    /// the report's main part has ended; only trailing lines, such as registers and stack frames, are still
+    /// added
+    bool tail = false;
   };
   /// A "cut here" or "=====" line and the lines after it, kept until a headline shows the kind of report.
   struct Prelude {

@@ -56,7 +56,7 @@ void LineSource::accept_client() {
   UniqueFd client(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
   if (!client) return;
   if (client_) {
-    // A new QEMU has connected before the end of the old one was read. Finish the old one first.
+    // A new QEMU has connected before all output of the previous QEMU was read. Read that output first.
     read_client(std::numeric_limits<size_t>::max());
     if (client_) end_client();
   }

@@ -17,17 +17,17 @@ namespace o2lab {
 class LineSource {
  public:
   struct Options {
-    fs::path socket;    ///< at most 107 bytes
+    fs::path socket;    ///< path of the unix socket to listen on; at most 107 bytes long
     fs::path raw_file;  ///< receives every byte unbuffered, until a write fails; empty for no file
-    /// Both callbacks run on the loop's thread, and must not throw.
+    /// Receives each line. on_line and on_end run on the ReaderLoop's thread, and must not throw.
     std::function<void(const StampedLine&)> on_line;
     std::function<void()> on_end;  ///< called after the last line, when QEMU has closed the connection
   };
 
-  /// Starts to listen. Throws an infra or environment error that names the path. `loop` must outlive this
-  /// object.
+  /// Starts to listen on the socket. Throws ErrorKind::infra or ErrorKind::environment on failure. `loop`
+  /// must outlive this object.
   LineSource(ReaderLoop& loop, Options options);
-  /// No callback runs after this. Do not call it from a callback.
+  /// Stops reading; no callback runs afterwards. A callback must not destroy its LineSource.
   ~LineSource();
   LineSource(const LineSource&) = delete;
   LineSource& operator=(const LineSource&) = delete;

@@ -13,9 +13,9 @@ namespace o2lab {
 
 namespace {
 
-// Packs a descriptor and its generation into an epoll tag. A descriptor may be closed and reopened while its
-// event waits in the batch; the generation then shows that the event is stale. A 32-bit generation cannot
-// wrap within one batch.
+// Packs a file descriptor and a generation number into the user data of an epoll event. A descriptor may be
+// closed and reopened between epoll_wait() and the handling of its event; the generation then shows that the
+// event is stale. A 32-bit generation cannot wrap in that time.
 uint64_t tag_of(int fd, uint64_t generation) {
   return (generation << 32) | static_cast<uint32_t>(fd);
 }

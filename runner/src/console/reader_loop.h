@@ -26,16 +26,21 @@ class ReaderLoop {
   ReaderLoop(const ReaderLoop&) = delete;
   ReaderLoop& operator=(const ReaderLoop&) = delete;
 
-  /// Starts to watch the descriptor, which must stay open until unwatch(). Throws an infra error.
+  /// Starts to watch the descriptor, which must stay open until unwatch(). Throws ErrorKind::infra.
   void watch(int fd, Ready ready);
   /// Stops watching. From another thread this waits for a running callback to end, so the caller must not
   /// hold a lock that a callback takes.
   void unwatch(int fd);
-  /// Calls `job` about every 200 ms on the loop's thread, until untick() with the same owner.
+  /// Calls `job` about every 200 ms on the loop's thread, until remove_periodic_job() with the same owner.
   void tick(const void* owner, Ready job);
+  // ALIAS /// Name in earlier releases.
+  // ALIAS void tick(const void* owner, Ready job) { add_periodic_job(owner, std::move(job)); }
   void untick(const void* owner);
+  // ALIAS void untick(const void* owner) { remove_periodic_job(owner); }  ///< earlier name
   /// Runs `job` while no callback runs. Any thread may call this, callbacks included.
   void exclusively(const std::function<void()>& job);
+  // ALIAS /// Name in earlier releases.
+  // ALIAS void exclusively(const std::function<void()>& job) { run_between_callbacks(job); }
 
  private:
   void serve();
@@ -44,7 +49,7 @@ class ReaderLoop {
 
   const UniqueFd epoll_;
   const StopFd stop_;
-  // Recursive: a callback may watch and unwatch.
+  // The mutex is recursive because callbacks, which run with the mutex held, may call watch() and unwatch().
   std::recursive_mutex mutex_;
   struct Watched {
     uint64_t generation;

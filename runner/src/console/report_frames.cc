@@ -123,7 +123,7 @@ std::string symbol_of(std::string_view text) {
   if (plus == std::string_view::npos || plus == 0) return {};
   std::string_view name = text.substr(0, plus);
   if (name.find(' ') != std::string_view::npos) return {};
-  // Drops the suffix of copies that the compiler makes of a function.
+  // Drop suffixes such as ".isra.0", which the compiler adds to specialised copies of a function.
   if (const size_t dot = name.find('.'); dot != std::string_view::npos && dot > 0) name = name.substr(0, dot);
   return std::string(name);
 }

@@ -17,7 +17,8 @@ std::string symbol_of(std::string_view text);
 /// `from`.
 std::vector<std::string> telling_frames(const std::vector<std::string>& bodies, size_t from,
                                         size_t max_frames);
-/// Does the same for the full text of a report, including printk's prefixes.
+/// Returns the first `max_frames` reliable functions of the call trace in `text`, except those that only
+/// print a report or wait. `text` is a whole report, including printk's prefixes.
 std::vector<std::string> telling_frames(const std::string& text, size_t max_frames);
 
 }  // namespace o2lab

@@ -31,14 +31,14 @@ bool follows_from_io_errors(std::string_view title);
 /// Linux 6.12 prints it whenever the DLM starts.
 bool is_dlm_list_under_srcu(std::string_view text);
 
-/// Whether the line is the last of a block of this kind.
+/// Returns whether `body` is the last line of a multi-line kernel report of this kind.
 bool ends_block(ReportKind kind, std::string_view body);
-/// Returns true if the line ends the main part of a block. After it, only lines that pass is_tail_line()
-/// belong to the block.
+/// Returns whether `body` ends the main part of a kernel report. Only trailing lines, for which
+/// is_report_trailer_line() is true, belong to the report afterwards.
 bool begins_tail(ReportKind kind, std::string_view body);
 bool is_tail_line(ReportKind kind, std::string_view body);
-/// Whether a headline inside a block of this kind is part of it ("Oops: 0002 [#1]" after "BUG: kernel NULL
-/// pointer …").
+/// Returns whether `body`, which looks like the start of a new report, belongs to the unfinished report of
+/// kind `open`. An example is "Oops: 0002 [#1]" after "BUG: kernel NULL pointer …".
 bool belongs_to(ReportKind open, std::string_view body);
 /// Returns true for a line that may precede a headline, such as "cut here" or "======".
 bool is_prelude(std::string_view body);

@@ -102,7 +102,8 @@ StackLines::File* StackLines::file_of(const std::string& module) {
   try {
     file = std::make_unique<File>(path);
   } catch (const Error&) {
-    // Treated as missing: the text is useful without line numbers.
+    // A file that cannot be read is treated as missing, because a stack trace is still useful without line
+    // numbers.
   }
   return file.get();
 }

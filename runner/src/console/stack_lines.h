@@ -34,7 +34,8 @@ class StackLines {
   File* file_of(const std::string& module);
 
   fs::path kernel_dir_;
-  std::map<std::string, std::unique_ptr<File>> files_;  ///< by module, "" for vmlinux; null: cannot be read
+  /// open ELF files by module name ("" for vmlinux); null for a file that cannot be read
+  std::map<std::string, std::unique_ptr<File>> files_;
 };
 
 }  // namespace o2lab

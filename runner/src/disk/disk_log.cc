@@ -31,7 +31,7 @@ const char* name_of(DiskRequest::Kind kind) {
 
 namespace {
 
-/// Decodes HEX and adds zeros up to `length`.
+/// Decodes a hex string and pads the result with zeros to `length` bytes.
 std::optional<std::vector<std::byte>> bytes_of(std::string_view hex, uint64_t length) {
   constexpr uint64_t kMaxLength = 1 << 20;
   if (hex.size() % 2 != 0 || length > kMaxLength || hex.size() / 2 > length) return std::nullopt;
@@ -84,7 +84,8 @@ void DiskLogParser::parse_line(std::string_view text) {
 bool DiskLogParser::parse_record(std::string_view text, TimePoint at) {
   const std::string_view word = take_word(text);
   if (word == "full") full_ = true;
-  // Pending requests of an earlier nbdkit will never finish, and their ids are used again.
+  // A "ready" line means that nbdkit has restarted. Unfinished requests of the previous nbdkit will never
+  // complete, and their ids are used again.
   if (word == "ready") unfinished_.clear();
   if (word == "full" || word == "ready" || word == "rule" || word == "rule-over") return true;
   const size_t dot = word.find('.');

@@ -20,13 +20,14 @@ namespace o2lab {
 struct DiskRequest {
   enum class Kind { read, write, flush, trim, zero };
   Kind kind = Kind::read;
-  uint64_t connection = 0;  ///< counted by nbdkit from 1; each start of QEMU makes a new one
-  uint64_t id = 0;          ///< counted from 1 in each connection
-  uint64_t offset = 0;      ///< bytes; 0 for flush
-  uint64_t length = 0;      ///< bytes; 0 for flush
+  /// number of the NBD connection, from 1; each start of QEMU opens a new connection
+  uint64_t connection = 0;
+  uint64_t id = 0;      ///< number of the request within its connection, from 1
+  uint64_t offset = 0;  ///< bytes; 0 for flush
+  uint64_t length = 0;  ///< bytes; 0 for flush
   bool fua = false;
   std::vector<std::byte> content;  ///< the data of a write of up to 512 bytes; empty for other requests
-  TimePoint at;                    ///< when it reached nbdkit, before any fault
+  TimePoint at;                    ///< when the request reached nbdkit, before any injected delay
   /// Completion time. Empty if the request hangs or nbdkit was killed; the request may still have reached the
   /// file.
   std::optional<TimePoint> finished;
@@ -67,17 +68,18 @@ class DiskLogParser {
 
   std::string partial_line_;
   std::vector<DiskRequest> requests_;
-  std::map<std::pair<uint64_t, uint64_t>, size_t> unfinished_;  ///< (connection, id) to index
+  /// index in requests_ of each request without a completion, by (connection, id)
+  std::map<std::pair<uint64_t, uint64_t>, size_t> unfinished_;
   size_t skipped_ = 0;
   bool full_ = false;
 };
 
-/// The log file of one path, which may still grow.
+/// Reads the request log file of one node's disk path, while nbdkit may still be appending to the file.
 class DiskLog {
  public:
   explicit DiskLog(fs::path file) : file_(std::move(file)) {}
   /// Reads what was appended since the last call. A file that does not exist yet counts as empty. Throws
-  /// infra when it cannot be read.
+  /// ErrorKind::infra when it cannot be read.
   void refresh();
   const std::vector<DiskRequest>& requests() const { return parser_.requests(); }
   size_t skipped() const { return parser_.skipped(); }

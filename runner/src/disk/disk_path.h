@@ -11,8 +11,8 @@
 namespace o2lab {
 
 /// The connection of one node to one shared disk, with its faults. Thread-safe. Setting a fault that is
-/// already set does nothing and logs no event. Methods that change a fault throw infra when the path has
-/// died.
+/// already set does nothing and logs no event. Methods that change a fault throw ErrorKind::infra when the
+/// path has died.
 ///
 /// Events have the source "disk" and the field {"disk": "shared0"}:
 /// - disk_hang, disk_released: logged once the change is in effect.
@@ -25,17 +25,17 @@ class DiskPath {
   virtual ~DiskPath() = default;
 
   virtual int node() const = 0;
-  /// NBD server, unix socket, default export: for `<source protocol='nbd'><host transport='unix' socket=…/>`.
+  /// Returns the unix socket of the NBD server that QEMU connects to. The disk is the default export.
   virtual fs::path socket() const = 0;
-  /// The log of its requests, for DiskLog.
+  /// Returns the file in which the node's disk requests are logged. DiskLog parses it.
   virtual fs::path log_file() const = 0;
   /// Whether requests can still be answered. A path that has died does not come back.
   virtual bool alive() = 0;
 
-  /// Adds a rule, which is in effect on return: every earlier request that it matches has been answered or is
-  /// held by it. Rules add up; the same one may be set twice. `of` names the range in events ("heartbeat").
-  /// Returns the rule's number, which is never reused.
-  virtual int set(const DiskRule& rule, const std::string& of) = 0;
+  /// Adds a fault rule and returns its number, which is never reused. On return, every earlier request that
+  /// the rule matches has either completed or is blocked by the rule. Several rules may be active, even
+  /// identical ones. `range_name` describes the rule's byte range in events, for example "heartbeat".
+  virtual int set(const DiskRule& rule, const std::string& range_name) = 0;
   /// Removes a rule and releases the requests that it holds; ignores unknown numbers.
   virtual void clear(int number) = 0;
 
@@ -50,10 +50,10 @@ class DiskPath {
   /// Whether any fault is set.
   virtual bool faulty() const = 0;
 
-  /// While `on`, no rule holds requests, and requests that were held continue. The rules stay set. Logs no
-  /// event, because it is meant for a suspended node whose QEMU waits for its disk requests.
+  /// While `on` is true, no fault rule blocks requests, and blocked requests continue. The rules stay set.
+  /// This lets the QEMU of a suspended node finish its disk requests. No event is logged.
   virtual void lift(bool on) = 0;
-  //ALIAS void lift(bool on) { bypass_holds(on); }  ///< name in earlier releases
+  // ALIAS void lift(bool on) { bypass_holds(on); }  ///< name in earlier releases
 
   /// Removes all faults: nothing is held and nothing fails.
   virtual void heal() = 0;
@@ -62,6 +62,7 @@ class DiskPath {
   virtual void lose_writes() = 0;
   /// Loses all held writes and every later one: calls lose_writes(), then removes all other faults.
   virtual void drop() = 0;
+  // ALIAS void drop() { discard_all_writes(); }  ///< earlier name
 
  protected:
   DiskPath() = default;

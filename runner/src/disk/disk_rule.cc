@@ -30,7 +30,7 @@ class RuleTokenizer {
   Duration duration(const char* what) {
     const uint64_t ns = number(what);
     if (ns > static_cast<uint64_t>(std::numeric_limits<int64_t>::max() / 4))
-      fail(ErrorKind::input, "disk rule '{}': {} is too long", all_, what);
+      fail(ErrorKind::input, "disk rule '{}': the duration given as {} is too long", all_, what);
     return Duration(static_cast<int64_t>(ns));
   }
   void end() {
@@ -93,7 +93,7 @@ DiskRule parse_disk_rule(std::string_view text) {
   rule.action = row->action;
   const std::string operations = tokens.word("operations");
   if (operations != "r" && operations != "w" && operations != "rw")
-    fail(ErrorKind::input, "disk rule '{}': operations are r, w or rw", tokens.all());
+    fail(ErrorKind::input, "disk rule '{}': the operations must be r, w or rw", tokens.all());
   rule.reads = operations[0] == 'r';
   rule.writes = operations.back() == 'w';
   if (const std::string range = tokens.word("range"); range != "all") {

@@ -15,18 +15,19 @@ struct DiskRule {
   enum class Action { hang, eio, delay, rate, stale };  ///< in the order of kDiskActions
   Action action = Action::hang;
   bool reads = true;
-  bool writes = true;  ///< trim and zero are writes
+  bool writes = true;  ///< whether the rule applies to writes, including trim and zero requests
   uint64_t offset = 0;
-  uint64_t length = 0;   ///< bytes; 0: the whole disk
-  bool outside = false;  ///< the rule applies to everything outside that range
+  uint64_t length = 0;  ///< length of the affected range in bytes; 0 means the whole disk
+  /// if true, the rule applies to everything outside the range given by `offset` and `length`
+  bool outside = false;
   Duration delay = Duration::zero();
-  Duration jitter = Duration::zero();  ///< at most `delay`
+  Duration jitter = Duration::zero();  ///< maximum random deviation from `delay`; must not exceed `delay`
   uint64_t bytes_per_second = 0;       ///< for Action::rate, at least 1; requests pass one at a time
-  uint64_t seed = 0;                   ///< for the jitter
+  uint64_t seed = 0;                   ///< seed of the random numbers for `jitter`
 
   /// Whether the rule applies to at least one byte of a request.
   bool is_for(bool write, uint64_t at, uint64_t bytes) const;
-  //ALIAS bool is_for(bool w, uint64_t at, uint64_t n) const { return matches(w, at, n); }  ///< earlier name
+  // ALIAS bool is_for(bool w, uint64_t at, uint64_t n) const { return matches(w, at, n); }  ///< earlier name
 };
 
 /// Describes one kind of disk fault. The table kDiskActions defines the rule's text for nbdkit, `o2lab fault
@@ -36,9 +37,10 @@ struct DiskAction {
   enum class Effect {
     holds,    ///< the request waits for as long as DiskRules::evaluate() decides
     fails,    ///< the request fails with EIO and does not reach the file
-    changes,  ///< the request passes, but nbdkit/filter.cc changes its result
+    changes,  ///< the request succeeds, but nbdkit/filter.cc alters the data that it returns
   };
-  enum class Values { none, delay, rate };  ///< delay: with jitter and seed
+  /// the parameters that a rule with this action takes; `delay` includes jitter and seed
+  enum class Values { none, delay, rate };
   DiskRule::Action action;
   const char* name;
   const char* command;
@@ -60,18 +62,18 @@ inline constexpr DiskAction kDiskActions[] = {
 constexpr const DiskAction& row_of(DiskRule::Action action) {
   return kDiskActions[static_cast<size_t>(action)];
 }
-//ALIAS inline constexpr auto& row_of = action_info;  ///< name in earlier releases
+// ALIAS inline constexpr auto& row_of = action_info;  ///< name in earlier releases
 /// Returns the entry of kDiskActions with this name, or null.
 const DiskAction* find_disk_action(std::string_view name);
 
 const char* name_of(DiskRule::Action action);
-/// "reads", "writes", "reads and writes"
+/// Returns the operations that the rule affects: "reads", "writes" or "reads and writes".
 const char* operations_of(const DiskRule& rule);
 
 /// The rule as one line, as the filter in runner/nbdkit/ reads and logs it: ACTION r|w|rw all|(in|out OFFSET
 /// LENGTH), then for delay: delay and jitter in nanoseconds, and the seed; for rate: bytes per second.
 std::string text_of(const DiskRule& rule);
-/// Parses the output of text_of(); throws input with the reason when it is invalid.
+/// Parses the output of text_of(); throws ErrorKind::input with the reason when it is invalid.
 DiskRule parse_disk_rule(std::string_view text);
 
 }  // namespace o2lab

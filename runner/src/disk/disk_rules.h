@@ -18,34 +18,37 @@ namespace o2lab {
 /// lose hung requests instead of letting them arrive late, set an eio rule and then clear the hang.
 class DiskRules {
  public:
-  /// A request on its way through the path.
+  /// A disk request that is being checked against the fault rules.
   struct Request {
     bool write = false;
     uint64_t offset = 0;
     uint64_t length = 0;
-    std::map<int, TimePoint> due;  ///< by rule number: when that rule releases it; updated by evaluate()
-    /// Set by evaluate(): for each action that changes the request, the number of its first rule.
+    /// the time at which each delaying rule releases the request, by rule number; updated by evaluate()
+    std::map<int, TimePoint> due;
+    /// For each action that alters the request's result (such as `stale`), the number of the first matching
+    /// rule. Set by evaluate().
     std::map<DiskRule::Action, int> changes = {};
   };
   struct Decision {
     enum class Kind {
-      go,     ///< pass it to the file
-      fail,   ///< EIO
-      hang,   ///< evaluate again when the rules have changed
-      delay,  ///< evaluate again at `until`, or when the rules have changed
+      go,     ///< pass the request on to the disk's file
+      fail,   ///< fail the request with EIO
+      hang,   ///< block the request, and evaluate it again when the rules have changed
+      delay,  ///< block the request, and evaluate it again at `until` or when the rules have changed
     };
     Kind kind = Kind::go;
     TimePoint until;
   };
 
-  /// Replaces the rule of that number, if there is one.
+  /// Adds `rule` under `number`, replacing any rule that has this number.
   void set(int number, const DiskRule& rule);
-  /// Returns false when there is no such rule.
+  /// Removes the rule with this number. Returns false if there is no such rule.
   bool clear(int number) { return rules_.erase(number) > 0; }
   void clear_all() { rules_.clear(); }
   size_t size() const { return rules_.size(); }
 
-  /// Delay and rate rules count from the first call for a request.
+  /// Decides whether the request proceeds, fails or waits at the time `now`. The delays of delay and rate
+  /// rules start at the first call for a request.
   Decision evaluate(Request& request, TimePoint now);
 
  private:

@@ -26,14 +26,16 @@ constexpr Duration kStartTimeout = 60s;
 // Setting a rule waits for requests in flight, which can take long on a host with a busy disk.
 constexpr Duration kControlTimeout = 10s;
 constexpr Duration kGrace = 1s;
-// QEMU's limit of pending requests (MAX_NBD_REQUESTS, block/nbd.c, 7.2): while all are held, it sends no
-// others. nbdkit has a thread for each and some to spare.
+// The maximum number of NBD requests that QEMU 7.2 has in flight (MAX_NBD_REQUESTS in block/nbd.c). While
+// that many are blocked, QEMU sends no others. nbdkit gets one thread per request and four spare threads.
 constexpr size_t kQemuRequests = 16;
 constexpr size_t kThreads = kQemuRequests + 4;
 
-nlohmann::json fields_of(const DiskRule& rule, const std::string& of, int number) {
-  nlohmann::json out{
-      {"fault", name_of(rule.action)}, {"of", of}, {"operations", operations_of(rule)}, {"number", number}};
+nlohmann::json fields_of(const DiskRule& rule, const std::string& range_name, int rule_number) {
+  nlohmann::json out{{"fault", name_of(rule.action)},
+                     {"of", range_name},
+                     {"operations", operations_of(rule)},
+                     {"number", rule_number}};
   if (rule.length != 0) {
     out["offset"] = rule.offset;
     out["length"] = rule.length;
@@ -83,7 +85,8 @@ NbdkitDiskPath::NbdkitDiskPath(Options options, EventLog* log) : options_(std::m
 }
 
 NbdkitDiskPath::~NbdkitDiskPath() {
-  // On SIGTERM nbdkit finishes and logs pending requests, but it does not exit while one is held.
+  // On SIGTERM, nbdkit completes and logs its pending requests. It never exits while a fault blocks a
+  // request, so no grace period is given if a fault is set.
   end(faulty() ? Duration::zero() : kGrace);
 }
 
@@ -170,7 +173,8 @@ void NbdkitDiskPath::connect_control() {
         }
       },
       2ms);
-  // The filter answers when nbdkit listens on the NBD socket.
+  // The filter replies on its control socket only after nbdkit listens on the NBD socket, so a reply means
+  // that QEMU can connect.
   control_->send_command("state", deadline);
 }
 
@@ -188,8 +192,8 @@ bool NbdkitDiskPath::alive() {
 }
 
 int NbdkitDiskPath::set_rule(const DiskRule& rule) {
-  // Numbers are unique across all paths, because the guard of a fault may outlive its path and must not clear
-  // a rule of the replacement path.
+  // Rule numbers are unique across all disk paths. The object that removes a fault may outlive its disk path,
+  // and must not remove a rule of the path that replaced it.
   static std::atomic<int> last_number = 0;
   const int number = ++last_number;
   send_command(fmt::format("set {} {}", number, text_of(rule)));
@@ -202,16 +206,17 @@ void NbdkitDiskPath::clear_rule(int number) {
     log_if_queue_full(rules_.at(number).rule);
     send_command(fmt::format("clear {}", number));
   } catch (const Error&) {
-    // nbdkit 1.32 may abort when it answers a QEMU that has exited. That releases the held requests as well.
+    // nbdkit 1.32 may abort when it replies to a QEMU that has exited. Ignore the error in that case, because
+    // the blocked requests are gone too.
     if (!process_->wait(Deadline::of_host(1s))) throw;
   }
   rules_.erase(number);
 }
 
-int NbdkitDiskPath::set(const DiskRule& rule, const std::string& of) {
+int NbdkitDiskPath::set(const DiskRule& rule, const std::string& range_name) {
   const std::lock_guard lock(mutex_);
   const int number = set_rule(rule);
-  rules_[number].fields = fields_of(rule, of, number);
+  rules_[number].fields = fields_of(rule, range_name, number);
   event(event_type::kDiskFaultOn, rules_[number].fields);
   return number;
 }
@@ -298,8 +303,8 @@ bool NbdkitDiskPath::faulty() const {
   return !rules_.empty();
 }
 
-// Logs an event if a partial rule has held as many requests as QEMU can have in flight. Requests that do not
-// match the rule then hang too, which the rule did not intend.
+// Logs an event if a rule for only some requests has blocked as many as QEMU can have in flight. Requests
+// that do not match the rule then hang too, which is not intended.
 void NbdkitDiskPath::log_if_queue_full(const DiskRule& rule) {
   const std::string state = send_command("state");
   const size_t at = state.find("most=");
@@ -337,7 +342,7 @@ std::string FilterControl::read_line(Deadline deadline) {
     if (::poll(&ready, 1, deadline.poll_ms()) <= 0) {
       if (!deadline.passed()) continue;
       fd_.reset();
-      fail(ErrorKind::infra, "nbdkit did not answer in time");
+      fail(ErrorKind::infra, "nbdkit did not reply to a control command in time");
     }
     char byte = 0;
     const ssize_t n = ::recv(fd_.get(), &byte, 1, 0);

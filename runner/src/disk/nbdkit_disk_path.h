@@ -19,8 +19,8 @@
 
 namespace o2lab {
 
-/// Path of the o2lab nbdkit filter, which is in the directory of the program, even if that was rebuilt while
-/// it runs. Throws environment when the filter is missing.
+/// Returns the path of the o2lab nbdkit filter, which is in the same directory as this program. Throws
+/// ErrorKind::environment if the filter is missing.
 fs::path filter_module();
 /// Returns why the installed nbdkit cannot load the filter, with a remedy. Returns an empty string if the
 /// filter loads.
@@ -30,12 +30,12 @@ std::string filter_problem();
 /// thread-safe.
 class FilterControl {
  public:
-  /// Throws infra when nobody listens.
+  /// Connects to the control socket. Throws ErrorKind::infra if no process listens there.
   explicit FilterControl(const fs::path& socket) : fd_(connect_unix(socket)) {}
 
-  /// Sends a command and returns the answer without its "ok". Throws infra when the answer is an error or
-  /// does not arrive before `deadline`. After a timeout all further calls fail, because a late answer could
-  /// be taken for that of the next command.
+  /// Sends a command and returns the answer without its "ok". Throws ErrorKind::infra when the answer is an
+  /// error or does not arrive before `deadline`. After a timeout all further calls fail, because a late
+  /// answer could be taken for that of the next command.
   std::string send_command(const std::string& command, Deadline deadline);
 
  private:
@@ -55,18 +55,21 @@ class FilterControl {
 class NbdkitDiskPath final : public DiskPath {
  public:
   struct Options {
-    int node = 0;           ///< from 1
-    int disk = 0;           ///< 0 is "shared0", 1 "shared1"
-    fs::path file;          ///< SharedDisk::path()
-    fs::path sockets;       ///< short directory of this lab, see make_runtime_dir()
-    fs::path log_file;      ///< log of the requests, appended to; empty: no log
-    fs::path messages;      ///< nbdkit's messages, appended to; empty: `log_file` with ".err" appended
+    int node = 0;   ///< node number, from 1
+    int disk = 0;   ///< index of the shared disk: 0 is "shared0", 1 is "shared1"
+    fs::path file;  ///< the image file of the shared disk
+    /// directory for nbdkit's unix sockets; its path must be short, because socket paths are limited to 107
+    /// bytes
+    fs::path sockets;
+    fs::path log_file;  ///< log of the requests, appended to; empty: no log
+    /// file to which nbdkit's output is appended; if empty, `log_file` with the suffix ".err"
+    fs::path messages;
     fs::path clock_file{};  ///< file of the lab clock (base/lab_clock.h); empty: the host's clock
   };
 
-  /// Returns when QEMU can connect. `log` outlives the path; may be null. Throws environment when nbdkit is
-  /// not installed or exits at its start, with its last message, and infra when it is not ready within a
-  /// minute.
+  /// Starts nbdkit and returns when QEMU can connect. `log` may be null, and must outlive this object. Throws
+  /// ErrorKind::environment if nbdkit is not installed or exits at once, and ErrorKind::infra if nbdkit is
+  /// not ready within a minute.
   NbdkitDiskPath(Options options, EventLog* log);
   /// Ends nbdkit and removes its sockets. Requests held by a fault are lost.
   ~NbdkitDiskPath() override;
@@ -77,12 +80,12 @@ class NbdkitDiskPath final : public DiskPath {
   fs::path socket() const override { return socket_prefix_ + ".nbd"; }
   fs::path log_file() const override { return options_.log_file; }
   bool alive() override;
-  /// For the record of processes to end after a crash (base/leftovers.h).
+  /// Returns nbdkit's pid, so that the process can be killed after a crash of the runner (base/leftovers.h).
   pid_t pid() const { return process_->pid(); }
 
   void hang() override;
   void release() override;
-  int set(const DiskRule& rule, const std::string& of) override;
+  int set(const DiskRule& rule, const std::string& range_name) override;
   void clear(int number) override;
   void lift(bool on) override;
   void heal() override;
@@ -106,7 +109,8 @@ class NbdkitDiskPath final : public DiskPath {
   void end_faults(bool lose);
   void lose_writes(bool on);
   void clear_all_except_toggles();
-  /// Call this and the following methods with mutex_ locked. Throws an infra error that names the node.
+  /// Sends a command to the nbdkit filter and returns the reply. Throws ErrorKind::infra on failure. This
+  /// method and the methods below require mutex_ to be locked.
   std::string send_command(const std::string& command);
   int set_rule(const DiskRule& rule);
   void clear_rule(int number);
@@ -118,7 +122,7 @@ class NbdkitDiskPath final : public DiskPath {
 
   struct Rule {
     DiskRule rule;
-    nlohmann::json fields;  ///< fields of its events; null for a Toggle fault
+    nlohmann::json fields;  ///< the JSON fields of the events that log this rule; null for an OnOffFault
   };
 
   Options options_;

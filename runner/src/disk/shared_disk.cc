@@ -41,7 +41,7 @@ void copy_range(int from, int to, off_t offset, off_t end) {
     if (n < 0 && ::lseek(to, in, SEEK_SET) == in) n = ::sendfile(to, from, &in, left);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) fail_errno("copy the shared disk");
-    if (n == 0) fail(ErrorKind::infra, "the shared disk's file became shorter");
+    if (n == 0) fail(ErrorKind::infra, "a disk image was truncated while it was being copied");
   }
 }
 
@@ -83,8 +83,9 @@ SharedDisk::~SharedDisk() {
 
 std::vector<std::byte> SharedDisk::read(uint64_t offset, size_t length) const {
   if (offset > size_ || length > size_ - offset)
-    fail(ErrorKind::input, "{} bytes at {} are not inside the {} bytes of {}", length, offset, size_,
-         path_.native());
+    fail(ErrorKind::input,
+         "cannot read {} bytes at offset {}: the range exceeds the {} bytes of the shared disk {}", length,
+         offset, size_, path_.native());
   std::vector<std::byte> out(length);
   for (size_t done = 0; done < length;) {
     const ssize_t n = ::pread(fd_.get(), out.data() + done, length - done, static_cast<off_t>(offset + done));
@@ -100,7 +101,8 @@ void SharedDisk::fill_from(const fs::path& image) {
   const UniqueFd from(::open(image.c_str(), O_RDONLY | O_CLOEXEC));
   if (!from) fail_errno(fmt::format("open {}", image.native()));
   if (::lseek(from.get(), 0, SEEK_END) != static_cast<off_t>(size_))
-    fail(ErrorKind::infra, "{} must have {} bytes, the size of {}", image.native(), size_, path_.native());
+    fail(ErrorKind::infra, "the disk image {} must have {} bytes, the size of the shared disk {}",
+         image.native(), size_, path_.native());
   try {
     copy_data(from.get(), fd_.get(), static_cast<off_t>(size_));
   } catch (const Error& error) {

@@ -18,8 +18,9 @@ namespace o2lab {
 /// DiskPath. Only the self-test that demonstrates the loss passes path() to QEMU.
 class SharedDisk {
  public:
-  /// Replaces `file`. `bytes` is a positive multiple of 512 (else input). Throws environment when the file
-  /// system has less room than a freshly made OCFS2 needs (64 MiB, or the whole disk if that is smaller).
+  /// Creates the disk's file, replacing any existing `file`. Throws ErrorKind::input unless `bytes` is a
+  /// positive multiple of 512. Throws ErrorKind::environment if the host's file system has less free space
+  /// than a new OCFS2 volume needs (64 MiB, or the whole disk if that is smaller).
   SharedDisk(const fs::path& file, uint64_t bytes);
   ~SharedDisk();
   SharedDisk(const SharedDisk&) = delete;
@@ -30,13 +31,14 @@ class SharedDisk {
   /// Keeps the file when the object is destroyed.
   void keep() { keep_ = true; }
 
-  /// Reads what every node's path would read now, as all of them use the host's page cache. A sector that a
-  /// node is writing may be half old, half new: unlike a disk, the page cache does not guarantee whole
-  /// sectors. Throws input when the range is not inside the disk.
+  /// Reads the current content of the disk, as the nodes would see it through the host's page cache. A sector
+  /// that a node is writing may be half old and half new, because the page cache does not update sectors
+  /// atomically. Throws ErrorKind::input if the range is not inside the disk.
   std::vector<std::byte> read(uint64_t offset, size_t length) const;
 
-  /// Copies `image`, which has the same size, with its holes, and shares blocks if the file system can. Call
-  /// it before anything is written to the disk and while no node uses it. Throws infra naming both files.
+  /// Copies `image`, which must have the size of the disk, onto the disk. Holes are preserved, and blocks are
+  /// reflinked if possible. Call it before anything is written to the disk and while no node uses the disk.
+  /// Throws ErrorKind::infra on failure.
   void fill_from(const fs::path& image);
 
  private:

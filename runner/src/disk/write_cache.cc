@@ -22,9 +22,9 @@ namespace {
 
 constexpr uint64_t kSectorSize = 512;
 constexpr uint64_t kHeaderSize = 4096;       ///< offset of the first entry in the undo file, after the State
-constexpr uint64_t kMaxEntryData = 1 << 20;  ///< maximum bytes of data in one entry
-/// Maximum total size of the entries. Beyond it the cache counts as flushed, like the full cache of a real
-/// disk.
+constexpr uint64_t kMaxEntryData = 1 << 20;  ///< maximum bytes of old data in one undo record
+/// Maximum total size of the undo records. Beyond this size the simulated cache counts as flushed, like the
+/// full cache of a real disk.
 constexpr uint64_t kMaxUndoBytes = 256 << 20;
 
 off_t file_offset(uint64_t position) {
@@ -87,7 +87,7 @@ struct WriteCache::Entry {
     durable,  ///< a FUA write: neither it nor older writes to its range can be lost
   };
   Kind kind = Kind::unknown;
-  uint64_t write = 0;  ///< position of the first entry of the same write
+  uint64_t write = 0;  ///< position in the undo file of the first record that belongs to the same write
   uint64_t offset = 0;
   uint64_t length = 0;
 
@@ -199,7 +199,7 @@ std::vector<std::pair<uint64_t, WriteCache::Entry>> WriteCache::entries() const 
     if (entry.kind == Entry::Kind::unknown)
       fail(
           ErrorKind::environment,
-          "{} cannot lose power: the host could not save the overwritten data: {}: free some space or set TMPDIR",
+          "{} cannot lose power as requested: the host could not save the old data that is needed to undo unflushed writes: {}: free some space or set TMPDIR",
           file_.native(), std::strerror(state_->error));
     out.emplace_back(at, entry);
   }

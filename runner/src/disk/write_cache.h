@@ -28,33 +28,40 @@ class WriteCache {
   struct Loss {
     size_t writes = 0;  ///< number of unflushed writes
     size_t lost = 0;
-    size_t torn = 0;  ///< writes that were lost or kept sector by sector
+    size_t torn = 0;  ///< number of torn writes, of which each sector was lost or kept independently
   };
 
-  /// Throws infra when a file cannot be opened.
+  /// Throws ErrorKind::infra when a file cannot be opened.
   explicit WriteCache(const fs::path& disk);
   WriteCache(const WriteCache&) = delete;
   WriteCache& operator=(const WriteCache&) = delete;
-  /// The name ends in .img like that of a disk image, so bundles leave the file out.
+  /// Returns the path of the file that holds the overwritten data of `disk`. The name ends in .img, so that
+  /// bundles omit the file as they omit disk images.
   static fs::path undo_file(const fs::path& disk) { return fs::path(disk).replace_extension(".undo.img"); }
 
-  /// Returns the position up to which a flush that starts now covers the writes: all completed writes.
+  /// Returns the position in the undo file after the last completed write. A flush that starts now covers all
+  /// writes before this position.
   uint64_t written() const { return state_->written; }
-  /// Records a completed flush. `covered` is the value of written() at the start of the flush.
+  // ALIAS uint64_t written() const { return completed_write_position(); }  ///< earlier name
+  /// Records a completed flush. `covered` is the value of completed_write_position() at the start of the
+  /// flush.
   void flushed(uint64_t covered);
+  // ALIAS void flushed(uint64_t covered) { record_flush(covered); }  ///< earlier name
 
   /// Simulates a power loss: each unflushed write is lost with the given probability. Unless the probability
-  /// is 0 or 1, some writes are torn. No node may use the disk meanwhile. Throws an environment error if the
-  /// host had no space to save the old data.
+  /// is 0 or 1, some writes are torn. No node may use the disk meanwhile. Throws ErrorKind::environment if
+  /// the host had no space to save the old data.
   Loss lose(double probability, uint64_t seed);
+  // ALIAS Loss lose(double p, uint64_t seed) { return simulate_power_loss(p, seed); }  ///< earlier name
 
  private:
   /// The header of the undo file, which every process maps. Positions count from the first entry and only
   /// increase. Flushed entries take no space in the file.
   struct State {
-    std::atomic<uint64_t> begin, end;  ///< positions of the first unflushed entry and after the last one
-    std::atomic<uint64_t> written;     ///< `end` when the last write ended
-    std::atomic<int> error;            ///< errno of the last failure to save an entry
+    /// `begin` is the position of the first unflushed undo record, `end` the position after the last record
+    std::atomic<uint64_t> begin, end;
+    std::atomic<uint64_t> written;  ///< the value of `end` when the most recent write completed
+    std::atomic<int> error;         ///< errno of the last failure to save an entry
   };
   struct Unmap {
     void operator()(State* state) const;

@@ -14,13 +14,15 @@ using Frame = std::span<const std::byte>;
 
 /// Size of the destination address, source address and EtherType.
 constexpr size_t kEthernetHeader = 14;
+// ALIAS constexpr size_t kEthernetHeader = kEthernetHeaderBytes;  ///< earlier name
 /// The largest frame that QEMU handles (NET_BUFSIZE).
 constexpr size_t kMaxFrame = 4096 + 65536;
+// ALIAS constexpr size_t kMaxFrame = kMaxFrameBytes;  ///< earlier name
 
 /// An Ethernet address in the low 48 bits, first byte on the wire highest.
 using Mac = uint64_t;
 
-/// `frame` is at least kEthernetHeader bytes.
+/// Returns the MAC address at byte `offset` of the frame. The frame must contain a complete Ethernet header.
 inline Mac mac_at(Frame frame, size_t offset) {
   Mac mac = 0;
   for (const std::byte b : frame.subspan(offset, 6)) mac = mac << 8 | static_cast<Mac>(b);
@@ -36,6 +38,7 @@ inline Mac source_of(Frame frame) {
 inline bool is_group(Mac mac) {
   return (mac >> 40 & 1) != 0;
 }
+// ALIAS inline constexpr auto& is_group = is_multicast_or_broadcast;  ///< earlier name
 
 /// The port on which each address was last seen. Entries do not age: ports exist as long as the switch, and
 /// an address that moves is learned again from its first frame.
@@ -49,7 +52,7 @@ class MacTable {
     if (ports_.size() >= kMaxEntries && ports_.count(mac) == 0) return;
     ports_[mac] = port;
   }
-  /// Null when the address is a group or was never seen.
+  /// Returns the port on which `mac` was last seen, or null for an unknown, multicast or broadcast address.
   const size_t* find(Mac mac) const {
     const auto it = ports_.find(mac);
     return it == ports_.end() ? nullptr : &it->second;

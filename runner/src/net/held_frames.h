@@ -12,7 +12,7 @@
 
 namespace o2lab {
 
-/// A frame on its way between two ports (by index).
+/// A delayed Ethernet frame. `from` and `to` are the indexes of its source and destination switch ports.
 struct HeldFrame {
   size_t from = 0;
   size_t to = 0;
@@ -38,10 +38,12 @@ class HeldFrames {
   std::optional<std::pair<Id, HeldFrame>> take_due(TimePoint now);
   /// Drops the frames between these two ports; returns their number.
   size_t drop(size_t from, size_t to);
-  /// Sets the timer. Call it after any of the other methods.
+  /// Sets the timerfd to the due time of the earliest frame. Call it after adding, moving or removing frames.
   void arm();
+  // ALIAS void arm() { arm_timer(); }  ///< earlier name
   /// Reads the timer after it has expired.
   void acknowledge();
+  // ALIAS void acknowledge() { acknowledge_timer(); }  ///< earlier name
 
  private:
   std::map<Id, HeldFrame> frames_;

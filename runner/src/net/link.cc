@@ -12,8 +12,8 @@ namespace o2lab {
 
 namespace {
 
-/// Limits the memory that a guest can use up by opening new connections. Connections beyond the limit are not
-/// affected by the policy.
+/// Maximum number of TCP connection attempts that a link remembers, which limits the memory that a guest can
+/// use up. A first_syn fault does not affect connections beyond the limit.
 constexpr size_t kMaxSeenSyns = 65536;
 
 }  // namespace
@@ -82,7 +82,8 @@ std::optional<Duration> Link::transmit(size_t size, TimePoint now) {
     const double ns = static_cast<double>(bytes) / policy_.rate * 1e9;
     return Duration(static_cast<int64_t>(std::min(ns, 1e18)));  // at most some 30 years, to avoid an overflow
   };
-  // The line is free when all waiting frames have left, so the time until then is the length of the queue.
+  // wire_busy_until_ is when the last queued frame will have been transmitted, so the time until then
+  // measures the queue's length. Drop the frame if the queue would overflow.
   if (line_free_ > now && line_free_ - now + time_of(size) > time_of(policy_.queue)) return {};
   line_free_ = std::max(line_free_, now) + time_of(size);
   return line_free_ - now;

@@ -18,34 +18,42 @@ namespace o2lab {
 
 /// Counters of frames from one node to another since the switch started.
 struct PairStats {
-  uint64_t frames = 0;  ///< forwarded, copies included
+  uint64_t frames = 0;  ///< frames that were forwarded; a duplicated frame counts twice
   uint64_t bytes = 0;
   uint64_t dropped_by_policy = 0;
-  uint64_t dropped_other = 0;  ///< the destination node was off or did not read
+  /// frames dropped because the destination node was off or did not read its socket
+  uint64_t dropped_other = 0;
   uint64_t reset_by_policy = 0;
   uint64_t lost = 0;
   uint64_t corrupted = 0;
   uint64_t duplicated = 0;
-  uint64_t dropped_by_queue = 0;  ///< did not fit into the queue
-  uint64_t delayed = 0;           ///< delayed by the rate limit or by `delay`, copies included
+  uint64_t dropped_by_queue = 0;  ///< frames dropped because the queue of a rate-limited link was full
+  /// frames delayed by the rate limit or by LinkPolicy::delay; each duplicate counts separately
+  uint64_t delayed = 0;
   uint64_t reordered = 0;
-  uint64_t dropped_held = 0;  ///< dropped because the policy changed while they were delayed
+  /// delayed frames that were dropped because the link's policy changed while they waited
+  uint64_t dropped_held = 0;
 };
+// ALIAS using PairStats = LinkStats;  ///< earlier name
 
-/// What happens to one frame.
+/// The effect of a link's faults on one Ethernet frame: whether the frame is dropped, altered, duplicated or
+/// delayed.
 struct Fate {
   enum class Dropped { no, by_policy, lost, by_queue };
   Dropped dropped = Dropped::no;
   bool reset = false;
-  std::optional<size_t> flipped_bit;  ///< counted from the start of the frame
-  bool reordered = false;             ///< arrives after the next frame
+  std::optional<size_t> flipped_bit;  ///< index of the corrupted bit, counted from the start of the frame
+  bool reordered = false;             ///< the frame is delivered after the frame that follows it
   size_t copies = 1;
-  std::array<Duration, 2> wait{};  ///< delay of each copy; 0: forwarded at once
-  std::vector<std::byte> bytes;    ///< the changed frame; empty: the frame is unchanged
+  /// delay of the frame and of its duplicate, if any; 0 means forwarded at once
+  std::array<Duration, 2> wait{};
+  std::vector<std::byte> bytes;  ///< the changed frame; empty: the frame is unchanged
 
-  /// "dropped by policy", "delayed 12.345 ms, duplicated"; empty for an unaffected frame.
+  /// Describes the effect for a packet capture, such as "dropped by policy" or "delayed 12.345 ms,
+  /// duplicated". Returns an empty string for an unaffected frame.
   std::string text() const;
 };
+// ALIAS using Fate = FrameDecision;  ///< earlier name
 
 /// Decides what happens to the frames of one link. Uses no socket and no clock: the same policy, seed, frames
 /// and times give the same decisions.
@@ -54,20 +62,21 @@ class Link {
   /// Maximum number of bytes that may wait on one link, whatever its policy. Limits the memory that a sender
   /// without congestion control can use up.
   static constexpr uint64_t kMaxHeld = 32 << 20;
+  // ALIAS static constexpr uint64_t kMaxHeld = kMaxDelayedBytes;  ///< earlier name
 
   /// Applies `policy` from the next frame on. Resets all state except `stats`.
   void set(const LinkPolicy& policy, std::seed_seq& seed);
   const LinkPolicy& policy() const { return policy_; }
   /// Whether the policy has any effect.
   bool acts() const { return has_faults_; }
-  //ALIAS bool acts() const { return has_faults(); }  ///< name in earlier releases
+  // ALIAS bool acts() const { return has_faults(); }  ///< name in earlier releases
 
   /// Decides what happens to a frame. Pass false for `may_reorder` while an earlier reordered frame is still
   /// waiting.
   Fate decide(Frame frame, TimePoint now, bool may_reorder);
 
   PairStats stats;
-  uint64_t held_bytes = 0;  ///< updated by the code that holds the frames
+  uint64_t held_bytes = 0;  ///< total size of the delayed frames on this link; the Switch updates it
 
  private:
   /// Identifies a TCP connection attempt: source address, destination address, both ports, sequence number.
@@ -76,7 +85,8 @@ class Link {
   bool matches(Frame frame);
   double random_fraction();
   void flip_a_bit(Fate& fate, Frame frame, double where);
-  /// Time until the frame has left the line; empty when the queue is full.
+  /// Queues a frame of `size` bytes on a rate-limited link, and returns the time until the frame has been
+  /// transmitted. Returns nothing if the queue is full.
   std::optional<Duration> transmit(size_t size, TimePoint now);
 
   LinkPolicy policy_;

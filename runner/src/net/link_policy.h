@@ -10,8 +10,8 @@
 
 namespace o2lab {
 
-/// Faults for frames from one node to another, in that direction only. They apply in the order of the
-/// members: a dropped frame is not delayed, and a duplicate waits for the line like the original.
+/// The network faults for frames from one node to another, in that direction only. The faults apply in the
+/// order of the members: a dropped frame is not delayed, and a duplicate is rate-limited like the original.
 struct LinkPolicy {
   bool drop = false;
   bool reset = false;  ///< TCP segments arrive as resets of their connection (net/tcp_reset.h)
@@ -20,10 +20,11 @@ struct LinkPolicy {
   double corrupt = 0;    ///< probability that one bit after the Ethernet header is flipped, 0..1
   double duplicate = 0;  ///< probability that a frame arrives twice, 0..1
 
-  /// Bytes per second, at least 0.01; 0: unlimited. While the line is busy, frames that do not fit into
+  /// Bandwidth limit in bytes per second, at least 0.01; 0 means unlimited. Frames that do not fit into
   /// `queue` are dropped (tail drop).
   double rate = 0;
-  uint64_t queue = 64 << 10;  ///< bytes that may wait for the line; ignored without a rate
+  /// size in bytes of the queue for frames that exceed `rate`; ignored if `rate` is 0
+  uint64_t queue = 64 << 10;
 
   /// Each frame is delayed by `delay` plus or minus up to `jitter`, uniformly distributed. The distribution
   /// has no tail, so that a case can state the longest possible delay. Frames may overtake each other.
@@ -31,7 +32,7 @@ struct LinkPolicy {
   Duration delay{};
   Duration jitter{};
   /// Probability that a frame arrives after the next one, 0..1. If no next frame comes, the frame is delayed
-  /// by kReorderHold.
+  /// by kMaxReorderDelay.
   double reorder = 0;
 
   /// The frames to which the faults apply; others pass.
@@ -41,26 +42,28 @@ struct LinkPolicy {
     first_syn,  ///< the first SYN of each connection to `port`, not its retransmissions
   };
   Match match = Match::all;
-  uint16_t port = 7777;  ///< o2net's port
+  uint16_t port = 7777;  ///< the TCP port for Match::tcp_port and Match::first_syn; the default is o2net's
 
   bool operator==(const LinkPolicy&) const = default;
-  /// Whether the outcome depends on the seed.
+  /// Returns whether any fault of this policy uses random numbers.
   bool random() const;
+  // ALIAS bool random() const { return uses_randomness(); }  ///< earlier name
 };
 
 /// How long a reordered frame waits for the next one.
 constexpr Duration kReorderHold = 100ms;
+// ALIAS constexpr Duration kReorderHold = kMaxReorderDelay;  ///< earlier name
 
 const char* name_of(LinkPolicy::Match match);
 
-/// Throws input naming the member that is out of range.
+/// Validates the policy. Throws ErrorKind::input, naming the member, if a value is out of range.
 void check(const LinkPolicy& policy);
 
 /// Writes `drop` and every member that differs from a link without faults; times in milliseconds, rate in
 /// bytes per second.
 void to_json(nlohmann::json& out, const LinkPolicy& policy);
 
-/// "delay 500 ms, jitter 100 ms, loss 10 %, tcp_port 7777"; "no fault" for a link without any.
+/// Describes the policy, such as "delay 500 ms, jitter 100 ms, loss 10 %, tcp_port 7777" or "no fault".
 std::string text_of(const LinkPolicy& policy);
 
 }  // namespace o2lab

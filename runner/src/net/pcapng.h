@@ -17,7 +17,7 @@ namespace o2lab {
 /// complete buffer.
 class PcapngWriter {
  public:
-  /// Replaces the file; throws infra naming it when it cannot be created.
+  /// Creates the capture file, replacing any existing one. Throws ErrorKind::infra on failure.
   explicit PcapngWriter(const fs::path& file);
   ~PcapngWriter();
   PcapngWriter(const PcapngWriter&) = delete;
@@ -25,7 +25,8 @@ class PcapngWriter {
 
   /// Declares an interface; returns its number for add_frame() (0, 1, 2, …).
   uint32_t add_interface(std::string_view name);
-  /// `wall_ns` is nanoseconds since 1970. An empty comment is left out.
+  /// Appends a captured frame. `wall_ns` is its timestamp in nanoseconds since 1970. An empty comment is
+  /// omitted.
   void add_frame(uint32_t interface, int64_t wall_ns, Frame frame, std::string_view comment = {});
 
   void flush();

@@ -15,7 +15,8 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kLengthBytes = sizeof(uint32_t);
-/// Large enough for all frames of one read, even if a policy duplicates each frame.
+/// Size of the output buffer. It holds all frames of one read from a socket, even if a fault duplicates each
+/// frame.
 constexpr size_t kMaxPendingBytes = 2 * (kLengthBytes + kMaxFrame);
 
 }  // namespace
@@ -82,7 +83,7 @@ void PortSocket::receive() {
 }
 
 PortSocket::Sent PortSocket::send(std::span<const Frame> frames) {
-  // A new QEMU may have connected since the last serve().
+  // Accept pending connections too, because a new QEMU may have connected since the socket was last polled.
   do {
     if (!qemu_) continue;
     const Sent sent = queue(frames);
@@ -106,7 +107,7 @@ PortSocket::Sent PortSocket::queue(std::span<const Frame> frames) {
 
 bool PortSocket::flush() {
   const ssize_t n = ::send(qemu_.get(), out_.data(), out_.size(), MSG_NOSIGNAL);
-  // The connection stays until its last frames are read.
+  // QEMU has closed the connection. Keep the socket open until the frames that QEMU sent last have been read.
   if (n < 0 && (errno == EPIPE || errno == ECONNRESET)) return false;
   if (n > 0) out_.erase(out_.begin(), out_.begin() + n);
   const bool pending = !out_.empty();

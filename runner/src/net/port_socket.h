@@ -18,14 +18,15 @@ class PortSocket {
 
   const fs::path& path() const { return path_; }
 
-  /// Accepts, writes what is pending, and returns frames that have arrived. They are valid until the next
-  /// call of serve() or send().
+  /// Accepts a new QEMU connection, writes pending output, and returns the frames that have arrived. The
+  /// frames are valid until the next call of serve() or send().
   std::span<const Frame> serve();
   struct Sent {
     size_t frames = 0;
     size_t bytes = 0;
   };
-  /// Drops whole frames when there is no QEMU, or when it has stopped reading.
+  /// Sends frames to the node's QEMU and returns how much was accepted. Frames are dropped whole if no QEMU
+  /// is connected or if QEMU has stopped reading.
   Sent send(std::span<const Frame> frames);
 
  private:
@@ -42,7 +43,8 @@ class PortSocket {
   uint64_t tag_;
   UniqueFd listener_, qemu_;
   std::vector<std::byte> in_, out_;
-  size_t taken_ = 0, filled_ = 0;  ///< bytes of in_ already returned as frames, and bytes received
+  size_t taken_ = 0,
+         filled_ = 0;  ///< bytes of receive_buffer_ already returned as frames, and bytes received
   bool waits_to_write_ = false;
   std::vector<Frame> frames_;
 };

@@ -34,10 +34,10 @@ class TurnMutex {
   void unlock() { held_.unlock(); }
 
  private:
-  std::mutex next_;  // held only while waiting for held_
+  std::mutex next_;  // held only while waiting for owner_mutex_
   std::mutex held_;
 };
-//ALIAS using TurnMutex = FairMutex;  ///< name in earlier releases
+// ALIAS using TurnMutex = FairMutex;  ///< name in earlier releases
 
 /// Where a node connects to the switch.
 struct Port {
@@ -56,26 +56,27 @@ struct PortStats {
 ///
 /// Forwards frames by learned address, floods unknown destinations, and never sends a frame back to its port.
 /// Runs on its own thread from construction to destruction. Thread-safe. Nodes are numbered from 1; a node
-/// without a port is an input error.
+/// without a port causes ErrorKind::input.
 class Switch {
  public:
-  /// `log` outlives the switch; may be null. `sockets`: a directory that no other switch uses meanwhile.
+  /// Starts the switch. `log` may be null, and must outlive the switch. The ports' unix sockets are created
+  /// in the directory `sockets`, which no other switch may use at the same time.
   Switch(EventLog* log, fs::path sockets);
   ~Switch();
   Switch(const Switch&) = delete;
   Switch& operator=(const Switch&) = delete;
 
   /// Adds a port for `node`, which exists as long as the switch, through any number of QEMU starts. Throws
-  /// input when the node already has one.
+  /// ErrorKind::input when the node already has one.
   Port add_port(int node);
   Port port(int node) const;
 
   /// Sets the seed for policies set from now on. The random numbers of a link follow from the seed and its
   /// two nodes and start again with each policy, so that the same frames are treated the same way.
   void set_seed(uint64_t seed);
-  /// Applies to every frame forwarded after the call returns. If anything changes, logs an event
-  /// `link_policy` with the whole policy. Frames still held by the old policy are dropped, as when a queueing
-  /// discipline is replaced: no fault outlives its policy. Throws input for an invalid policy.
+  /// Sets the faults for frames from node `from` to node `to`, for every frame that is forwarded after the
+  /// call. A change is logged as the event `link_policy`. Frames that the old policy still delays are
+  /// dropped, as when a queueing discipline is replaced. Throws ErrorKind::input for an invalid policy.
   void set_policy(int from, int to, const LinkPolicy& policy);
   /// Removes the policies of all links.
   void clear_policies();
@@ -86,8 +87,8 @@ class Switch {
   /// Records every frame once, at the port where it arrived, in a pcapng file with one interface per node
   /// ("node1", …). If anything happened to the frame, a comment says what: "dropped by policy to node2,
   /// delayed 12.345 ms to node3". Written at least once a second. A failed write ends the capture with an
-  /// event `capture_failed`; forwarding goes on. Replaces a running capture. Throws infra when the file
-  /// cannot be created.
+  /// event `capture_failed`; forwarding goes on. Replaces a running capture. Throws ErrorKind::infra when the
+  /// file cannot be created.
   void start_capture(const fs::path& file);
   /// Ends the capture; the file is complete on return. Does nothing when there is no capture.
   void stop_capture();
@@ -96,7 +97,7 @@ class Switch {
   struct LinkState {
     Link link;
     std::optional<HeldFrames::Id> reordered;  ///< the reordered frame that waits for the next one
-    TimePoint reordered_due{};                ///< when it would be due without reordering
+    TimePoint reordered_due{};  ///< when the reordered frame would have been sent without the reordering
     /// storage for modified frames that the destination port's `out` refers to
     std::vector<std::vector<std::byte>> modified_frames;
   };
@@ -106,7 +107,8 @@ class Switch {
     PortSocket socket;
     PortStats stats;
     std::vector<LinkState> links;  ///< by index of the destination port
-    std::vector<Frame> out;        ///< waiting to leave through this port; empty between batches
+    /// frames to be sent through this port at the end of the current batch of received frames
+    std::vector<Frame> out;
     uint32_t capture_interface = 0;
   };
 
@@ -122,7 +124,8 @@ class Switch {
       ports_[to]->out.push_back(frame);
   }
   void apply_policy(size_t in, size_t to, Frame frame, TimePoint now, std::string& comment);
-  /// Releases the reordered frame behind its successor, which has been queued or is due at `due`.
+  /// Sends the frame that was held back for reordering, now that the next frame has overtaken it. That next
+  /// frame is either queued already or due at `due`.
   void release_reordered(size_t in, size_t to, TimePoint now, TimePoint due);
   HeldFrames::Id hold(size_t in, size_t to, Frame frame, TimePoint due);
   /// Queues a changed frame and keeps its bytes until it is sent.

@@ -14,7 +14,8 @@ void put16(Bytes& bytes, size_t offset, uint32_t value) {
   bytes[offset + 1] = static_cast<std::byte>(value & 0xff);
 }
 
-/// Sums 16-bit words; all ranges used here have an even length.
+/// Sums the 16-bit words from offset `from` to `to`, for an Internet checksum. The range must have an even
+/// length.
 uint32_t sum(const Bytes& bytes, size_t from, size_t to) {
   uint32_t total = 0;
   for (size_t i = from; i + 1 < to; i += 2)

@@ -21,7 +21,8 @@ class SshChannel {
   /// Receives output as it arrives; `is_error` is true for stderr.
   using Sink = std::function<void(std::string_view bytes, bool is_error)>;
 
-  /// Opens the channel and starts `command`; throws like SshSession::drive().
+  /// Opens the channel and starts `command`. Throws ErrorKind::timeout, ErrorKind::node_gone or
+  /// ErrorKind::infra on failure.
   SshChannel(SshSession& session, const std::string& command, Deadline deadline, Sink sink);
   ~SshChannel();
   SshChannel(const SshChannel&) = delete;
@@ -33,12 +34,14 @@ class SshChannel {
   /// Like SshSession::wait(), but returns at once if there is more to send and the channel's window is open.
   /// The server's window adjustment may already have been read, so poll() would not report it.
   void wait(bool more_to_send, Deadline deadline, int wake = -1) const;
-  /// The server closed the channel: everything has arrived.
+  /// Returns whether the server has closed the channel, which means that all output has arrived.
   bool closed() const { return closed_; }
-  /// Reported by the server; -1 and empty until then.
+  /// Return the command's exit status, and the name of the signal that killed it. The values are -1 and empty
+  /// until the server reports them.
   int exit_status() const { return exit_status_; }
   const std::string& exit_signal() const { return exit_signal_; }
-  /// Rethrows any exception from the sink. The sink is called from C code, which exceptions must not cross.
+  /// Rethrows any exception that the output callback (the Sink) has thrown. libssh calls the callback from C
+  /// code, which exceptions must not cross.
   void rethrow() const;
 
   /// Sends SIGTERM to the command, closes the channel and waits at most `grace` for the server to close it
@@ -67,7 +70,7 @@ class SshChannel {
   std::unique_ptr<ssh_channel_struct, Free> channel_;
 };
 
-/// Appends output of a command to its result. Throws a check error if the total would exceed `max_bytes`.
+/// Appends output of a command to its result. Throws ErrorKind::check if the total would exceed `max_bytes`.
 void keep_output(CommandResult& result, std::string_view bytes, bool is_error, size_t max_bytes);
 
 }  // namespace o2lab

@@ -45,7 +45,7 @@ std::string u32(size_t value) {
   return out;
 }
 
-/// RFC 4251, section 5: "string".
+/// Encodes `text` as an SSH "string": a 32-bit length followed by the bytes (RFC 4251, section 5).
 std::string ssh_string_of(std::string_view text) {
   return u32(text.size()) + std::string(text);
 }
@@ -56,7 +56,7 @@ std::string ssh_string_of(std::string_view text) {
 
 struct KeyPair {
   std::string openssh;        ///< private key, PEM
-  std::string private_bytes;  ///< 64 bytes
+  std::string private_bytes;  ///< the raw Ed25519 private key, 64 bytes: seed and public key
   std::string public_line;
 };
 

@@ -15,20 +15,21 @@ namespace o2lab {
 
 /// The result of a command on a node.
 struct CommandResult {
-  std::string node;      ///< "node1"
-  std::string command;   ///< as given
-  int exit_status = -1;  ///< 0 to 255; -1 when a signal ended it
-  std::string signal;    ///< "KILL", "TERM", …; empty when it exited
-  std::string out;       ///< stdout, every byte
-  std::string err;       ///< stderr, every byte
-  TimePoint started;     ///< just before it was requested
-  TimePoint finished;    ///< when the host learned of its end
+  std::string node;      ///< name of the node, such as "node1"
+  std::string command;   ///< the shell command line that was run
+  int exit_status = -1;  ///< 0 to 255; -1 if a signal killed the command
+  /// name of the signal that killed the command, such as "KILL"; empty after a normal exit
+  std::string signal;
+  std::string out;     ///< the command's complete stdout
+  std::string err;     ///< the command's complete stderr
+  TimePoint started;   ///< the time just before the host sent the command
+  TimePoint finished;  ///< the time at which the host learned that the command had ended
 
   bool ok() const { return signal.empty() && exit_status == 0; }
-  /// "exit 3", "signal TERM"
+  /// Describes how the command ended, such as "exit 3" or "signal TERM".
   std::string status_text() const;
-  /// Returns itself if the command exited with 0. Otherwise throws check with node, command, status and the
-  /// end of stderr (of stdout if stderr is empty).
+  /// Returns this result if the command exited with 0. Otherwise throws ErrorKind::check with the node, the
+  /// command, its status and the end of its stderr (or of stdout if stderr is empty).
   const CommandResult& check() const;
 };
 
@@ -45,8 +46,9 @@ class RemoteProcess {
   virtual bool running() const = 0;
   /// Returns the lines of stdout so far, with their time of arrival on the host.
   virtual std::vector<StampedLine> lines() const = 0;
-  /// Waits until the command ends. Throws timeout (the command keeps running), node_gone, or infra for a lost
-  /// connection. Rethrows any exception from the line callback.
+  /// Waits until the command ends. Throws ErrorKind::timeout at the deadline (the command keeps running),
+  /// ErrorKind::node_gone if the node has died, or ErrorKind::infra if the connection is lost. Rethrows any
+  /// exception from the line callback.
   virtual CommandResult wait(Deadline deadline) = 0;
   /// Sends SIGTERM to the process that the server started and closes the channel. Returns within about a
   /// second, whatever the node does. Does nothing when the command has ended.
@@ -62,9 +64,9 @@ class RemoteShell {
   virtual const std::string& node() const = 0;
 
   /// Runs `command` in the node's /bin/sh and returns its result, whatever the exit status is. Throws
-  /// - timeout when the deadline passes first: names node, command and last output; the command gets SIGTERM;
-  /// - node_gone at once when the node is known to be gone;
-  /// - infra when the connection is lost.
+  /// ErrorKind::timeout, and sends SIGTERM to the command, if the deadline passes first. Throws
+  /// ErrorKind::node_gone as soon as the node is known to have died, and ErrorKind::infra if the connection
+  /// is lost.
   virtual CommandResult run(const std::string& command, Deadline deadline, std::string_view input = {}) = 0;
 
   /// Starts `command` on its own connection. `on_line` is called for every line of stdout, on a thread of the

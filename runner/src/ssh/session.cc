@@ -46,7 +46,8 @@ KeyPtr import_public(const SshTarget& target) {
 
 SshSession::SshSession(const SshTarget& target, Deadline deadline, const StopFd& gone)
     : target_(target), gone_(gone), session_(ssh_new()), event_(ssh_event_new()) {
-  if (!session_ || !event_) fail(ErrorKind::infra, "{}: libssh has no memory for a session", target_.node);
+  if (!session_ || !event_)
+    fail(ErrorKind::infra, "{}: out of memory while creating a libssh session", target_.node);
   set_options();
   connect(deadline);
   check_host_key();
@@ -56,7 +57,8 @@ SshSession::SshSession(const SshTarget& target, Deadline deadline, const StopFd&
 
 SshSession::~SshSession() {
   if (event_) ssh_event_remove_session(event_.get(), session_.get());
-  // In non-blocking mode this sends what the socket accepts and closes it.
+  // In non-blocking mode, ssh_disconnect() sends only what the socket accepts at once, and then closes the
+  // socket.
   ssh_disconnect(session_.get());
 }
 
@@ -104,8 +106,10 @@ void SshSession::check_host_key() const {
   const KeyPtr shown(raw);
   const KeyPtr wanted = import_public(target_);
   if (ssh_key_cmp(shown.get(), wanted.get(), SSH_KEY_CMP_PUBLIC) != 0)
-    fail(ErrorKind::infra, "{}: {}:{} shows host key {} instead of {}: another server has this port",
-         target_.node, target_.host, target_.port, fingerprint(shown.get()), fingerprint(wanted.get()));
+    fail(
+        ErrorKind::infra,
+        "{}: the SSH server at {}:{} shows host key {} instead of {}: a server other than the node's is using this port",
+        target_.node, target_.host, target_.port, fingerprint(shown.get()), fingerprint(wanted.get()));
 }
 
 void SshSession::log_in(Deadline deadline) {
@@ -148,8 +152,8 @@ std::string SshSession::reason() const {
 }
 
 void SshSession::lost(const std::string& doing) const {
-  // When a node ends, its socket often breaks shortly before gone_ is raised. Wait for that, because
-  // node_gone is the more useful error.
+  // When a node dies, its SSH socket often breaks shortly before the death is reported through node_gone_.
+  // Wait briefly for that report, because ErrorKind::node_gone is the more useful error.
   pollfd p{gone_.get(), POLLIN, 0};
   if (::poll(&p, 1, 200) > 0) fail(ErrorKind::node_gone, "{} is gone", target_.node);
   fail(ErrorKind::infra, "{}: SSH failed while {}: {}", target_.node, doing, reason());

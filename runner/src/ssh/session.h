@@ -16,13 +16,13 @@ namespace o2lab {
 
 /// Address, login and expected host key of a node's SSH server.
 struct SshTarget {
-  std::string node = "node";       ///< for messages
-  int number = 0;                  ///< for the event log
-  std::string host = "127.0.0.1";  ///< numeric address
+  std::string node = "node";       ///< the node's name, used in error messages
+  int number = 0;                  ///< the node's number, used in the event log
+  std::string host = "127.0.0.1";  ///< numeric IP address of the SSH server
   uint16_t port = 22;
   std::string user = "root";
   fs::path private_key;            ///< OpenSSH format, no passphrase
-  std::string host_public_key;     ///< "ssh-ed25519 AAAA…": the only one that is accepted
+  std::string host_public_key;     ///< the only host key that is accepted, as "ssh-ed25519 AAAA…"
   size_t most_output = 256 << 20;  ///< maximum bytes of output; a command that prints more fails
 };
 
@@ -32,8 +32,9 @@ struct SshTarget {
 /// or its deadline. libssh's own time-outs are not used.
 class SshSession {
  public:
-  /// Connects, pins the host key, logs in with the key (no agent, no configuration files). Throws timeout,
-  /// node_gone, or infra with the reason. `gone` must outlive the session.
+  /// Connects, verifies the host key and logs in with the private key; ssh-agent and configuration files are
+  /// not used. Throws ErrorKind::timeout, ErrorKind::node_gone or ErrorKind::infra on failure. `gone` signals
+  /// the node's death, and must outlive the session.
   SshSession(const SshTarget& target, Deadline deadline, const StopFd& gone);
   ~SshSession();
   SshSession(const SshSession&) = delete;
@@ -43,26 +44,32 @@ class SshSession {
   ssh_session get() const { return session_.get(); }
   bool connected() const { return ssh_is_connected(session_.get()) != 0; }
 
-  /// Waits until the socket, or `wake` if it is not -1, is ready, at most until the deadline. Throws
-  /// node_gone at once when the node is gone, infra on a stop signal.
+  /// Waits until the SSH socket or the file descriptor `wake` (unless -1) is ready, or until the deadline.
+  /// Throws ErrorKind::node_gone as soon as the node has died, and ErrorKind::infra on a termination signal.
   void wait(Deadline deadline, int wake = -1) const;
-  /// Handles received data (calls the channels' callbacks) and sends queued data; does not block. Throws like
-  /// lost() when the connection is lost.
+  /// Handles received data by calling the channels' callbacks, and sends queued data, without blocking.
+  /// Throws ErrorKind::node_gone or ErrorKind::infra if the connection is lost.
   void process();
-  /// Repeats `step` until it returns anything but SSH_AGAIN; throws timeout naming `what`.
+  /// Repeats the libssh call `step` while it returns SSH_AGAIN. At the deadline, throws ErrorKind::timeout
+  /// with a message that names the operation `what`.
   template <class Step>
   int drive(const std::string& what, Deadline deadline, Step step) {
     for (;;) {
       const int answer = step();
       if (answer != SSH_AGAIN) return answer;
-      if (deadline.passed()) fail(ErrorKind::timeout, "{}: SSH {} was not done in time", target_.node, what);
+      if (deadline.passed())
+        fail(ErrorKind::timeout, "{}: SSH {} did not complete before its deadline", target_.node, what);
       wait(deadline);
     }
   }
   /// libssh's last error.
   std::string reason() const;
-  /// Throws node_gone when the node is reported gone within 200 ms, else infra with the reason.
+  // ALIAS std::string reason() const { return last_libssh_error(); }  ///< earlier name
+  /// Reports a lost connection. Throws ErrorKind::node_gone if the node's death is reported within 200 ms,
+  /// and otherwise ErrorKind::infra with libssh's message.
   [[noreturn]] void lost(const std::string& doing) const;
+  // ALIAS /// Name in earlier releases.
+  // ALIAS [[noreturn]] void lost(const std::string& doing) const { fail_connection_lost(doing); }
 
  private:
   struct Free {

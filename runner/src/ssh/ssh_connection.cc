@@ -31,8 +31,10 @@ CommandResult SshConnection::run(const std::string& command, Deadline deadline, 
   const IdleScope idle;
   const std::unique_lock lock = try_lock_until_deadline(mutex_, deadline);
   if (!lock)
-    fail(ErrorKind::timeout, "{}: `{}` was not even started: another command held the connection",
-         target_.node, shorten(command));
+    fail(
+        ErrorKind::timeout,
+        "{}: `{}` timed out before it could start, because another command was still using the SSH connection",
+        target_.node, shorten(command));
   const TimePoint start = Clock::now();
   try {
     CommandResult result = run_locked(command, deadline, input);

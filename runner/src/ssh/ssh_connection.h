@@ -15,16 +15,17 @@ namespace o2lab {
 /// RemoteShell over libssh: one session kept open for run(), one more for each start().
 class SshConnection : public RemoteShell {
  public:
-  /// Connects and logs in; throws timeout, node_gone, or infra (host key mismatch, login refused, no server).
-  /// `gone` is raised when the node has ended (QEMU exited, panic, reset). `gone` and `log` (may be null;
-  /// events have source "ssh", kind "command") must outlive the connection.
+  /// Connects and logs in. Throws ErrorKind::timeout, ErrorKind::node_gone, or ErrorKind::infra (wrong host
+  /// key, login refused, no server). `gone` is raised when the node has died. Commands are recorded in `log`
+  /// unless it is null. `gone` and `log` must outlive the connection.
   static std::unique_ptr<SshConnection> connect(const SshTarget& target, Deadline deadline,
                                                 const StopFd& gone, EventLog* log = nullptr);
 
   const std::string& node() const override { return target_.node; }
-  /// Reconnects first if the session was lost, or dropped after a timeout.
+  /// Runs a command. Reconnects first if the SSH session was lost, or was closed after a timeout.
   CommandResult run(const std::string& command, Deadline deadline, std::string_view input = {}) override;
-  /// Throws timeout when it cannot connect within 20 s.
+  /// Starts a background command on a new SSH session. Throws ErrorKind::timeout if connecting takes more
+  /// than 20 s.
   std::unique_ptr<RemoteProcess> start(const std::string& command, LineCallback on_line) override;
 
  private:
@@ -36,7 +37,7 @@ class SshConnection : public RemoteShell {
   const StopFd& gone_;
   EventLog* const log_;
   std::timed_mutex mutex_;
-  std::unique_ptr<SshSession> session_;  ///< null while there is no usable one
+  std::unique_ptr<SshSession> session_;  ///< the SSH session for run(); null while disconnected
 };
 
 }  // namespace o2lab

@@ -135,8 +135,9 @@ void SshProcess::finish(std::exception_ptr error) {
       error = nullptr;
     } else if (!ended && !error) {
       error = std::make_exception_ptr(
-          Error(ErrorKind::infra, fmt::format("{}: the server closed `{}` without an exit status",
-                                              result_.node, shorten(result_.command))));
+          Error(ErrorKind::infra,
+                fmt::format("{}: the SSH server closed the channel of `{}` without reporting an exit status",
+                            result_.node, shorten(result_.command))));
     }
     error_ = error;
   }

@@ -18,8 +18,9 @@ namespace o2lab {
 /// A long-running command with its own session and thread.
 class SshProcess final : public RemoteProcess {
  public:
-  /// Connects and starts the command; throws like SshSession. Lines that arrive together with the server's
-  /// answer call `on_line` on the calling thread, all others on the object's own thread.
+  /// Connects and starts the command. Throws ErrorKind::timeout, ErrorKind::node_gone or ErrorKind::infra on
+  /// failure. `on_line` runs on the calling thread for lines that arrive during the constructor, and on the
+  /// object's own thread afterwards.
   SshProcess(const SshTarget& target, const std::string& command, LineCallback on_line, Deadline deadline,
              const StopFd& gone, EventLog* log);
   ~SshProcess() override;
@@ -54,7 +55,7 @@ class SshProcess final : public RemoteProcess {
   CommandResult result_;
   std::vector<std::pair<size_t, TimePoint>> arrivals_;  ///< size and time of each piece of result_.out
   bool output_ended_ = false;
-  // Used by the constructor, then only by the thread.
+  // The following members are used by the constructor and afterwards only by thread_, so they need no lock.
   LineSplitter splitter_;
   SshSession session_;
   SshChannel channel_;
@@ -64,8 +65,8 @@ class SshProcess final : public RemoteProcess {
 /// Logs the event "command" with the fields command, status (a number, or "signal TERM") and ms. `log` may be
 /// null.
 void log_command(EventLog* log, int node, const CommandResult& result);
-/// Logs the same event for a command without a result. The field status is the kind of the error, and the
-/// field error is its text.
+/// Logs the event "command" for a command that ended with an exception instead of an exit status. The field
+/// "status" is the ErrorKind, and the field "error" is the message.
 void log_failed_command(EventLog* log, int node, const std::string& command, const Error& error,
                         Duration took);
 

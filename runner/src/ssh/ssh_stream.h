@@ -15,15 +15,15 @@
 namespace o2lab {
 
 /// A command on a node whose input and output are streamed, not stored. One thread calls run(), others may
-/// call feed().
+/// call write_stdin().
 class SshStream {
  public:
-  /// `sink` is called on the thread of run().
+  /// Prepares the command. `sink` receives the command's output, on the thread that calls run().
   SshStream(SshTarget target, std::string command, SshChannel::Sink sink);
 
   /// Connects within `connect_timeout` and returns when the command has ended. `out` and `err` of the result
-  /// are empty. Throws like RemoteShell::run(), with a timeout error after `limit`. On any exception the
-  /// command gets SIGTERM.
+  /// are empty. Throws ErrorKind::timeout after `limit`, ErrorKind::node_gone if the node dies, and
+  /// ErrorKind::infra if the connection is lost. On any exception the command gets SIGTERM.
   CommandResult run(Duration connect_timeout, std::optional<Duration> limit, const StopFd& gone);
 
   /// Queues bytes for stdin; waits while 1 MiB or more is queued. Returns false when run() has ended.
@@ -40,7 +40,7 @@ class SshStream {
   const UniqueFd wake_;
   std::mutex mutex_;
   std::condition_variable queue_has_space_;
-  std::string input_;  ///< queued input that serve() has not taken yet
+  std::string input_;  ///< queued input that pump_until_exit() has not taken yet
   bool input_ended_ = false;
   bool finished_ = false;
 };

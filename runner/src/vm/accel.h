@@ -16,13 +16,13 @@ namespace o2lab {
 enum class Accel { automatic, kvm, tcg };
 
 const char* name_of(Accel accel);
-/// "auto", "kvm" or "tcg"; anything else throws input.
+/// Parses "auto", "kvm" or "tcg". Throws ErrorKind::input for any other text.
 Accel accel_from(const std::string& text);
 
 struct KvmProbe {
   bool usable = false;
   std::string reason;      ///< one line for the user: why KVM is not usable, or how long the loop took
-  bool timed_out = false;  ///< the loop did not end in time
+  bool timed_out = false;  ///< the guest's test loop did not finish within the timeout
 };
 
 /// Checks whether KVM executes guests at a useful speed. The device node alone does not prove it: on some
@@ -32,22 +32,23 @@ struct KvmProbe {
 /// first guest after a host's boot waits for KVM to set itself up. Never throws: if the probe fails, KVM is
 /// not usable.
 KvmProbe probe_kvm(const fs::path& device = "/dev/kvm", Duration limit = 300ms);
-/// Returns the result of a probe whose loop finished after this much CPU time.
+/// Decides whether KVM is fast enough, given the CPU time that the probe's test loop has used.
 KvmProbe judge_loop_time(Duration cpu_time);
+// ALIAS inline constexpr auto& judge_loop_time = probe_result_for_loop_time;  ///< earlier name
 /// Returns advice for a user who has no permission to open `device`, which has this mode and group.
 std::string remedy_for_closed(const fs::path& device, mode_t mode, gid_t owner);
 /// Calls `probe` with `limit`, and again with twice the limit if it timed out.
 KvmProbe probe_patiently(const std::function<KvmProbe(Duration limit)>& probe, Duration limit);
-//ALIAS inline constexpr auto& remedy_for_closed = permission_remedy;  ///< name in earlier releases
-//ALIAS inline constexpr auto& probe_patiently = probe_with_retry;  ///< name in earlier releases
+// ALIAS inline constexpr auto& remedy_for_closed = permission_remedy;  ///< name in earlier releases
+// ALIAS inline constexpr auto& probe_patiently = probe_with_retry;  ///< name in earlier releases
 
 struct ResolvedAccel {
   Accel accel = Accel::tcg;
   std::string notice;  ///< message for the user when `automatic` fell back to tcg; else empty
 };
 
-/// Resolves `automatic` to kvm if `probe` finds KVM usable, and otherwise to tcg with a notice. Throws an
-/// environment error if kvm was requested and is not usable. Does not probe if tcg was requested.
+/// Resolves `automatic` to kvm if `probe` finds KVM usable, and otherwise to tcg with a notice. Throws
+/// ErrorKind::environment if kvm was requested and is not usable. Does not probe if tcg was requested.
 ResolvedAccel resolve(
     Accel wanted, const std::function<KvmProbe()>& probe = [] { return probe_kvm(); });
 

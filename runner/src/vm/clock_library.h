@@ -6,7 +6,7 @@
 
 namespace o2lab {
 
-/// Returns the path of the library that QEMU preloads (runner/qemu-clock/). Throws an environment error if
+/// Returns the path of the library that QEMU preloads (runner/qemu-clock/). Throws ErrorKind::environment if
 /// the library is not in the directory of the program.
 fs::path clock_library();
 

@@ -13,15 +13,17 @@ namespace o2lab {
 
 /// The user as which a libvirt daemon with security drivers starts QEMU.
 struct QemuUser {
-  std::vector<std::string> models;  ///< libvirt's security drivers: dac, apparmor, …; empty: no labels
+  /// names of libvirt's security drivers, such as dac or apparmor; if empty, the domain gets no security
+  /// label
+  std::vector<std::string> models;
   uid_t user = 0;
   gid_t group = 0;
 };
 
 /// Returns the libvirt domain XML of a node (libvirt.org/formatdomain.html): q35, qboot, direct kernel boot,
 /// and only the devices that the node uses, all directly on the root bus (a PCIe root port costs boot time).
-/// A domain lasts for one power-on: reset, power-off and crash all end it. Throws input when the spec
-/// contradicts itself.
+/// A domain lasts for one power-on: reset, power-off and crash all end it. Throws ErrorKind::input when the
+/// spec contradicts itself.
 std::string domain_xml(const NodeSpec& spec, const QemuUser& user = {});
 
 }  // namespace o2lab

@@ -33,7 +33,7 @@ struct FakeHypervisor::State {
     if (current) current({domain, what, reason, detail, Clock::now()});
   }
 
-  // Records the call; throws infra if fail_next() asked for that.
+  // Records the call; throws ErrorKind::infra if fail_next() asked for that.
   void note(const std::string& call, const std::string& domain) {
     const std::lock_guard lock(mutex);
     calls.push_back(call + " " + domain);

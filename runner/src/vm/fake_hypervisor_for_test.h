@@ -31,7 +31,7 @@ class FakeHypervisor : public Hypervisor {
   /// waits for its disks.
   void in_suspend(std::function<void(const std::string& domain)> hook);
   /// Makes the next call of that name ("suspend", "resume", "destroy", "inject_nmi", "dump_memory",
-  /// "save_devices") on that domain throw infra.
+  /// "save_devices") on that domain throw ErrorKind::infra.
   void fail_next(const std::string& domain, const std::string& call);
   /// Ends the domain as if by itself, with the events that libvirt sends. Returns false when it is not
   /// active.
@@ -45,7 +45,7 @@ class FakeHypervisor : public Hypervisor {
 
   /// "create o2lab-1-node1", "suspend o2lab-1-node1", … in order.
   std::vector<std::string> calls() const;
-  /// The spec of the last create() of this domain; throws infra when there was none.
+  /// The spec of the last create() of this domain; throws ErrorKind::infra when there was none.
   NodeSpec spec_of(const std::string& domain) const;
   std::vector<std::string> active_domains() const;
 

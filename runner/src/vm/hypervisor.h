@@ -20,7 +20,7 @@ struct DomainEvent {
     started,
     suspended,
     resumed,
-    shutdown,  ///< the guest powered off or reset itself (on_reboot is destroy); `stopped` follows
+    shutdown,  ///< the guest powered off or reset itself; a `stopped` event follows in both cases
     stopped,   ///< QEMU has exited
     rebooted,
     watchdog,
@@ -29,25 +29,25 @@ struct DomainEvent {
   };
   enum class Reason {
     none,
-    shutdown,   ///< stopped: the guest powered off or reset itself
-    destroyed,  ///< stopped: by destroy()
-    crashed,    ///< stopped: the guest's panic device reported a crash
-    failed,     ///< stopped: QEMU died by itself or was killed
+    shutdown,   ///< the domain stopped because the guest powered off or reset itself
+    destroyed,  ///< the domain stopped because Domain::destroy() was called
+    crashed,    ///< the domain stopped because the guest's panic device reported a crash
+    failed,     ///< the domain stopped because QEMU crashed or was killed
   };
-  std::string domain;  ///< NodeSpec::name
+  std::string domain;  ///< name of the libvirt domain
   What what = What::started;
   Reason reason = Reason::none;
-  std::string detail;  ///< io_error: disk and errno's name; watchdog: action; else empty
-  TimePoint at;        ///< when this process received the event
+  /// the disk and the errno name for an io_error event, the action for a watchdog event; otherwise empty
+  std::string detail;
+  TimePoint at;  ///< when this process received the event
 };
 
-/// In snake_case, for events.jsonl.
+/// Returns the enumerator's name in snake_case, as written to events.jsonl.
 const char* name_of(DomainEvent::What what);
 const char* name_of(DomainEvent::Reason reason);
 
-/// The virtual machine of one node, from one power-on to its end. The destructor ends its QEMU. Calls throw
-/// node_gone if the domain has ended, and an infra error with libvirt's message and the domain's name for any
-/// other failure. Thread-safe.
+/// The virtual machine of one node, from one power-on to its end. The destructor ends its QEMU. Methods throw
+/// ErrorKind::node_gone if the domain has ended, and ErrorKind::infra for any other failure. Thread-safe.
 class Domain {
  public:
   Domain() = default;
@@ -62,7 +62,7 @@ class Domain {
   virtual void suspend() = 0;
   /// Whether the vCPUs have stopped. suspend() may return later, as it also waits for pending disk requests.
   virtual bool stands_still() = 0;
-  //ALIAS bool stands_still() { return is_paused(); }  ///< name in earlier releases
+  // ALIAS bool stands_still() { return is_paused(); }  ///< name in earlier releases
   virtual void resume() = 0;
   /// Sends an NMI to every vCPU. With unknown_nmi_panic on its command line, the guest panics.
   virtual void inject_nmi() = 0;
@@ -89,18 +89,18 @@ class Hypervisor {
   Hypervisor& operator=(const Hypervisor&) = delete;
   virtual ~Hypervisor() = default;
 
-  /// Powers a node on. Its vCPUs run when this returns, except with saved_devices: then they wait for
-  /// resume(). Throws environment when the host cannot run the node (no memory, port in use), infra
-  /// otherwise, with the domain's name and the hypervisor's message.
+  /// Powers a node on. Its vCPUs are running on return, unless the node is restored from
+  /// NodeSpec::saved_devices; then they wait for resume(). Throws ErrorKind::environment if the host cannot
+  /// run the node (no memory, port in use), and ErrorKind::infra for other failures.
   virtual std::unique_ptr<Domain> create(const NodeSpec& spec) = 0;
-  /// "libvirt 9.0.0, QEMU 7.2.22"
+  /// Returns the versions in use, such as "libvirt 9.0.0, QEMU 7.2.22".
   virtual std::string version() = 0;
   /// Whether the connection to a daemon has ended since the last call, which ends all domains. The next
   /// create() connects again.
   virtual bool was_disconnected() = 0;
 
-  /// Called on a thread of the hypervisor, one event at a time; must not block or call back into the
-  /// hypervisor. Set before the first create().
+  /// A callback for domain events. It runs on a thread of the hypervisor, one event at a time, and must not
+  /// block or call the hypervisor. Register it before the first create().
   using Listener = std::function<void(const DomainEvent&)>;
   virtual void on_event(Listener listener) = 0;
 };

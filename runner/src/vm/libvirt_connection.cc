@@ -41,13 +41,15 @@ void quiet_libvirt(const fs::path& log_file) {
 namespace {
 
 std::string qemu_conf_for_root() {
-  // libvirt looks up its compiled-in user before it reads qemu.conf, which names another.
+  // libvirt looks up its compiled-in user, libvirt-qemu, before it reads qemu.conf. That user must exist even
+  // though qemu.conf selects root.
   if (::getpwnam("libvirt-qemu") == nullptr)
     fail(
         ErrorKind::environment,
         "libvirt, run as root, needs a user libvirt-qemu: run `make deps`, or run o2lab as an ordinary user");
-  // user: where only root may open /dev/kvm, libvirt would otherwise discard its cached capabilities at every
-  // check. The other settings turn off work that temporary guests do not need.
+  // QEMU runs as root because, on hosts where only root may open /dev/kvm, libvirt would otherwise discard
+  // its cache of QEMU's capabilities at every check. The other settings turn off work that temporary guests
+  // do not need.
   return "user = \"root\"\ngroup = \"root\"\ndynamic_ownership = 0\nremember_owner = 0\nsecurity_driver = \"none\"\n"
          "namespaces = []\ncgroup_controllers = []\n";
 }
@@ -61,7 +63,8 @@ void prepare_embed_root(const fs::path& root, const fs::path& shared_cache) {
   if (!error) fs::create_directory_symlink(shared_cache, root / "cache", error);
   if (error)
     fail(ErrorKind::environment, "{}: cannot be prepared for libvirt: {}", root.native(), error.message());
-  // The default handler is virtlogd, a daemon that libvirt would start and that outlives the run.
+  // Send QEMU's output directly to a file. By default libvirt would start the daemon virtlogd for that, which
+  // outlives the run.
   std::string conf = "stdio_handler = \"file\"\n";
   if (::geteuid() == 0) conf += qemu_conf_for_root();
   write_file(root / "etc/qemu.conf", conf);
@@ -105,7 +108,7 @@ bool is_host_resource_errno(int number) {
   }
 }
 
-/// Overwrites libvirt's last error of this thread.
+/// Returns whether the domain has ended. The check overwrites this thread's last libvirt error.
 bool is_gone(virDomainPtr domain) {
   const int active = virDomainIsActive(domain);
   const virErrorPtr error = virGetLastError();

@@ -44,21 +44,21 @@ void quiet_libvirt(const fs::path& log_file);
 
 /// Prepares a new root directory for the embedded driver (libvirt.org/drvqemu.html, "embedded"): its
 /// qemu.conf, and `cache` as a link to `shared_cache`, so that QEMU's capabilities are queried once per host,
-/// not once per run. Throws environment when libvirt would refuse to start there.
+/// not once per run. Throws ErrorKind::environment when libvirt would refuse to start there.
 void prepare_embed_root(const fs::path& root, const fs::path& shared_cache);
 /// The URI qemu:///embed?root=… with the path escaped.
 std::string embed_uri(const fs::path& root);
 
-/// Opens `uri`; throws environment with libvirt's message.
+/// Connects to libvirt at `uri`. Throws ErrorKind::environment with libvirt's message on failure.
 ConnectionHandle open_connection(const std::string& uri);
 
 /// Returns the user as which a libvirt daemon must start QEMU, which is the user of this process. The
 /// daemon's default user cannot access the lab's sockets or most home directories.
 QemuUser qemu_user(virConnectPtr connection);
 
-/// Throws libvirt's last error of this thread as "<who>: cannot <what>: <libvirt's message>": environment
-/// when QEMU could not get a resource of the host, else infra. With `domain`: node_gone when it is not
-/// running.
+/// Throws this thread's last libvirt error as "<who>: cannot <what>: <libvirt's message>". The kind is
+/// ErrorKind::node_gone if `domain` is given and no longer runs, ErrorKind::environment if QEMU could not get
+/// a host resource, and otherwise ErrorKind::infra.
 [[noreturn]] void fail_libvirt(const std::string& who, const std::string& what,
                                virDomainPtr domain = nullptr);
 /// Maps a libvirt error to a kind by its code and, for system errors, its errno, because libvirt's messages

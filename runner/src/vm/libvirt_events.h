@@ -17,7 +17,7 @@ namespace o2lab {
 /// thread.
 class LibvirtEvents {
  public:
-  /// Subscribes to the events; throws infra.
+  /// Subscribes to the domain events of the connection. Throws ErrorKind::infra on failure.
   explicit LibvirtEvents(virConnectPtr connection);
   LibvirtEvents(const LibvirtEvents&) = delete;
   LibvirtEvents& operator=(const LibvirtEvents&) = delete;

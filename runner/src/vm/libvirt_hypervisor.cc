@@ -132,7 +132,8 @@ class LibvirtDomain : public Domain {
   }
   void sample_cpu_time() {
     virDomainInfo info{};
-    // Do not call libvirt if avoidable: this also runs on its event thread, when a guest has ended.
+    // Avoid calling libvirt if the pid is known, because this method also runs on libvirt's event thread when
+    // a guest has ended.
     if (pid_ > 0) {
       if (const auto used = cpu_time_of(pid_)) cpu_ns_ = used->count();
     } else if (virDomainGetInfo(handle_.get(), &info) == 0 && info.cpuTime != 0) {
@@ -183,7 +184,8 @@ class LibvirtHypervisor : public Hypervisor {
     require_readable(spec.name, "modules image", spec.modules_image, "run `make kernel`");
     require_readable(spec.name, "root image", spec.root_image, "run `make image`");
     require_readable(spec.name, "saved devices", spec.saved_devices, "run with --fresh");
-    // The embedded driver has no auto-destroy; the supervisor ends its QEMUs.
+    // The embedded driver does not support VIR_DOMAIN_START_AUTODESTROY. The supervisor process kills its
+    // QEMUs instead.
     const bool restored = !spec.saved_devices.empty();
     const unsigned flags = (embedded_ ? 0U : static_cast<unsigned>(VIR_DOMAIN_START_AUTODESTROY)) |
                            (restored ? static_cast<unsigned>(VIR_DOMAIN_START_PAUSED) : 0U);
@@ -192,8 +194,9 @@ class LibvirtHypervisor : public Hypervisor {
     if (!handle) fail_libvirt(spec.name, "start it");
     const fs::path pid_file = pid_dir_.empty() ? fs::path() : pid_dir_ / (spec.name + ".pid");
     const auto pid = static_cast<pid_t>(std::atol(read_file_or_empty(pid_file).c_str()));
-    // Change QEMU's threads directly instead of letting them inherit the policy from this thread. libvirt
-    // also starts runner threads from this one, and those must report the end of a node promptly.
+    // Set the scheduling policy on QEMU's threads directly, not by inheritance from this thread. libvirt also
+    // starts threads of the runner from this thread, and these need the default policy to report a node's end
+    // promptly.
     if (spec.accel == Accel::tcg && pid > 0) set_long_time_slices(pid, !spec.clock.file.empty());
     virDomainPtr domain = handle.get();
     // Create the object first, so that the domain is destroyed if its state cannot be loaded.
@@ -258,7 +261,7 @@ class LibvirtHypervisor : public Hypervisor {
     return connections_.back();
   }
 
-  /// Throws an environment error, which ends the run, if the daemon does not come back within 60 s.
+  /// Throws ErrorKind::environment, which ends the run, if the daemon does not come back within 60 s.
   void reconnect() {
     if (!reconnect_deadline_) reconnect_deadline_ = Deadline::of_host(60s);
     for (pollfd stop{stop_signal_fd(), POLLIN, 0};;) {
@@ -278,9 +281,11 @@ class LibvirtHypervisor : public Hypervisor {
   fs::path pid_dir_;
   std::mutex mutex_;
   Listener listener_;
-  std::list<Connection> connections_;  ///< the last is in use; domains may still refer to the others
+  /// the last connection is the current one; earlier ones are kept because domains may still refer to them
+  std::list<Connection> connections_;
   bool disconnected_ = false;
-  std::optional<Deadline> reconnect_deadline_;  ///< shared by all nodes that wait for the daemon
+  /// how long to wait for the libvirt daemon to return; shared by all nodes
+  std::optional<Deadline> reconnect_deadline_;
   std::unique_ptr<LibvirtEventLoop>
       loop_;  // destroyed first, so that no callback runs while its target is being destroyed
 };

@@ -20,7 +20,8 @@ struct LibvirtOptions {
   fs::path shared_cache;
 };
 
-/// Connects; throws environment. One per process: the embedded driver cannot change its root once it is set.
+/// Connects to libvirt. Throws ErrorKind::environment on failure. Create at most one per process, because
+/// libvirt's embedded driver cannot change its root directory.
 std::unique_ptr<Hypervisor> make_libvirt_hypervisor(const LibvirtOptions& options);
 
 }  // namespace o2lab

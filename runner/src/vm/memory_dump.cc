@@ -16,22 +16,23 @@ namespace o2lab {
 
 namespace {
 
-/// Limit for stopping the vCPUs. QEMU does that at once, but may then wait for disk requests for ever.
+/// Timeout for pausing a domain. QEMU stops the vCPUs at once, but may then wait forever for pending disk
+/// requests.
 constexpr Duration kPauseTimeout = 20s;
 
-/// Runs `work` in parallel for all domains that are not in `missing`, and adds those that fail or time out to
-/// `missing`. `meanwhile` is called once all have started, with a function that reports whether a node's work
-/// has ended.
+/// Runs `work` in parallel for all domains that are not in `failures`. A domain whose work throws or times
+/// out is added to `failures` with the reason. `while_running` is called once all work has started, with a
+/// function that reports whether a node's work has ended.
 void for_all(const std::map<int, Domain*>& domains, const Deadline& deadline,
-             std::map<int, std::string>& missing, const std::function<void(int, Domain&)>& work,
-             const std::function<void(const std::function<bool(int)>& ended)>& meanwhile = {}) {
+             std::map<int, std::string>& failures, const std::function<void(int, Domain&)>& work,
+             const std::function<void(const std::function<bool(int)>& ended)>& while_running = {}) {
   struct Task {
     std::atomic<bool> ended = false;
     std::future<void> future;
   };
   std::map<int, Task> running;
   for (const auto& [node, domain] : domains) {
-    if (missing.count(node) > 0) continue;
+    if (failures.count(node) > 0) continue;
     Task& task = running[node];
     task.future = std::async(std::launch::async, [&work, &task, node = node, domain = domain] {
       try {
@@ -43,21 +44,21 @@ void for_all(const std::map<int, Domain*>& domains, const Deadline& deadline,
       task.ended = true;
     });
   }
-  if (meanwhile)
-    meanwhile([&](int node) {
+  if (while_running)
+    while_running([&](int node) {
       const auto at = running.find(node);
       return at == running.end() || at->second.ended;
     });
   for (auto& [node, task] : running) {
     try {
       if (!wait_for_future(task.future, deadline)) {
-        missing[node] = "its QEMU did not respond in time and was killed";
+        failures[node] = "its QEMU did not respond in time and was killed";
         // Killing QEMU closes its monitor connection, which makes libvirt's call return.
         if (const pid_t pid = domains.at(node)->pid(); pid > 0) ::kill(pid, SIGKILL);
       }
       task.future.get();
     } catch (const std::exception& error) {
-      missing.emplace(node, error.what());
+      failures.emplace(node, error.what());
     }
   }
 }
@@ -77,7 +78,7 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
     std::set<int> already_paused;  // nodes that were already paused; they are not resumed
     std::map<int, TimePoint> paused_at;
     for (const auto& [node, domain] : domains) {
-      // A QEMU stopped by a signal does not answer.
+      // Send SIGCONT first, because a QEMU that was stopped with SIGSTOP does not respond to libvirt.
       if (const pid_t pid = domain->pid(); pid > 0) ::kill(pid, SIGCONT);
       if (domain->stands_still()) already_paused.insert(node);
     }
@@ -85,7 +86,7 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
       try {
         if (bypass_disk_faults) bypass_disk_faults(on);
       } catch (const std::exception&) {
-        // Nodes whose QEMU still waits for a disk are reported below.
+        // The error is ignored. A node whose QEMU still waits for a disk is later reported as failed.
       }
     };
     const auto wait_until_all_paused = [&](const std::function<bool(int)>& ended) {
@@ -104,7 +105,7 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
             },
             5ms);
       } catch (const Error&) {
-        // Each node that did not stop is reported below.
+        // The timeout is ignored here. Each node that did not stop is later reported as failed.
       }
       bypass(true);
     };
@@ -129,7 +130,7 @@ MemoryDumps dump_memory(const std::map<int, Domain*>& domains, const fs::path& d
       const fs::path file = dir / memory_dump_name(node);
       domain.dump_memory(file);
       if (::access(file.c_str(), R_OK) != 0)
-        fail(ErrorKind::infra, "{}: the hypervisor wrote the dump, but this process cannot read it",
+        fail(ErrorKind::infra, "{}: the hypervisor wrote the memory dump, but this process cannot read it",
              file.native());
     });
     // Resume nodes even if they could not be dumped.

@@ -16,7 +16,7 @@ std::string memory_dump_name(int node);
 
 struct MemoryDumps {
   std::map<int, std::string> missing;  ///< nodes without a dump, each with the reason in one line
-  Duration spread{};                   ///< time from the first node's stop to the last one's
+  Duration spread{};                   ///< time between pausing the first node and pausing the last node
   Duration took{};
 };
 

@@ -18,7 +18,9 @@ constexpr const char* kLibrary = "qemu-o2lab-clock.so";
 fs::path clock_library() {
   fs::path library = path_in_program_dir(kLibrary);
   if (!fs::exists(library))
-    fail(ErrorKind::environment, "{} is missing: run `make runner`, or use --clock real", library.native());
+    fail(ErrorKind::environment,
+         "the lab clock's QEMU library {} is missing: run `make runner`, or use --clock real",
+         library.native());
   return library;
 }
 

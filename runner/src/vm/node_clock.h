@@ -12,8 +12,8 @@
 namespace o2lab {
 
 /// Creates the clock of a lab whose nodes run on `accel`. Returns null if real time was requested and the
-/// host's clock can serve. `connect` is the libvirt URI, empty for the embedded driver. Throws an input or
-/// environment error if the nodes could not follow the lab clock.
+/// clock of the host is sufficient. `connect` is the libvirt URI, empty for the embedded driver. Throws
+/// ErrorKind::input or ErrorKind::environment if the nodes could not follow the lab clock.
 std::unique_ptr<LabClock> make_lab_clock(const fs::path& file, Pace pace, Accel accel,
                                          const std::string& connect);
 
@@ -26,7 +26,7 @@ Pace default_pace(Accel accel, const std::string& connect);
 /// is still as fast as an emulated one.
 Pace fitted(Pace pace, Accel accel, double load_per_cpu);
 
-/// The clock settings for NodeSpec.
+/// Returns the clock settings for a NodeSpec, so that the node follows `clock`.
 NodeClock node_clock(const LabClock* clock, Accel accel);
 
 }  // namespace o2lab

@@ -20,13 +20,13 @@ struct Disk {
   };
   Kind kind = Kind::nbd;
   fs::path path;
-  std::string serial;  ///< shared0, shared1; at most 36 bytes (QEMU, hw/scsi/scsi-disk.c)
+  std::string serial;  ///< the disk's SCSI serial number, such as "shared0"; QEMU allows at most 36 bytes
 };
 
 /// Makes a node use the lab clock (base/lab_clock.h) instead of the host's.
 struct NodeClock {
-  fs::path file;     ///< LabClock::file(); empty: the node uses the host's clock
-  fs::path library;  ///< clock_library(), which QEMU preloads
+  fs::path file;     ///< the shared file with the lab clock's state; if empty, the node uses the host's clock
+  fs::path library;  ///< the library that is preloaded into QEMU to make it use the lab clock
   /// For KVM, where guests read the host's TSC: how many times faster than the host's the guest's time runs.
   int rate = 1;
 };
@@ -34,29 +34,33 @@ struct NodeClock {
 /// Everything that a hypervisor needs to power on a node. Paths are absolute.
 struct NodeSpec {
   std::string name;           ///< domain name, unique on its connection: o2lab-<run>-node1
-  int number = 1;             ///< 1 to 99; the last byte of the MAC addresses
-  unsigned memory_mib = 256;  ///< MiB
+  int number = 1;             ///< node number, 1 to 99; also the last byte of the node's MAC addresses
+  unsigned memory_mib = 256;  ///< size of the guest's memory in MiB
   unsigned vcpus = 1;
-  Accel accel = Accel::tcg;  ///< resolved: kvm or tcg
+  Accel accel = Accel::tcg;  ///< kvm or tcg, never `automatic`
   NodeClock clock;
 
-  fs::path kernel;         ///< vmlinux with a PVH note, or bzImage
-  fs::path initrd;         ///< empty: none
-  fs::path root_image;     ///< read-only, shared by all nodes: /dev/vda; empty: none
-  fs::path modules_image;  ///< read-only, shared by all nodes: /dev/vdb; empty: none
+  fs::path kernel;  ///< vmlinux with a PVH note, or bzImage
+  fs::path initrd;  ///< path of the initramfs; empty for none
+  /// read-only root file system that all nodes share, /dev/vda in the guest; empty for none
+  fs::path root_image;
+  fs::path modules_image;  ///< read-only image with the kernel modules, /dev/vdb in the guest; empty for none
   std::string cmdline;     ///< kernel command line
   std::vector<Disk> disks;
 
   fs::path console_socket;  ///< the runner listens here; QEMU connects the first serial port to it
-  fs::path trace_socket;    ///< likewise, virtio-serial port org.o2lab.trace; empty: no such port
-  fs::path power_socket;    ///< likewise, virtio-serial port org.o2lab.power; empty: no such port
+  /// unix socket to which QEMU connects the virtio-serial port org.o2lab.trace; empty for no such port
+  fs::path trace_socket;
+  /// unix socket to which QEMU connects the virtio-serial port org.o2lab.power; empty for no such port
+  fs::path power_socket;
   uint16_t ssh_port = 0;  ///< 127.0.0.1 port that is forwarded to port 22 of the guest; 0: no management NIC
-  fs::path cluster_socket;  ///< QEMU connects the cluster NIC to it; empty: no such NIC
-  /// QEMU listens on cluster_socket instead, for a direct link to another QEMU
+  fs::path cluster_socket;  ///< unix socket to which QEMU connects the cluster NIC; empty for no such NIC
+  /// If true, QEMU listens on cluster_socket instead of connecting to it, for a direct link to another QEMU.
   bool cluster_listens = false;
 
-  std::map<std::string, fs::path> fw_cfg;  ///< by NAME; the guest sees each file as opt/org.o2lab/NAME
-  bool watchdog = false;                   ///< adds an i6300esb watchdog, whose expiry ends the node
+  /// host files to pass through QEMU's fw_cfg, by NAME; the guest sees each as opt/org.o2lab/NAME
+  std::map<std::string, fs::path> fw_cfg;
+  bool watchdog = false;  ///< adds an i6300esb watchdog, whose expiry ends the node
 
   fs::path memory_file;  ///< file that holds the guest memory, memory_mib long; empty: no file
   /// State written by Domain::save_devices() for a node with the same hardware. The node does not boot: it

@@ -19,7 +19,8 @@ namespace {
 
 using nlohmann::json;
 
-/// The state is some 3 MB, which takes 0.05 s on an idle host.
+/// Timeout for saving or loading a node's device state. The state is about 3 MB, which takes 0.05 s on an
+/// idle host.
 constexpr Duration kLimit = 60s;
 constexpr const char* kFdName = "o2lab-devices";
 
@@ -53,7 +54,8 @@ class Monitor {
     const bool by_name = execute("query-version").at("qemu").at("major").get<int>() >= 9;
     if (!by_name) execute("getfd", {{"fdname", kFdName}}, fd);
     execute(command, {{"uri", by_name ? "file:" + file.native() : std::string("fd:") + kFdName}});
-    // Uses a separate hub, without interrupts: an interrupted run ends the domain, which ends this wait.
+    // This wait uses its own WaitHub, which Ctrl-C does not interrupt. An interrupted run destroys the
+    // domain, and that ends the wait.
     WaitHub().wait(
         fmt::format("{} of {}", command, who_), Deadline::of_host(kLimit),
         [this] {

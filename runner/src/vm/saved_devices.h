@@ -10,13 +10,13 @@
 
 namespace o2lab {
 
-/// Writes the state of all devices of a suspended domain to `file`, without the memory, which is in a file
-/// already (QEMU migration with x-ignore-shared, migration/ram.c). Returns when everything is written; the
-/// domain cannot run again. Throws node_gone or infra with the domain's name `who` and QEMU's message.
+/// Writes the device state of a suspended domain to `file`. The guest's memory is omitted, because it is
+/// already in a file (QEMU migration with x-ignore-shared). The domain cannot run again afterwards. Throws
+/// ErrorKind::node_gone or ErrorKind::infra; `who` names the domain in the message.
 void save_devices(virDomainPtr domain, const std::string& who, const fs::path& file);
 
-/// Loads the state written by save_devices() into a domain that was started with `-incoming defer`; the
-/// domain stays suspended. Throws the same errors.
+/// Loads the state written by save_devices() into a domain that was started with `-incoming defer`. The
+/// domain stays suspended. Throws ErrorKind::node_gone or ErrorKind::infra on failure.
 void load_devices(virDomainPtr domain, const std::string& who, const fs::path& file);
 
 }  // namespace o2lab

@@ -24,7 +24,8 @@ int64_t host_ns() {
   return Duration(HostClock::now().time_since_epoch()).count();
 }
 
-// Reads both clocks at the same moment: takes the quickest of eight attempts.
+// Reads the TSC and the host's monotonic clock as close to the same moment as possible, by taking the fastest
+// of eight attempts.
 Stamp stamp() {
   Stamp best;
   int64_t shortest = INT64_MAX;
@@ -43,7 +44,7 @@ unsigned measure() {
   const Stamp first = stamp();
   ::poll(nullptr, 0, 20);
   const Stamp last = stamp();
-  // Ticks per ns is GHz.
+  // TSC ticks per ns are a frequency in GHz; the factor 1e6 converts that to kHz.
   return static_cast<unsigned>(std::lround(static_cast<double>(last.ticks - first.ticks) * 1e6 /
                                            static_cast<double>(last.ns - first.ns)));
 }
