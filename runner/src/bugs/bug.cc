@@ -26,42 +26,50 @@ std::vector<TomlSection> bug_toml_sections() {
           {"expect", {"rate", "one_run"}}};
 }
 
-std::string read_nonempty_string(const TomlReader& in, const char* path) {
-  std::string text = in.string(path).value_or("");
-  if (in.has(path) && text.empty()) in.refuse(path, "is empty");
+std::string read_nonempty_string(const TomlReader& reader, const char* path) {
+  std::string text = reader.string(path).value_or("");
+  if (reader.has(path) && text.empty()) reader.refuse(path, "is empty");
   return text;
 }
 
-std::string read_pattern(const TomlReader& in, const char* path) {
-  std::string pattern = read_nonempty_string(in, path);
+std::string read_pattern(const TomlReader& reader, const char* path) {
+  std::string pattern = read_nonempty_string(reader, path);
   const std::string error = pattern_error(pattern);
-  if (!error.empty()) in.refuse(path, "{}", error);
+  if (!error.empty()) reader.refuse(path, "{}", error);
   return pattern;
 }
 
-BugKernel read_bug_kernel(const TomlReader& in, const std::string& table, const fs::path& dir) {
+BugKernel read_bug_kernel(const TomlReader& reader, const std::string& table, const fs::path& dir) {
   const std::string end = table + ".series_end", patches = table + ".patches";
-  BugKernel out{
-      read_nonempty_string(in, end.c_str()), {}, read_nonempty_string(in, (table + ".linux").c_str()), {}};
+  BugKernel out{read_nonempty_string(reader, end.c_str()),
+                {},
+                read_nonempty_string(reader, (table + ".linux").c_str()),
+                {}};
   const std::string without = table + ".without";
-  in.strings(without.c_str(), out.without);
+  reader.strings(without.c_str(), out.without);
   for (const std::string& number : out.without)
     if (number.empty() || number.find_first_not_of("0123456789") != std::string::npos)
-      in.refuse(without.c_str(), "{}: name a fix by its number, e.g. \"0001\"", number);
+      reader.refuse(without.c_str(),
+                    "{}: name a fix by its number, e.g. \"0001\" for kernel-config/fixes/0001-*.patch",
+                    number);
   std::vector<std::string> names;
-  in.strings(patches.c_str(), names);
+  reader.strings(patches.c_str(), names);
   for (const std::string& name : names) {
     const fs::path file = dir / name;
-    if (!fs::is_regular_file(file)) in.refuse(patches.c_str(), "{}: no such file", file.native());
-    // The build takes the patches as one space-separated list.
+    if (!fs::is_regular_file(file)) reader.refuse(patches.c_str(), "{}: no such file", file.native());
+    // The kernel build script takes the patch paths as one space-separated list, so a path must not contain a
+    // space.
     if (file.native().find(' ') != std::string::npos)
-      in.refuse(patches.c_str(), "{}: has a space in its path", file.native());
+      reader.refuse(patches.c_str(),
+                    "{}: the path of a patch must not contain a space: rename the file or its directory",
+                    file.native());
     out.patches.push_back(fs::absolute(file));
   }
   return out;
 }
 
-/// Makes sure that the bad kernel is built without each patch of kernel-config/fixes that only [good] lists.
+/// If [good] in bug.toml lists a patch from kernel-config/fixes and [bad] does not, adds that patch to the
+/// fixes that the bad kernel omits. Otherwise the bad kernel would contain the fix by default.
 void exclude_good_kernel_fixes(Bug& bug) {
   if (bug.bad.series_end == "none" || !bug.bad.without.empty()) return;
   for (const fs::path& patch : bug.good.patches) {
@@ -118,8 +126,9 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
   bug.symptom = {read_pattern(in, "symptom.console"), read_pattern(in, "symptom.verdict")};
   in.strings("symptom.fsck", bug.symptom.fsck);
   if (bug.symptom.console.empty() && bug.symptom.verdict.empty())
-    in.refuse("symptom",
-              "has neither console nor verdict: set at least one, so that the bug can be recognised");
+    in.refuse(
+        "symptom",
+        "has neither console nor verdict: set at least one of these regular expressions, so that the bug can be recognised in a failed run");
   bug.bad = read_bug_kernel(in, "bad", dir);
   bug.good = read_bug_kernel(in, "good", dir);
   bug.has_good = in.has("good");
@@ -129,7 +138,10 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
     if (in.has("bad.without")) in.refuse("bad.without", "{}", kRemedy);
   }
   exclude_good_kernel_fixes(bug);
-  if (bug.has_good && bug.bad == bug.good) in.refuse("good", "is the same kernel as [bad]");
+  if (bug.has_good && bug.bad == bug.good)
+    in.refuse(
+        "good",
+        "is the same kernel as [bad]: add the fix to the [good] table, or remove the table if no fix is known");
   in.number("expect.rate", bug.rate, 0.0001, 1);
   in.duration("expect.one_run", bug.one_run, 1s, 3600s);
   if (find_case(bug.case_name) == nullptr)
@@ -140,10 +152,13 @@ Bug parse_bug(std::string_view text, const fs::path& file) {
     if (std::ranges::none_of(all_cases(), [&](const RegisteredCase& one) {
           return pattern_matches(pattern, one.full_name());
         }))
-      in.refuse("other_cases", "{}: no case matches: `{} list` shows all cases", pattern, typed_program());
-  // `o2lab new-bug` writes this placeholder.
+      in.refuse("other_cases", "{}: no case matches this pattern: `{} list` shows all cases", pattern,
+                typed_program());
+  // `o2lab new-bug` writes "TODO" into a new bug.toml as a placeholder for the pattern.
   if (bug.symptom.verdict == "TODO")
-    in.refuse("symptom.verdict", "still TODO: replace it with a pattern that matches the failure");
+    in.refuse(
+        "symptom.verdict",
+        "still TODO: replace this placeholder with a regular expression that matches the failure message of the case");
   return bug;
 }
 

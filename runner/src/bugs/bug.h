@@ -13,14 +13,16 @@
 
 namespace o2lab {
 
-/// The bad or the good kernel of a bug. It consists of the pinned source, the membership patch series up to
-/// the end of one part, and patches from the bug's directory. `o2lab repro` builds it with
-/// kernel-config/build.sh --modules.
+/// Describes how to build a kernel that has a bug (the bad kernel) or does not have it (the good kernel). The
+/// kernel consists of the pinned Linux source, a prefix of the membership patch series, and patches from the
+/// bug's directory. `o2lab repro` builds it with kernel-config/build.sh --modules.
 struct BugKernel {
-  std::string series_end;         ///< last part of the series to apply; "none": no patch; empty: all of them
-  std::vector<fs::path> patches;  ///< absolute paths, in the order in which they are applied
-  std::string linux_version;      ///< version of its source, "6.12"; empty: Bug::linux_version
-  /// Numbers of the patches of kernel-config/fixes that are left out, "0001".
+  /// The name of the last part (group of patches) of the membership patch series to apply. "none" applies no
+  /// patch of the series, and an empty string applies the whole series.
+  std::string series_end;
+  std::vector<fs::path> patches;  ///< absolute paths of extra patches, in the order in which they are applied
+  std::string linux_version;      ///< Linux version to build, such as "6.12"; empty: Bug::linux_version
+  /// The numbers of the patches in kernel-config/fixes that this kernel is built without, such as "0001".
   std::vector<std::string> without;
   bool operator==(const BugKernel&) const = default;
   /// Returns a description such as "the unpatched kernel" or "the patched kernel without fix 0001 +
@@ -32,10 +34,10 @@ struct BugKernel {
 struct Bug {
   std::string id;  ///< name of the bug's directory
   std::string title;
-  std::vector<std::string> source;       ///< where it was reported: mailing list, commit, CVE
-  std::string case_name;                 ///< Suite.Name
-  std::vector<std::string> other_cases;  ///< patterns for further cases that fail with its symptom
-  std::vector<std::string> kernels;      ///< kernel flavours that reproduce it; the first is the default
+  std::vector<std::string> source;       ///< where the bug was reported: mailing list, commit, CVE
+  std::string case_name;                 ///< the case that reproduces the bug, as "Suite.Name"
+  std::vector<std::string> other_cases;  ///< name patterns of other cases that the bug makes fail
+  std::vector<std::string> kernels;      ///< kernel flavours that reproduce the bug; the first is the default
   /// The newest Linux version that has the bug, such as "6.1". Empty means all versions that the membership
   /// patch series supports.
   std::string linux_version;
@@ -43,24 +45,26 @@ struct Bug {
   BugKernel bad;         ///< kernel with the bug
   BugKernel good;        ///< kernel without the bug
   bool has_good = true;  ///< false if no kernel without the bug is known
-  double rate = 1;       ///< expected probability that one run on `bad` reproduces it; above 0
-  Duration one_run{};    ///< approximate duration of one run without KVM
+  double rate = 1;       ///< expected probability (above 0) that one run on the bad kernel reproduces the bug
+  Duration one_run{};    ///< approximate duration of one run of the case on a host without KVM
   fs::path file;
 
-  /// True if the case with this name is `case_name` or one of `other_cases`.
+  /// Returns whether the bug can make this case fail: the name equals `case_name` or matches one of
+  /// `other_affected_case_patterns`.
   bool can_fail(const std::string& full_name) const;
-  /// Returns how many runs on `bad` reproduce the bug at least once with 99 % probability, assuming that
-  /// `rate` is right. The result is between 3 and 10,000.
+  /// Returns how many runs on the bad kernel reproduce the bug at least once with 99 % probability, assuming
+  /// that `reproduction_rate` is right. The result is between 3 and 10,000.
   int runs_needed() const;
 };
 
-/// Parses a bug.toml. Throws an input error with file, line and key for any mistake.
+/// Parses the text of a bug.toml. Throws ErrorKind::input, naming the file, line and key, if the text is
+/// invalid.
 Bug parse_bug(std::string_view text, const fs::path& file);
 /// Returns the names of the directories in cases/bugs/ that have a bug.toml. Does not validate the files.
 std::vector<std::string> bug_ids(const fs::path& repository);
-/// Loads the bug with this ID. Throws like parse_bug().
+/// Loads cases/bugs/ID/bug.toml. Throws ErrorKind::input if the bug does not exist or its file is invalid.
 Bug load_bug(const fs::path& repository, const std::string& id);
-/// Returns the bugs that a patch in kernel-config/fixes fixes. Skips bugs whose bug.toml is invalid.
+/// Returns the bugs for which kernel-config/fixes has a patch. Skips bugs whose bug.toml is invalid.
 std::vector<Bug> bugs_with_a_fix(const fs::path& repository);
 
 }  // namespace o2lab

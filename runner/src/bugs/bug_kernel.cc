@@ -9,10 +9,10 @@ namespace o2lab {
 
 namespace {
 
-BugKernel without_lab_patches(BugKernel side) {
-  side.series_end = "none";
-  side.without.clear();
-  return side;
+BugKernel without_lab_patches(BugKernel bug_kernel) {
+  bug_kernel.series_end = "none";
+  bug_kernel.without.clear();
+  return bug_kernel;
 }
 
 }  // namespace
@@ -32,10 +32,11 @@ Bug bug_on_kernel(Bug bug, const std::string& kernel) {
   return bug;
 }
 
-std::string build_name_of(const Bug& bug, const BugKernel& side, const std::string& kernel) {
+std::string build_name_of(const Bug& bug, const BugKernel& bug_kernel, const std::string& kernel) {
   if (!is_debian_name(kernel)) return kernel;
-  if (side.series_end != "none") return "stock";
-  const std::string& version = side.linux_version.empty() ? bug.linux_version : side.linux_version;
+  if (bug_kernel.series_end != "none") return "stock";
+  const std::string& version =
+      bug_kernel.linux_version.empty() ? bug.linux_version : bug_kernel.linux_version;
   return version.empty() ? kernel : debian_name_for(version);
 }
 

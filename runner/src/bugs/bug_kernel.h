@@ -14,13 +14,14 @@ namespace o2lab {
 /// configuration.
 bool can_run_on(const Bug& bug, const std::string& kernel);
 
-/// Returns the bug with its good and bad kernels adapted to `kernel`. For debian or debian-VERSION, both get
-/// only their own `patches`. The exception is a good kernel that needs the fixes or the membership patch
-/// series in order to differ from the bad kernel.
+/// Returns a copy of the bug whose good and bad kernels are adapted to the value of --kernel. If that value
+/// is debian or debian-VERSION, both kernels get only the patches that bug.toml lists, and neither
+/// kernel-config/fixes nor the membership patch series. The good kernel keeps those only if it would
+/// otherwise equal the bad kernel.
 Bug bug_on_kernel(Bug bug, const std::string& kernel);
 
-/// Returns the value of the Make variable KERNEL that builds `side`. `side` is the good or the bad kernel of
-/// a result of bug_on_kernel().
-std::string build_name_of(const Bug& bug, const BugKernel& side, const std::string& kernel);
+/// Returns the value of the Make variable KERNEL that builds `bug_kernel`, which is the good or the bad
+/// kernel of `bug`. `bug` must come from adapt_bug_to_kernel().
+std::string build_name_of(const Bug& bug, const BugKernel& bug_kernel, const std::string& kernel);
 
 }  // namespace o2lab

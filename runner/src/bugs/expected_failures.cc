@@ -24,26 +24,29 @@ std::string format_day(Day day) {
                      static_cast<unsigned>(day.day()));
 }
 
-std::string required_string(const toml::table& table, const char* key, const std::string& place) {
+std::string required_string(const toml::table& table, const char* key, const std::string& entry_location) {
   const toml::node* node = table.get(key);
   const auto value = node == nullptr ? std::optional<std::string>() : node->value_exact<std::string>();
   if (!value || value->find_first_not_of(" \t\n") == std::string::npos)
-    fail(ErrorKind::input, "{}: {} = \"...\" is missing", place, key);
+    fail(ErrorKind::input, "{}: {} = \"...\" is missing", entry_location, key);
   return *value;
 }
 
-std::vector<std::string> read_fsck_codes(const toml::table& table, const std::string& place) {
+std::vector<std::string> read_fsck_codes(const toml::table& table, const std::string& entry_location) {
   const toml::array* codes = table["fsck"].as_array();
   if (codes == nullptr || !codes->is_homogeneous<std::string>() || !table.contains("verdict"))
-    fail(ErrorKind::input, "{}: write fsck = [\"CODE\", ...] together with verdict = \"...\"", place);
+    fail(
+        ErrorKind::input,
+        "{}: fsck must be a list of fsck.ocfs2 problem codes, and the entry must also set verdict: write fsck = [\"CODE\", ...] together with verdict = \"...\"",
+        entry_location);
   std::vector<std::string> out;
   for (const toml::node& code : *codes) out.push_back(code.value_or(std::string()));
   return out;
 }
 
-Day required_day(const toml::table& table, const char* key, const std::string& place) {
+Day required_day(const toml::table& table, const char* key, const std::string& entry_location) {
   const auto date = table[key].value_exact<toml::date>();
-  if (!date) fail(ErrorKind::input, "{}: {} = YYYY-MM-DD is missing (no quotes)", place, key);
+  if (!date) fail(ErrorKind::input, "{}: {} = YYYY-MM-DD is missing (no quotes)", entry_location, key);
   return Day{std::chrono::year(date->year), std::chrono::month(date->month), std::chrono::day(date->day)};
 }
 
@@ -74,12 +77,14 @@ std::string reference_to(const Bug& bug) {
   return fmt::format("{} (cases/bugs/{}/bug.toml)", bug.title, bug.id);
 }
 
-/// Parses "ocfs2-tools < 1.8.8" into the name and the version.
+/// Splits a condition from expected.toml, such as "ocfs2-tools < 1.8.8", into the package name and the
+/// version.
 std::pair<std::string, std::string> parse_package_condition(const std::string& text,
-                                                            const std::string& place) {
+                                                            const std::string& entry_location) {
   static const Pattern condition(R"( *([a-z0-9][-+.a-z0-9]*) *< *([0-9][-+.~0-9A-Za-z]*) *)");
   const std::optional<Pattern::Match> match = condition.whole(text);
-  if (!match) fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", place, one_line(text));
+  if (!match)
+    fail(ErrorKind::input, "{}: package = \"{}\": write \"NAME < VERSION\"", entry_location, one_line(text));
   return {match->groups[1], match->groups[2]};
 }
 

@@ -27,50 +27,54 @@ class ExpectedFailures {
   /// Returns the version of a Debian package on the nodes, or an empty string if it is not installed.
   using PackageVersion = std::function<std::string(const std::string& package)>;
 
-  /// Reads a file. Throws an input error with file and line if a key is missing, unknown or empty, or if an
-  /// entry matches none of `cases` (full names).
+  /// Reads an expected.toml. `cases` holds the full names of all existing cases. Throws ErrorKind::input,
+  /// naming the file and line, if a key is missing, unknown or empty, or if an entry matches no case.
   ExpectedFailures(const fs::path& file, const std::vector<std::string>& cases, Day today,
                    IsVersionAtLeast is_since, PackageVersion package_version = {});
 
-  /// The bugs whose fixes were not applied when an unpatched kernel was built.
+  /// The known bugs (cases/bugs) that an unpatched kernel may have, because it was built without their
+  /// patches from kernel-config/fixes.
   struct UnfixedBugs {
-    std::vector<Bug> present = {};    ///< the kernel source is known to have these bugs
-    std::vector<Bug> uncertain = {};  ///< the source already has the fix, or the fix does not apply
+    std::vector<Bug> present = {};  ///< the kernel source is known to have these bugs
+    /// the kernel source already has their fix, or the fix does not apply to it
+    std::vector<Bug> uncertain = {};
   };
   using Unfixed = std::function<UnfixedBugs(const std::string& flavour)>;
-  /// Allows a case to fail with the symptom of a bug in UnfixedBugs::present. Such a case may also pass.
+  /// Sets the function that lists the unfixed bugs of a kernel flavour. A failure with the symptom of a bug
+  /// in UnfixedBugs::present then counts as expected. A pass of the same case is not an error.
   void allow_bugs(Unfixed unfixed) { unfixed_ = std::move(unfixed); }
-  /// Returns whether `name`, the value of `kernel =` in an entry, refers to the kernel of this flavour. By
-  /// default the two must be equal.
+  /// Returns whether `name`, the value of `kernel =` in an expected.toml entry, refers to the kernel
+  /// `flavour`. The default matcher compares the two strings for equality.
   using KernelNameMatcher = std::function<bool(const std::string& name, const std::string& flavour)>;
   void match_kernels_by(KernelNameMatcher names_kernel) { kernel_name_matches_ = std::move(names_kernel); }
-  /// Exempts the results for which `is_exempt` returns true. Their failures are never treated as expected,
-  /// and their passes are never treated as unexpected.
+  /// Makes apply_to_result() ignore expected.toml and the unfixed bugs for each result for which `is_exempt`
+  /// returns true. Such a failure stays a failure, and such a pass stays a pass.
   void exempt(std::function<bool(const CaseResult&)> is_exempt) { is_exempt_ = std::move(is_exempt); }
 
-  /// Returns the value of `kernel =` of each entry that has one, keyed by the entry's file and line.
+  /// Returns the `kernel =` values in expected.toml, keyed by the "FILE:LINE" of their entries.
   std::map<std::string, std::string> kernel_names() const;
 
-  /// Applies the entries to a result and marks an expected failure as such. If the case passed, failed in
-  /// another way or has an expired entry, the result becomes a failure with a message that names the entry.
+  /// Marks a failure as expected if an expected.toml entry or an unfixed bug explains it. If the case has an
+  /// entry, but passed or failed in another way, or if the entry has expired, the result becomes a failure
+  /// with a message that names the entry.
   void judge(CaseResult& result) const;
-  /// True if judge() would mark the result as an expected failure.
+  /// Returns whether apply_to_result() would mark the result as an expected failure.
   bool as_expected(CaseResult result) const;
 
  private:
   struct Entry {
     std::string pattern;
-    std::string kernel;  ///< flavour, or FLAVOUR@PART; empty: any
+    std::string kernel;  ///< kernel that the entry applies to: FLAVOUR or FLAVOUR@SERIES_PART; empty: any
     std::string since;   ///< first Linux version that the entry applies to; empty: any
     std::string before;  ///< first Linux version with the fix; empty: not fixed yet
-    /// The entry applies only if `package` is older than the version `package_before`. Empty means no such
-    /// condition.
+    /// The entry applies only if the Debian package `package` on the nodes is older than the version
+    /// `package_before`. Both are empty if the entry does not depend on a package.
     std::string package, package_before;
-    Symptom symptom;  ///< `console` is unused; an empty symptom matches any failure
+    Symptom symptom;  ///< how the case is expected to fail; an empty symptom matches any failure
     std::string reason;
     std::string link;
     Day expires{};
-    std::string place;  ///< "expected.toml:12"
+    std::string place;  ///< file and line of the entry, such as "expected.toml:12"
     std::string reason_with_link() const { return reason + " (" + link + ")"; }
   };
   const Entry* entry_for(const std::string& full_name, const std::string& flavour) const;

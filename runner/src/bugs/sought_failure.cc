@@ -9,7 +9,8 @@ namespace o2lab {
 
 namespace {
 
-/// Returns the signature that all runs with the symptom share, whatever else they reported.
+/// Returns a failure signature that depends only on the symptom's patterns. All runs that match the symptom
+/// therefore compare equal, whatever other findings they have.
 FailureSignature symptom_signature(const Symptom& symptom) {
   return {"symptom", symptom.verdict, symptom.console};
 }
@@ -19,9 +20,9 @@ bool has_finding(const std::vector<FailureSignature>& failures, const FindingId&
       failures, [&](const FailureSignature& one) { return std::ranges::count(one.findings, id) > 0; });
 }
 
-/// Returns the signatures that a bisection could search for in this failure, best first. Each finding is a
-/// candidate. The place of each finding alone is a further candidate, because some texts differ in every run.
-/// Findings that occur in `ignored` are left out.
+/// Returns the signatures that a bisection could use as its target, given one failure, best first. Each
+/// finding of the failure yields two candidates: one with its location and text, and one with only its
+/// location, because some texts differ in every run. Findings that occur in `ignored` are left out.
 std::vector<FailureSignature> candidates_in(const FailureSignature& failure,
                                             const std::vector<FailureSignature>& ignored) {
   if (failure.findings.empty()) return {failure};

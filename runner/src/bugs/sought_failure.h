@@ -10,14 +10,16 @@
 
 namespace o2lab {
 
-/// Returns the signature that a bisection uses for a failed run: the signature of `symptom` if the run
-/// reproduced the symptom, otherwise the run's own.
+/// Returns the signature by which a bisection compares a failed run with its target. If the run matches
+/// `symptom`, the signature is derived from the symptom alone. Otherwise it is derived from the findings of
+/// the run.
 FailureSignature signature_by(const Symptom& symptom, const CaseResult& result, const fs::path& run_dir);
 
 /// The failure that a bisection searches for.
 struct SoughtFailure {
   FailureSignature signature;
-  /// Findings that also occur at the good end of the bisection and that do not hide the target failure.
+  /// Findings that also occur on the known-good kernel of the bisection. A trial that has only these findings
+  /// counts as not reproducing the target failure.
   std::vector<FindingId> background = {};
   bool operator==(const SoughtFailure&) const = default;
 
@@ -26,11 +28,12 @@ struct SoughtFailure {
   std::optional<bool> is_in(const FailureSignature& seen) const;
 };
 
-/// Chooses the target failure. A non-empty `symptom` is always the target. Otherwise the target is the first
-/// finding that occurred NoisyBisect::failures_before_search times at the bad end. Until a finding has
-/// occurred that often, the most frequent one is chosen, and the earliest in a tie. A finding that also
-/// occurs at the good end is chosen only if the bad end has no other. Both lists are ordered oldest first.
-/// Returns nullopt if there is no symptom and `bad_end` is empty.
+/// Chooses the failure that a bisection searches for. `bad_end` and `good_end` hold the failures seen on the
+/// known-bad and the known-good kernel, oldest first. A non-empty `symptom` is always the target. Otherwise
+/// the target is the first finding that occurred NoisyBisect::kMinFailuresBeforeBisecting times in `bad_end`.
+/// If no finding has occurred that often, the target is the most frequent one, and the earliest in a tie. A
+/// finding that is also in `good_end` is chosen only if there is no other. Returns nullopt if `symptom` and
+/// `bad_end` are both empty.
 std::optional<SoughtFailure> sought_failure(const Symptom& symptom,
                                             const std::vector<FailureSignature>& bad_end,
                                             const std::vector<FailureSignature>& good_end);

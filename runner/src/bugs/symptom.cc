@@ -28,22 +28,24 @@ std::optional<std::string> first_matching_line(const std::string& text, const st
   return {};
 }
 
-/// Returns the line of the finding that matches `verdict`.
-std::optional<std::string> matching_line(const Finding& finding, const std::string& verdict) {
-  if (auto line = first_matching_line(text_without_step(finding), verdict)) return line;
+/// Returns the line of the finding's text that matches `finding_regex`, or nullopt.
+std::optional<std::string> matching_line(const Finding& finding, const std::string& finding_regex) {
+  if (auto line = first_matching_line(text_without_step(finding), finding_regex)) return line;
   const bool is_step_itself = finding.kind == FindingKind::check || finding.kind == FindingKind::timeout ||
                               finding.kind == FindingKind::interval;
-  // A pattern that matches only the name of the step would match every finding in that step. Such a pattern
-  // does not identify this finding.
+  // A finding's text names the step of the case in which the finding occurred. A pattern that matches only
+  // this step name would match any kernel report, node death or audit finding in the step, so such a match is
+  // rejected.
   const std::string any_finding = fmt::format(
       "node {}: ?{}", finding.nodes.empty() ? 0 : finding.nodes.front(), step_suffix(finding.step));
-  if (!is_step_itself && first_matching_line(any_finding, verdict)) return {};
-  if (auto line = first_matching_line(finding.text, verdict)) return line;
-  if (first_matching_line(finding.legacy_text, verdict)) return finding.text;
+  if (!is_step_itself && first_matching_line(any_finding, finding_regex)) return {};
+  if (auto line = first_matching_line(finding.text, finding_regex)) return line;
+  if (first_matching_line(finding.legacy_text, finding_regex)) return finding.text;
   return {};
 }
 
-/// Returns whether the symptom explains `part`, which is an element of split_by_damage(finding).
+/// Returns whether the symptom explains `part`. split_by_damage() splits an fsck finding into one part per
+/// problem code; any other finding is its own only part.
 bool covers_part(const Symptom& symptom, const Finding& finding, const Finding& part) {
   if (symptom.fsck.empty() || finding.audit != "fsck_clean")
     return matching_line(finding, symptom.verdict).has_value();

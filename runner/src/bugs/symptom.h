@@ -11,15 +11,16 @@
 
 namespace o2lab {
 
-/// The patterns by which a bug is recognised in a run. At least one of `console` and `verdict` is set.
+/// The patterns by which a bug is recognised in a run. At least one of the two regular expressions is set.
 struct Symptom {
   /// ECMAScript regular expression for a console line of any node; empty: consoles are not searched.
   std::string console;
-  /// ECMAScript regular expression for a line of a finding. A failed check or wait can be identified by the
-  /// name of the step in which it happened. A kernel report, a node death or an audit finding cannot.
+  /// ECMAScript regular expression for a line in the text of a finding (the key `verdict` in TOML). For a
+  /// failed check or a timeout, a match of only the name of the case's step is enough. For a kernel report, a
+  /// node death or an audit finding, the expression must match more than the step name.
   std::string verdict;
-  /// The codes of the damage that fsck.ocfs2 reports for this bug, such as "INODE_COUNT". If there are none,
-  /// a line that matches `verdict` covers all damage of that volume.
+  /// The problem codes that fsck.ocfs2 reports for this bug, such as "INODE_COUNT". If the list is empty, an
+  /// fsck finding that matches `finding_regex` is explained completely, whatever codes it contains.
   std::vector<std::string> fsck = {};
   bool operator==(const Symptom&) const = default;
 };
@@ -33,8 +34,9 @@ std::optional<std::string> symptom_in(const Symptom& symptom, const CaseResult& 
                                       const fs::path& run_dir);
 
 /// Returns the findings of a failed case that none of the symptoms explains, including kernel reports from
-/// retried attempts. A symptom explains findings that match `verdict`, kernel reports that match `console`,
-/// damage that `fsck` lists, and the panic and node death that follow a matching kernel report.
+/// retried attempts. A symptom explains findings that match Symptom::finding_regex, kernel reports that match
+/// Symptom::console_regex, file system damage listed in Symptom::fsck_codes, and the panic and node death
+/// that follow a matching kernel report.
 std::vector<Finding> unexplained_findings(const std::vector<Symptom>& symptoms, const CaseResult& result);
 
 }  // namespace o2lab

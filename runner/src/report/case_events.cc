@@ -36,7 +36,8 @@ std::vector<CaseEvents> split_events(const RunResult& run, EventIndex events) {
     const CaseResult& c = run.cases[i];
     if (is_test(c)) continue;  // a test of an external suite has no events of its own
     out[i].read = [index, lab = c.lab, from = c.started, to = c.ended] { return index->read(lab, from, to); };
-    // In most cases no node dies. Check that on a small subset of the events before parsing all of them.
+    // In most cases no node dies. Look for node deaths in the few lifecycle events first, and parse all
+    // events of the case only if a node died.
     std::vector<DeathTimes> deaths =
         deaths_of(index->read_lifecycle_events(c.lab, c.started, c.ended), c.started, c.ended);
     if (!deaths.empty()) deaths = deaths_of(out[i].read(), c.started, c.ended);

@@ -18,7 +18,9 @@ struct Timing {
   std::string what;  ///< "fenced", "detect", "recover" or "resume"
   std::string test;  ///< full name of the case
   double seconds = 0;
-  std::string timeouts = {};  ///< from timeouts_of(); only times with equal timeouts are comparable
+  /// The cluster timeouts in effect, from cluster_timeouts_text(). Reaction times are comparable only if
+  /// these are equal.
+  std::string timeouts = {};
 };
 
 /// Returns the reaction times in a case:
@@ -28,13 +30,15 @@ struct Timing {
 /// - resume: the longest time for which a writer was stalled
 std::vector<Timing> reaction_times(const CaseResult& result, const std::vector<DeathTimes>& deaths);
 
-/// Returns the cluster timeouts of a case, such as "threshold 4, idle 4 s". Results of older versions do not
-/// record them; `topology` is returned then.
+/// Describes the heartbeat dead threshold and the network idle timeout that a case ran with, such as
+/// "threshold 4, idle 4 s". Returns `topology` for results from older o2lab versions, which did not record
+/// the timeouts.
 std::string timeouts_of(const CaseResult& result, const std::string& topology);
 
 /// The part of the timeline that belongs to one case.
 struct CaseEvents {
-  /// Reads the events from their files, converted by on_host_clock() and oldest first.
+  /// Reads the events of the case from the run's event files, oldest first. Guest timestamps are converted to
+  /// the host's clock.
   std::function<std::vector<Event>()> read = [] { return std::vector<Event>(); };
   std::vector<Timing> times;
 };

@@ -3,23 +3,23 @@
 
 namespace o2lab {
 
-void shift(CaseResult& result, Duration by) {
-  result.started += by;
-  result.ended += by;
+void shift(CaseResult& result, Duration time_offset) {
+  result.started += time_offset;
+  result.ended += time_offset;
   for (std::vector<Finding>* findings : {&result.messages, &result.retried_findings})
     for (Finding& one : *findings)
-      if (one.at) *one.at += by;
+      if (one.at) *one.at += time_offset;
   for (std::vector<CaseKernelReport>* reports : {&result.kernel_reports, &result.retried_reports})
-    for (CaseKernelReport& one : *reports) one.at += by;
+    for (CaseKernelReport& one : *reports) one.at += time_offset;
 }
 
-void shift(Event& event, Duration by) {
-  event.at += by;
+void shift(Event& event, Duration time_offset) {
+  event.at += time_offset;
   if (!event.is(event_type::kGuestClock) || !event.fields.contains("clock")) return;
-  // Each point stores the offset from guest time to host time (console/guest_clock.h), so it must be shifted
-  // too.
+  // A guest_clock event holds calibration points (console/guest_clock.h). Each point stores the offset from
+  // guest time to host time, so the offset must move together with the host timestamps.
   for (auto& stretch : event.fields["clock"])
-    for (auto& point : stretch.at("points")) point.at(1) = point.at(1).get<int64_t>() + by.count();
+    for (auto& point : stretch.at("points")) point.at(1) = point.at(1).get<int64_t>() + time_offset.count();
 }
 
 Duration file_clock_offset(const RunResult& run, const std::string& folder) {

@@ -10,8 +10,8 @@
 namespace o2lab {
 namespace {
 
-/// Formats a duration. Returns an empty string for a skipped case, and for a test that its suite did not
-/// time.
+/// Formats a duration for the table of cases. Returns an empty string for a skipped case, and for a test of
+/// an external suite that reported no duration.
 std::string format_case_time(const CaseResult& c, Duration time) {
   return c.verdict == Verdict::skip || (is_test(c) && time == Duration::zero()) ? "" : human(time);
 }

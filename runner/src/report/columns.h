@@ -9,12 +9,12 @@
 
 namespace o2lab {
 
-/// A column between the name of the case and its description.
+/// An optional column of the HTML report's table of cases, shown between the case's name and its description.
 struct Column {
   const char* title;
   const char* footnote;  ///< printed below the table; empty if the title needs no explanation
   bool is_numeric;
-  std::string (*text)(const CaseResult&);  ///< plain text; empty if the case has no such value
+  std::string (*text)(const CaseResult&);  ///< returns the cell as plain text; empty if the case has no value
 };
 
 /// Returns the columns for which at least one of these cases has a value.

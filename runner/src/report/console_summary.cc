@@ -66,8 +66,8 @@ void add_slowest(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
              fmt::format("{:>7}  {}", human(order[i]->waited()), display_name(*order[i])));
 }
 
-/// Prints the lines of a message after its first. They hold the values that GoogleTest compared and the
-/// case's own message.
+/// Prints a failure message from its second line on. These lines hold the values that a GoogleTest assertion
+/// compared, and any text that the case added to the assertion.
 void add_message_details(SummaryPrinter& out, const std::string& message) {
   constexpr size_t kMaxLines = 6;
   const std::vector<std::string> lines = split_lines(message);
@@ -118,8 +118,8 @@ void add_failures(SummaryPrinter& out, const RunResult& run, const fs::path& run
     if (times > kMaxPerCase) out.line("", fmt::format("{}: {} more failures", name, times - kMaxPerCase));
 }
 
-/// Prints each warning once, however often its case was repeated. An audit that warns in many cases gets one
-/// line.
+/// Prints each warning once, however often its case was repeated. The warnings of an audit that warned in
+/// more than two cases are combined into one line.
 void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
   std::map<std::string, std::set<std::string>> cases_by_audit;
   for (const CaseResult& c : cases)
@@ -130,9 +130,11 @@ void add_warnings(SummaryPrinter& out, const std::vector<CaseResult>& cases) {
     for (const Finding& warning : c.warnings) {
       const size_t count = cases_by_audit[warning.audit].size();
       const std::string text =
-          count > 2 ? fmt::format("audit {} lacked evidence in {} cases; the HTML report marks them",
-                                  warning.audit, count)
-                    : fmt::format("{}: {}", c.full_name(), one_line(warning.text));
+          count > 2
+              ? fmt::format(
+                    "audit {} lacked evidence in {} cases, so its check of them is incomplete; the HTML report tags these cases with a warning",
+                    warning.audit, count)
+              : fmt::format("{}: {}", c.full_name(), one_line(warning.text));
       if (shown.insert(text).second) out.line("warning", text);
     }
 }

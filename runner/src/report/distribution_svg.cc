@@ -22,7 +22,8 @@ struct TimingKind {
   const char* text;
 };
 constexpr TimingKind kTimingKinds[] = {
-    // The key is "fenced" because older versions also stored other node deaths under "fence".
+    // The history stores this kind as "fenced", not "fence", because older o2lab versions used "fence" for
+    // node deaths of any cause.
     {"fenced", "Fence", "from a fault to the death of the node that is fenced because of it"},
     {"detect", "Detect", "from the death of a node until the first survivor sees it down"},
     {"recover", "Recover",
@@ -30,25 +31,27 @@ constexpr TimingKind kTimingKinds[] = {
     {"resume", "Resume", "longest time in which a writer on a survivor could not write"},
 };
 
-std::vector<double> seconds_of(const std::vector<Timing>& all) {
+std::vector<double> seconds_of(const std::vector<Timing>& timings) {
   std::vector<double> out;
-  for (const Timing& one : all) out.push_back(one.seconds);
+  for (const Timing& one : timings) out.push_back(one.seconds);
   return out;
 }
 
-/// Returns the times of one kind, grouped by the cluster timeouts under which they were measured.
-std::map<std::string, std::vector<Timing>> group_by_timeouts(const std::vector<Timing>& all,
+/// Returns the reaction times of one kind (such as "detect"), grouped by the cluster timeouts under which
+/// they were measured.
+std::map<std::string, std::vector<Timing>> group_by_timeouts(const std::vector<Timing>& timings,
                                                              const std::string& what) {
   std::map<std::string, std::vector<Timing>> out;
-  for (const Timing& one : all)
+  for (const Timing& one : timings)
     if (one.what == what) out[one.timeouts].push_back(one);
   return out;
 }
 
-std::string dots_svg(const std::vector<Timing>& all, const char* kind, double y, double scale, size_t limit) {
+std::string dots_svg(const std::vector<Timing>& timings, const char* kind, double y, double scale,
+                     size_t limit) {
   std::string out;
   size_t n = 0;
-  for (const Timing& one : all) {
+  for (const Timing& one : timings) {
     if (++n > limit) break;
     // Spread the dots over three rows, so that equal values stay visible.
     out += fmt::format(R"(<circle class="{}" cx="{:.1f}" cy="{:.1f}" r="3.5" data-l="{}: {:.2f} s"/>)", kind,
@@ -57,10 +60,12 @@ std::string dots_svg(const std::vector<Timing>& all, const char* kind, double y,
   return out;
 }
 
-/// Returns the table row for one kind of time and one set of timeouts.
+/// Returns the HTML table row that plots one kind of reaction time, measured under one set of cluster
+/// timeouts.
 std::string distribution_row_html(const TimingKind& row, const std::string& timeouts,
-                                  const std::vector<Timing>& now, const std::vector<Timing>& earlier) {
-  const std::vector<double> values = seconds_of(now), before = seconds_of(earlier);
+                                  const std::vector<Timing>& this_run,
+                                  const std::vector<Timing>& earlier_runs) {
+  const std::vector<double> values = seconds_of(this_run), before = seconds_of(earlier_runs);
   double max_seconds = *std::max_element(values.begin(), values.end());
   if (!before.empty()) max_seconds = std::max(max_seconds, *std::max_element(before.begin(), before.end()));
   const double scale = (strip_width - 20) / std::max(max_seconds, 1e-6);
@@ -74,8 +79,8 @@ std::string distribution_row_html(const TimingKind& row, const std::string& time
   out += fmt::format(R"(<rect class="box" x="{:.1f}" y="13" width="{:.1f}" height="17"/>)", q1 * scale,
                      std::max((q3 - q1) * scale, 1.0));
   out += fmt::format(R"(<rect class="middle" x="{:.1f}" y="11" width="2" height="21"/>)", middle * scale - 1);
-  out += dots_svg(earlier, "past", 4, scale, 400);
-  out += dots_svg(now, "now", 18, scale, 1000);
+  out += dots_svg(earlier_runs, "past", 4, scale, 400);
+  out += dots_svg(this_run, "now", 18, scale, 1000);
   for (const double fraction : {0.0, 0.25, 0.5, 0.75, 1.0})
     out += fmt::format(R"(<text class="tick{}" x="{:.1f}" y="44">{:.3g} s</text>)",
                        fraction == 0   ? " first"
@@ -93,11 +98,11 @@ std::string distribution_row_html(const TimingKind& row, const std::string& time
 
 }  // namespace
 
-std::string distributions_html(const std::vector<Timing>& now, const std::vector<Timing>& earlier) {
+std::string distributions_html(const std::vector<Timing>& this_run, const std::vector<Timing>& earlier_runs) {
   std::string out;
   for (const TimingKind& row : kTimingKinds) {
-    auto before = group_by_timeouts(earlier, row.what);
-    for (const auto& [timeouts, times] : group_by_timeouts(now, row.what))
+    auto before = group_by_timeouts(earlier_runs, row.what);
+    for (const auto& [timeouts, times] : group_by_timeouts(this_run, row.what))
       out += distribution_row_html(row, timeouts, times, before[timeouts]);
   }
   if (out.empty()) return "";

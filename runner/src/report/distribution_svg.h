@@ -9,9 +9,10 @@
 
 namespace o2lab {
 
-/// Returns a table of fence, detect, recover and resume times, with one row for each kind and set of
-/// timeouts, and one dot for each measurement. Earlier runs appear as faint dots above. The median and
-/// quartiles are those of this run. Returns an empty string if there are no measurements.
-std::string distributions_html(const std::vector<Timing>& now, const std::vector<Timing>& earlier);
+/// Returns an HTML table that plots how long the cluster took to fence a node, detect its death, recover and
+/// resume writes. Each of these reaction times gets one row per set of cluster timeouts, with one dot per
+/// measurement. Measurements from earlier runs appear as faint dots and do not affect the median and
+/// quartiles. Returns an empty string if this run has no measurements.
+std::string distributions_html(const std::vector<Timing>& this_run, const std::vector<Timing>& earlier_runs);
 
 }  // namespace o2lab

@@ -19,14 +19,16 @@ namespace o2lab {
 namespace {
 
 constexpr size_t kEventChunk = 1 << 20;  ///< bytes that are read or written at once
-/// A trace event that happened during a case is found only if it arrives within this time after the case.
+/// Guest trace events reach the host with a delay. An event that happened during a case is assigned to the
+/// case only if it arrives within this time after the case ended.
 constexpr Duration kMaxTraceDelay = 60s;
 
-/// Returns the entries from `from` to `to` inclusive. `all` is sorted by `ns`.
+/// Returns the index entries with a timestamp from `first_ns` to `last_ns` inclusive. `entries` must be
+/// sorted by timestamp.
 template <class Entry>
-std::span<const Entry> entries_between(const std::vector<Entry>& all, int64_t from, int64_t to) {
-  const auto first = std::ranges::lower_bound(all, from, {}, &Entry::ns);
-  return {first, std::ranges::upper_bound(first, all.end(), to, {}, &Entry::ns)};
+std::span<const Entry> entries_between(const std::vector<Entry>& entries, int64_t first_ns, int64_t last_ns) {
+  const auto first = std::ranges::lower_bound(entries, first_ns, {}, &Entry::ns);
+  return {first, std::ranges::upper_bound(first, entries.end(), last_ns, {}, &Entry::ns)};
 }
 
 }  // namespace
@@ -42,11 +44,11 @@ EventIndex::EventIndex(const std::vector<Event>& events) {
   sort();
 }
 
-void EventIndex::add_file(const fs::path& file, std::optional<int> lab, Duration by) {
+void EventIndex::add_file(const fs::path& file, std::optional<int> lab, Duration time_offset) {
   const auto fd = std::make_shared<const UniqueFd>(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!*fd && errno == ENOENT) return;
   if (!*fd) fail_errno(fmt::format("read {}", file.native()));
-  sources_.push_back({fd, nullptr, by});
+  sources_.push_back({fd, nullptr, time_offset});
   std::string text;     // what has been read and not yet indexed
   uint64_t offset = 0;  // file offset of the start of `text`
   for (std::vector<char> chunk(kEventChunk);;) {
@@ -77,24 +79,30 @@ void EventIndex::add_line(std::string_view line, bool complete, uint64_t offset,
            head->source == event_source::kFault)
     type = head->source == event_source::kLab && head->kind == event_type::kPowerOn.kind ? Type::power_on
                                                                                          : Type::lifecycle;
-  const Entry entry{head->ns + sources_.back().by.count(), offset,
-                    static_cast<uint32_t>(line.size()),    static_cast<uint16_t>(sources_.size() - 1),
-                    static_cast<uint8_t>(head->node),      type};
+  const Entry entry{head->ns + sources_.back().time_offset.count(),
+                    offset,
+                    static_cast<uint32_t>(line.size()),
+                    static_cast<uint16_t>(sources_.size() - 1),
+                    static_cast<uint8_t>(head->node),
+                    type};
   LabEvents& events = labs_[lab.value_or(head->lab)];
   if (!events.entries.empty() && entry.ns < events.entries.back().ns) events.sorted = false;
   events.entries.push_back(entry);
   if (type == Type::guest_clock || type == Type::power_on) events.clock_changes[entry.node].push_back(entry);
 }
 
-void EventIndex::add(const EventIndex& other, Duration by, int first_lab) {
+void EventIndex::add(const EventIndex& other, Duration time_offset, int first_lab) {
   const size_t first_source = sources_.size();
   if (first_source + other.sources_.size() > UINT16_MAX)
-    fail(ErrorKind::input, "more than {} event files: merge fewer runs", UINT16_MAX);
-  for (const Source& source : other.sources_) sources_.push_back({source.fd, source.text, source.by + by});
+    fail(ErrorKind::input,
+         "the runs to merge have more than {} event files, which is the maximum: merge fewer runs",
+         UINT16_MAX);
+  for (const Source& source : other.sources_)
+    sources_.push_back({source.fd, source.text, source.time_offset + time_offset});
   const auto append = [&](const std::vector<Entry>& from, std::vector<Entry>& to) {
     to.reserve(to.size() + from.size());
     for (Entry entry : from) {
-      entry.ns += by.count();
+      entry.ns += time_offset.count();
       entry.source = static_cast<uint16_t>(entry.source + first_source);
       to.push_back(entry);
     }
@@ -136,7 +144,8 @@ void EventIndex::parse_into(std::vector<Event>& out, int lab, const Entry& entry
   std::optional<Event> event = parse_event(line);
   if (!event) return;
   event->lab = lab;
-  if (const Duration by = sources_[entry.source].by; by != Duration::zero()) shift(*event, by);
+  if (const Duration time_offset = sources_[entry.source].time_offset; time_offset != Duration::zero())
+    shift(*event, time_offset);
   out.push_back(std::move(*event));
 }
 
@@ -146,7 +155,9 @@ std::vector<Event> EventIndex::read(int lab, TimePoint from, TimePoint to) const
   const std::vector<Entry>& entries = events->second.entries;
   std::vector<Event> out;
   for (const Entry& entry : entries_between(entries, to_ns(from), to_ns(to))) parse_into(out, lab, entry);
-  // A node that outlives the case reports its clock later, and its last trace events may arrive later.
+  // If a node keeps running after the case, its guest_clock event and its last trace events arrive after the
+  // case has ended. Read these too, because they are needed to convert guest timestamps and may belong to the
+  // case.
   for (const auto& [node, changes] : events->second.clock_changes) {
     const auto next = std::ranges::upper_bound(changes, to_ns(to), {}, &Entry::ns);
     if (next == changes.end() || next->type != Type::guest_clock) continue;

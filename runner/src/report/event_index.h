@@ -21,28 +21,30 @@ class EventIndex {
   /// Builds an index of events that are in memory.
   EventIndex(const std::vector<Event>& events);  // NOLINT: the implicit conversion is intended
 
-  /// Adds the events of a file and adds `by` to their timestamps. If `lab` is set, it replaces their lab
-  /// numbers. An incomplete line or a missing file is ignored.
-  void add_file(const fs::path& file, std::optional<int> lab = {}, Duration by = {});
-  /// Adds the events of another run. Adds `by` to their timestamps and `first_lab` to their lab numbers.
-  void add(const EventIndex& other, Duration by, int first_lab);
+  /// Indexes the events of a file and adds `time_offset` to their timestamps. If `lab` is set, all these
+  /// events get that lab number. An incomplete last line or a missing file is ignored.
+  void add_file(const fs::path& file, std::optional<int> lab = {}, Duration time_offset = {});
+  /// Adds the events of another run. Adds `time_offset` to their timestamps and `first_lab` to their lab
+  /// numbers.
+  void add(const EventIndex& other, Duration time_offset, int first_lab);
 
   bool has_lab(int lab) const { return labs_.contains(lab); }
   int highest_lab() const { return labs_.empty() ? 0 : labs_.rbegin()->first; }
 
-  /// Returns the events of a lab between two times (inclusive), converted by on_host_clock().
+  /// Returns the events of one lab between two times (inclusive). Guest timestamps are converted to the
+  /// host's clock.
   std::vector<Event> read(int lab, TimePoint from, TimePoint to) const;
-  /// Like read(), but returns only events from the sources lab, judge and fault. These are enough to detect
-  /// node deaths.
+  /// Returns the events of one lab between two times (inclusive) whose source is "lab", "judge" or "fault".
+  /// These few events are enough to detect node deaths.
   std::vector<Event> read_lifecycle_events(int lab, TimePoint from, TimePoint to) const;
 
-  /// Replaces `file` with all events, oldest first. `wall_offset` is the wall clock minus the clock of these
-  /// events, in ns. Throws an infra error.
+  /// Replaces `file` with all events, oldest first. `wall_offset` is the wall clock minus the monotonic clock
+  /// of these events, in nanoseconds. Throws ErrorKind::infra if the file cannot be written.
   void write(const fs::path& file, int64_t wall_offset) const;
 
  private:
   enum class Type : uint8_t { other, trace, guest_clock, power_on, lifecycle };
-  /// The location of one event's line in a source.
+  /// The timestamp of one event, and the position of its JSON line in an event file or in memory.
   struct Entry {
     int64_t ns;
     uint64_t offset;
@@ -52,15 +54,15 @@ class EventIndex {
     Type type;
   };
   struct Source {
-    std::shared_ptr<const UniqueFd> fd;       ///< null if the lines are in `text`
+    std::shared_ptr<const UniqueFd> fd;       ///< the open event file; null if the events are in `text`
     std::shared_ptr<const std::string> text;  ///< the lines of events that were given in memory
-    Duration by{};                            ///< added to the timestamps of this source
+    Duration time_offset{};                   ///< added to the timestamps of these events
   };
   struct LabEvents {
     std::vector<Entry> entries;  ///< oldest first
-    bool sorted = true;          ///< false only while entries are added
-    /// The guest_clock and power_on events of each node. They delimit the periods in which one guest clock is
-    /// valid.
+    bool sorted = true;          ///< whether `entries` is sorted; false only while a file is being indexed
+    /// The guest_clock and power_on events, keyed by node. A guest's clock restarts at each power-on, so
+    /// these events show which clock calibration applies to a trace event.
     std::map<int, std::vector<Entry>> clock_changes;
   };
 

@@ -13,8 +13,9 @@
 namespace o2lab {
 namespace {
 
-/// Collects the times of the heartbeat writes that reached the disk. Accepts two formats: "t_ns" in the
-/// "writes" array of each node, or "asked_ns" in a flat list.
+/// Collects from a heartbeat.json, by node, the times of the heartbeat writes that reached the disk. The file
+/// either has a "writes" array per node with times in "t_ns", or is a flat list of writes with times in
+/// "asked_ns".
 void add_heartbeat_writes(const nlohmann::json& in, int node, std::map<int, std::vector<TimePoint>>& out) {
   if (!in.is_array()) return;
   for (const auto& one : in) {

@@ -16,7 +16,8 @@ namespace o2lab {
 
 /// Earlier results, for comparison in the report of a new run.
 struct Past {
-  /// The counts of an earlier run, restricted to cases that are also in the new run.
+  /// The numbers of passed, failed and skipped cases in an earlier run. Only cases that are also in the new
+  /// run are counted.
   struct Run {
     std::string id;
     std::string started;  ///< wall time, "2026-11-22T15:50:03.123Z"
@@ -24,9 +25,11 @@ struct Past {
     int failed = 0;
     int skipped = 0;
   };
-  std::vector<Run> runs;                    ///< runs with at least half of the cases, oldest first
-  std::map<CaseKey, std::string> verdicts;  ///< one letter per run, oldest first: pass, fail, error, skip
-  std::vector<Timing> times;                ///< reaction times of these cases in earlier runs
+  std::vector<Run> runs;  ///< earlier runs with at least half of the new run's cases, oldest first
+  /// The earlier verdicts of each case as a string with one letter per result, oldest first: 'p' (pass), 'f'
+  /// (fail), 'e' (error) or 's' (skip).
+  std::map<CaseKey, std::string> verdicts;
+  std::vector<Timing> times;  ///< reaction times that the new run's cases measured in earlier runs
 };
 
 /// Additional data for the HTML report of a run.
@@ -39,7 +42,8 @@ struct ReportExtras {
   std::map<std::string, std::map<int, fs::path>> consoles = {};
 };
 
-/// Reads the heartbeat.json of all cases and finds the consoles of failed ones.
+/// Fills in `extras` from the case directories: the heartbeat writes of every case (heartbeat.json), and the
+/// paths of the console logs of failed cases.
 void read_case_files(const RunResult& run, const fs::path& run_dir, ReportExtras& extras);
 
 }  // namespace o2lab

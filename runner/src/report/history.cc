@@ -51,12 +51,13 @@ CREATE TABLE reports(case_id INTEGER NOT NULL REFERENCES cases(id) ON DELETE CAS
   title TEXT, frames TEXT);
 CREATE INDEX reports_by_case ON reports(case_id);
 )sql",
-    // The duration on the host's clock. It is null in runs that were stored with an older schema.
+    // Schema version 3 adds the real time that a case took on the host. The column is null for cases that
+    // were stored with an older schema.
     "ALTER TABLE cases ADD COLUMN host_time_ns INTEGER;"};
 
 constexpr auto kNewestSchema = static_cast<int64_t>(kMigrations.size());
-/// This version is enough for reading, and every release understands it. The schema is upgraded further only
-/// when a write needs it, because older releases refuse a newer file.
+/// The oldest schema version that this code can read. Every o2lab release understands it. The schema is
+/// upgraded further only when a write needs a newer column, because older releases refuse a newer database.
 constexpr int64_t kMinReadableSchema = 2;
 constexpr int64_t kSchemaWithHostTime = 3;
 
@@ -66,11 +67,11 @@ int64_t schema_version(Database& db, const std::string& name = "main") {
   return version.integer(0);
 }
 
-/// Must be called within a transaction.
-void upgrade_schema(Database& db, int64_t wanted) {
+/// Applies the migrations up to the schema version `target_version`. Must be called within a transaction.
+void upgrade_schema(Database& db, int64_t target_version) {
   const int64_t found = schema_version(db);
-  for (int64_t step = found; step < wanted; ++step) db.run(kMigrations.at(static_cast<size_t>(step)));
-  if (found < wanted) db.run(fmt::format("PRAGMA user_version = {}", wanted));
+  for (int64_t step = found; step < target_version; ++step) db.run(kMigrations.at(static_cast<size_t>(step)));
+  if (found < target_version) db.run(fmt::format("PRAGMA user_version = {}", target_version));
 }
 
 }  // namespace
@@ -90,14 +91,15 @@ RunHistory::RunHistory(const fs::path& file) : db_(ensure_parent_dir(file)) {
   transaction.commit();
 }
 
-bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
-                     const std::vector<std::string>& replaces) {
+bool RunHistory::add(const RunResult& run, const fs::path& run_dir,
+                     const std::vector<CaseEvents>& case_events, const std::vector<std::string>& replaces) {
   Transaction transaction(db_);
   for (const std::string& id : replaces) db_.prepare("DELETE FROM runs WHERE id = ?").bind(id).run();
   const Counts n = count(run.cases);
   db_.prepare("INSERT OR IGNORE INTO runs VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)")
       .bind(run.id)
-      // Resolve links such as "latest", which will point to another run later.
+      // Store the real path of the run directory, because a symlink such as results/latest will point to
+      // another run later.
       .bind(fs::weakly_canonical(run_dir).native())
       .bind(to_ns(run.started) + run.wall_offset)
       .bind(run.wall(run.started))
@@ -161,8 +163,8 @@ bool RunHistory::add(const RunResult& run, const fs::path& run_dir, const std::v
           .bind(one.upper)
           .bind(one.ok ? 1 : 0)
           .run();
-    if (i < parts.size())
-      for (const Timing& one : parts[i].times) add_time.bind(id).bind(one.what).bind(one.seconds).run();
+    if (i < case_events.size())
+      for (const Timing& one : case_events[i].times) add_time.bind(id).bind(one.what).bind(one.seconds).run();
   }
   transaction.commit();
   return true;
@@ -213,17 +215,17 @@ bool import_run(RunHistory& history, const fs::path& run_dir) {
 }
 
 bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir) {
-  const std::vector<CaseEvents> parts = split_events(run, read_events(run_dir));
-  if (!parts_of(run).empty()) return add_merged(history, run, run_dir, parts);
-  // An unfinished run may have been resumed since it was stored. Older versions also stored unfinished runs
-  // as finished.
+  const std::vector<CaseEvents> case_events = split_events(run, read_events(run_dir));
+  if (!parts_of(run).empty()) return add_merged(history, run, run_dir, case_events);
+  // Replace the stored copy of this run if it is outdated. The run may have been resumed since it was stored,
+  // or an older o2lab version may have stored it as finished although it was not.
   std::vector<std::string> outdated;
   for (const StoredRun& stored : history.stored_runs())
     if (stored.id == run.id &&
         (stored.finished != run.unfinished.empty() ||
          (!stored.finished && stored.ended_ns - stored.started_ns < run.duration.count())))
       outdated.push_back(run.id);
-  return history.add(run, run_dir, parts, outdated);
+  return history.add(run, run_dir, case_events, outdated);
 }
 
 }  // namespace o2lab

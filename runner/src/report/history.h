@@ -15,32 +15,35 @@
 
 namespace o2lab {
 
-/// An SQLite file that several processes may write to at once. Each user has one database. A directory given
-/// with --results has its own (report/stored_runs.h).
+/// The history database, an SQLite file with the results of past runs. Several processes may write to it at
+/// once. Each user has one default database, and each directory given with --results has a separate one (see
+/// report/stored_runs.h).
 class RunHistory {
  public:
   /// Returns $XDG_STATE_HOME/o2lab/history.db.
   static fs::path default_file();
-  /// Opens or creates the file. Throws an input error if a newer version of o2lab wrote it.
+  /// Opens or creates the database. Throws ErrorKind::input if a newer version of o2lab wrote it.
   explicit RunHistory(const fs::path& file = default_file());
 
-  /// Stores a run with the reaction times of its cases. `parts` comes from split_events(). If the run is
-  /// already stored, returns false and changes nothing. Deletes the runs in `replaces` in the same
-  /// transaction, so that no case counts twice. For a resumed run, `replaces` includes the run itself.
-  bool add(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts,
+  /// Stores a run with the reaction times of its cases. `case_events` comes from split_events_by_case().
+  /// First deletes the runs whose IDs are in `replaces`, in the same transaction, so that no case counts
+  /// twice. For a resumed run, `replaces` includes the run's own ID. Returns false and changes nothing if the
+  /// run is already stored.
+  bool add(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& case_events,
            const std::vector<std::string>& replaces = {});
 
-  /// Copies the runs below `folder` from the database `other`, unless this database already has runs.
+  /// Copies from the database file `other` the runs whose directories are under `folder`. Does nothing if
+  /// this database already has runs.
   void copy_runs_from(const fs::path& other, const fs::path& folder);
 
   /// Returns the earlier results of the cases of `run`, each on the same kernel flavour and topology. Reads
-  /// backwards until it has found `max_runs` runs with at least half of the cases. The legs of a merged run
-  /// count as one run.
+  /// the stored runs newest first, until it has found `max_runs` runs that contain at least half of these
+  /// cases. A merged run counts as one run, although it is stored once per kernel and topology.
   Past before(const RunResult& run, int max_runs = 30);
   /// Results of the cases whose name matches an SQLite GLOB pattern (*, ?, [...]), oldest first.
   std::vector<StoredCase> cases(const std::string& name_pattern, const std::string& run_pattern = "*");
-  /// Returns the results of each case, kernel flavour and topology from its last `max_runs` runs that began
-  /// before `before_ns`, oldest first.
+  /// Returns, for each combination of case, kernel flavour and topology, the results from its last `max_runs`
+  /// runs that began before the wall time `before_ns`. The results are ordered oldest first.
   std::vector<StoredCase> earlier_cases(int64_t before_ns, int max_runs);
   /// Returns the expected duration of each case on this kernel flavour and topology (RunResult::topology).
   /// The estimate is the median of its last five runs with a verdict.
@@ -49,7 +52,8 @@ class RunHistory {
   std::vector<std::string> runs(const std::string& pattern);
   /// All runs, oldest first.
   std::vector<StoredRun> stored_runs();
-  /// Kernel reports from runs that began before `before_ns`, each with its first run.
+  /// Returns each distinct kernel report from the runs that began before the wall time `before_ns`, together
+  /// with the first run in which the report occurred.
   std::vector<SeenReport> reports_before(int64_t before_ns);
 
  private:
@@ -57,10 +61,11 @@ class RunHistory {
   Database db_;
 };
 
-/// Stores the run that is in `run_dir`. Returns false if it was already stored. Throws an input error if the
-/// directory holds no run.
+/// Stores the run in `run_dir` in the history. Returns false if the run was already stored. Throws
+/// ErrorKind::input if the directory holds no run.
 bool import_run(RunHistory& history, const fs::path& run_dir);
-/// Stores a run that has already been read. The legs of a merged run are stored as separate runs "ID-LEG".
+/// Stores in the history a run that the caller has already read from `run_dir`. A merged run is stored as one
+/// run per kernel and topology (leg), with the ID "RUN_ID-LEG".
 bool import_run(RunHistory& history, const RunResult& run, const fs::path& run_dir);
 
 }  // namespace o2lab

@@ -12,7 +12,7 @@
 namespace o2lab {
 namespace {
 
-/// Columns that read_cases() expects, from `cases c JOIN runs r`.
+/// The SQL column list that read_cases() expects. The query must select from `cases c JOIN runs r`.
 constexpr const char* kCaseColumns =
     "c.id, r.id, r.started, r.started_ns, r.version, c.flavour, r.kernel_hash, r.topology, r.accel, c.name, c.folder, c.verdict, c.class, c.reason, c.expected, c.duration_ns";
 
@@ -30,8 +30,9 @@ struct EarlierRun {
     if (verdict == "skip") ++counts.skipped;
     if (verdict == "error" || (verdict == "fail" && !expected)) ++counts.failed;
   }
-  /// Adds this run to `out`, which already has the later runs. A run with less than half of the `wanted`
-  /// cases gets no bar in the chart, because the missing cases would look as if they had not passed.
+  /// Adds this run's results to `out`, which already holds the results of newer runs. `wanted` is the number
+  /// of cases in the new run. A run with fewer than half of these cases is left out of the HTML report's bar
+  /// chart, because the missing cases would look as if they had not passed.
   void add_to(Past& out, size_t wanted) const {
     constexpr size_t kMaxVerdicts = 10;
     for (const auto& [key, letters] : verdicts) {
@@ -61,7 +62,8 @@ Past RunHistory::before(const RunResult& run, int max_runs) {
   const auto has_enough_runs = [&] { return out.runs.size() >= static_cast<size_t>(max_runs); };
   runs.bind(to_ns(run.started) + run.wall_offset).bind(run.id);
   while (!has_enough_runs() && runs.step()) {
-    // The legs of a merged run are consecutive rows with the same directory and start time.
+    // A merged run is stored as one row per kernel and topology. These rows are consecutive and have the same
+    // directory and start time, and they are combined into one run here.
     if (one.dir != runs.text(1) || one.started_ns != runs.integer(2)) {
       one.add_to(out, timeouts_by_case.size());
       one = {runs.text(1), runs.integer(2), {runs.text(0), runs.text(3)}, {}, {}};
@@ -185,7 +187,8 @@ std::vector<StoredCase> RunHistory::earlier_cases(int64_t before_ns, int max_run
 
 std::vector<SeenReport> RunHistory::reports_before(int64_t before_ns) {
   std::vector<SeenReport> out;
-  // SQLite takes the other columns from the row with the minimum.
+  // With min() in a GROUP BY query, SQLite takes r.id and r.started from the row with the smallest
+  // started_ns, which is the first run with the report.
   Statement found = db_.prepare(R"sql(SELECT p.title, p.frames, r.id, r.started, min(r.started_ns)
       FROM reports p JOIN cases c ON p.case_id = c.id JOIN runs r ON c.run = r.id
       WHERE r.started_ns < ? GROUP BY p.title, p.frames ORDER BY min(r.started_ns))sql");

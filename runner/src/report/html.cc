@@ -101,7 +101,8 @@ std::string kernel_text(const KernelInfo& k) {
   return out;
 }
 
-/// Returns a table of the parts of a merged run, with the command that repeats each part.
+/// Returns an HTML table of the runs that were merged into this run, each with the command line that reruns
+/// it.
 std::string parts_html(const std::vector<RunPart>& parts) {
   std::string out =
       R"(<div class="scroll"><table class="parts"><thead><tr><th>Leg</th><th>Shard</th><th>Host</th>)"
@@ -171,12 +172,12 @@ std::string run_details_html(const RunResult& run) {
   return out;
 }
 
-/// Returns marks for the verdicts of the case in earlier runs, newest last.
-std::string earlier_verdicts_html(const Past& past, const CaseKey& key) {
-  const auto found = past.verdicts.find(key);
-  if (found == past.verdicts.end()) return "";
+/// Returns one small coloured mark for each earlier verdict of the case, newest last.
+std::string earlier_verdicts_html(const Past& earlier, const CaseKey& key) {
+  const auto found = earlier.verdicts.find(key);
+  if (found == earlier.verdicts.end()) return "";
   std::string out =
-      R"(<span class="earlier" title="earlier runs on this kernel and topology, the newest last">)";
+      R"(<span class="earlier" title="verdicts of this case in earlier runs on the same kernel and topology, oldest first">)";
   for (const char letter : found->second)
     out += fmt::format("<i class=\"{}\"></i>", letter == 'p' ? "pass" : letter == 's' ? "skip" : "fail");
   return out + "</span>";
@@ -184,9 +185,9 @@ std::string earlier_verdicts_html(const Past& past, const CaseKey& key) {
 
 /// Returns one bar for each earlier run and for this run, with the number of passed, failed and skipped
 /// cases.
-std::string earlier_runs_html(const RunResult& run, const Past& past) {
-  if (past.runs.empty()) return "";
-  std::vector<Past::Run> runs = past.runs;
+std::string earlier_runs_html(const RunResult& run, const Past& earlier) {
+  if (earlier.runs.empty()) return "";
+  std::vector<Past::Run> runs = earlier.runs;
   const Counts now = count(run.cases);
   runs.push_back({run.id, run.wall(run.started), now.passed, now.failed, now.skipped});
   int max_cases = 1;
@@ -205,7 +206,7 @@ std::string earlier_runs_html(const RunResult& run, const Past& past) {
         fmt::format("<span title=\"{}\"{}>{}{}{}</span>", html(text), r.id == run.id ? " class=\"this\"" : "",
                     part("fail", r.failed), part("skip", r.skipped), part("pass", r.passed));
   }
-  const Past::Run& before = past.runs.back();
+  const Past::Run& before = earlier.runs.back();
   return out +
          fmt::format(
              "</div>"
@@ -214,7 +215,7 @@ std::string earlier_runs_html(const RunResult& run, const Past& past) {
              runs.size(), before.passed, before.failed, before.skipped);
 }
 
-std::string table_html(const RunResult& run, const Past& past, const CaseSections& sections) {
+std::string table_html(const RunResult& run, const Past& earlier, const CaseSections& sections) {
   const Counts n = count(run.cases);
   std::string out = "<h2>Cases";
   if (n.failed > 0 && n.failed < static_cast<int>(run.cases.size()))
@@ -236,13 +237,13 @@ std::string table_html(const RunResult& run, const Past& past, const CaseSection
       cells +=
           fmt::format("<td{} data-title=\"{}\">{}</td>", kind(column), column.title, html(column.text(c)));
     const std::string link = sections.link_to(c);
-    // If the section of the case is on another page, the row gets its ID, so that links to index.html#ID
-    // still work.
+    // If the case's detail section is on another HTML page, give the case's anchor to this table row, so that
+    // a link to index.html#ANCHOR still leads to the case.
     const std::string id = link.starts_with('#') || is_test(c) ? "" : " id=\"" + html(anchor_of(c)) + "\"";
     out += fmt::format(
         "<tr{}{}><td>{}</td><td><a href=\"{}\">{}</a>{}</td>{}<td>{}</td></tr>\n",
-        c.failed() ? "" : " class=\"quiet\"", id, badge_html(c) + earlier_verdicts_html(past, keys[i]), link,
-        html(c.suite) + ".<wbr>" + html(c.name),
+        c.failed() ? "" : " class=\"quiet\"", id, badge_html(c) + earlier_verdicts_html(earlier, keys[i]),
+        link, html(c.suite) + ".<wbr>" + html(c.name),
         (leg_of(c).empty() ? "" : fmt::format(" <span class=\"soft\">{}</span>", html(leg_of(c)))) +
             (c.attempts > 1 ? fmt::format(" <span class=\"soft\">attempt {}</span>", c.attempts) : ""),
         cells, html(description));
@@ -255,12 +256,12 @@ std::string table_html(const RunResult& run, const Past& past, const CaseSection
 
 }  // namespace
 
-std::string index_html(const RunResult& run, const std::vector<CaseEvents>& parts, const ReportExtras& extras,
-                       const OverflowPages& further) {
-  const CaseSections sections(run, parts, extras, further);
+std::string index_html(const RunResult& run, const std::vector<CaseEvents>& case_events,
+                       const ReportExtras& extras, const OverflowPages& overflow_pages) {
+  const CaseSections sections(run, case_events, extras, overflow_pages);
   std::string out = html_page_begin(headline(run), run);
   std::vector<Timing> times;
-  for (const CaseEvents& part : parts) times.insert(times.end(), part.times.begin(), part.times.end());
+  for (const CaseEvents& part : case_events) times.insert(times.end(), part.times.begin(), part.times.end());
   out += header_html(run, sections) + section_begin + extras.section + section_end + repetitions_html(run) +
          earlier_runs_html(run, extras.past) + run_details_html(run) +
          table_html(run, extras.past, sections) + distributions_html(times, extras.past.times) +

@@ -64,7 +64,7 @@ std::string clocks_html(const std::vector<Event>& events) {
   }
   return out.empty()
              ? ""
-             : R"(<p class="soft small">Trace events are shown at the time when they happened in the guest. Error of each guest's clock: )" +
+             : R"(<p class="soft small">Trace events are shown at the time when they happened in the guest. Uncertainty of these times for each node: )" +
                    out + "</p>\n";
 }
 
@@ -85,8 +85,8 @@ std::string timeline_html(const CaseResult& c, const std::vector<Event>& events,
   return out + "</table></details>\n";
 }
 
-/// Links to the console of a node. Browsers open a text file at its top, so the link text has the line
-/// number.
+/// Returns a link to the console log of a node if the log contains `line`, otherwise an empty string.
+/// Browsers cannot jump to a line of a text file, so the link text gives the line number.
 std::string console_link(const CaseResult& c, const ReportExtras& extras, int node, const std::string& line) {
   const auto consoles = extras.consoles.find(c.folder());
   if (node == 0 || line.empty() || consoles == extras.consoles.end()) return "";

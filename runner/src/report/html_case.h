@@ -19,13 +19,13 @@ std::string badge_html(const CaseResult& result);
 /// ".2" and so on for repetitions.
 std::string anchor_of(const CaseResult& result);
 
-/// Returns the section of one case, which is collapsed unless the case failed or has warnings. `events` are
-/// the events of the case, converted by on_host_clock().
+/// Returns the HTML section of one case, which is collapsed unless the case failed or has warnings. `events`
+/// are the events of the case, with timestamps on the host's clock.
 std::string case_html(const CaseResult& result, const std::vector<Event>& events,
                       const std::vector<Span>& spans, const ReportExtras& extras);
 
-/// Returns the section of a failed test of an external suite. Other tests have no section; their links lead
-/// to the suite.
+/// Returns the HTML section for one test of an external test suite if the test failed, otherwise an empty
+/// string. Links to a test without a section lead to the section of the suite's case.
 std::string test_html(const CaseResult& test);
 
 }  // namespace o2lab

@@ -13,7 +13,8 @@
 namespace o2lab {
 namespace {
 
-/// The script adds only optional features. The report is complete without JavaScript.
+/// The JavaScript of the HTML report: the copy button, the "failed only" filter and the expansion of a linked
+/// case. The report is readable without it.
 constexpr char html_script[] = R"js(
 'use strict';
 const button = document.getElementById('copy');
@@ -31,21 +32,22 @@ if (button) {
     setTimeout(() => { button.textContent = 'Copy'; }, 1500);
   });
 }
-const only = document.getElementById('only-failed');
-if (only) {
-  only.parentElement.hidden = false;
-  only.addEventListener('change', () => document.body.classList.toggle('only-failed', only.checked));
+const onlyFailedCheckbox = document.getElementById('only-failed');
+if (onlyFailedCheckbox) {
+  onlyFailedCheckbox.parentElement.hidden = false;
+  onlyFailedCheckbox.addEventListener('change',
+    () => document.body.classList.toggle('only-failed', onlyFailedCheckbox.checked));
 }
-function unfold() {
+function expandLinkedCase() {
   const target = location.hash.length > 1 && document.getElementById(decodeURIComponent(location.hash.slice(1)));
   if (!target || target.tagName !== 'DETAILS') return;
   document.body.classList.remove('only-failed');
-  if (only) only.checked = false;
+  if (onlyFailedCheckbox) onlyFailedCheckbox.checked = false;
   target.open = true;
   target.scrollIntoView();
 }
-addEventListener('hashchange', unfold);
-unfold();
+addEventListener('hashchange', expandLinkedCase);
+expandLinkedCase();
 )js";
 
 std::string legend_html() {
@@ -91,8 +93,8 @@ std::string html_page_end() {
   return fmt::format("<script>{}{}</script></body></html>\n", html_script, html_timeline_script);
 }
 
-CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& parts,
-                           const ReportExtras& extras, const OverflowPages& further) {
+CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& case_events,
+                           const ReportExtras& extras, const OverflowPages& overflow_pages) {
   size_t number = 1;
   std::string sections;
   const auto end_page = [&](bool is_last) {
@@ -103,7 +105,7 @@ CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& 
       return;
     }
     const std::string title = fmt::format("Case by case, page {}", number);
-    further.write(
+    overflow_pages.write(
         html_page_name(number),
         fmt::format("{}<h2>{}</h2><p><a href=\"index.html\">Result of the run and all cases</a></p>\n{}{}",
                     html_page_begin(title, run), title, body, html_page_end()));
@@ -112,11 +114,11 @@ CaseSections::CaseSections(const RunResult& run, const std::vector<CaseEvents>& 
     for (size_t i = 0; i < run.cases.size(); ++i) {
       const CaseResult& c = run.cases[i];
       if (c.failed() != failed) continue;
-      const std::vector<Event> events = parts[i].read();
+      const std::vector<Event> events = case_events[i].read();
       const std::string section =
           is_test(c) ? test_html(c) : case_html(c, events, spans_of(events, c.started, c.ended), extras);
       if (section.empty()) continue;
-      if (!sections.empty() && sections.size() + section.size() > further.max_bytes) {
+      if (!sections.empty() && sections.size() + section.size() > overflow_pages.max_bytes) {
         end_page(false);
         ++number;
       }

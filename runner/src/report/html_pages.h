@@ -10,15 +10,17 @@
 
 namespace o2lab {
 
-/// `title` must already be escaped as HTML.
+/// Returns the start of an HTML report page, up to the opening of its body. `title` must already be escaped
+/// as HTML.
 std::string html_page_begin(const std::string& title, const RunResult& run);
 std::string html_page_end();
 
-/// Renders the section of each case, failed cases first, and writes all pages but the first.
+/// Renders the HTML section of each case, failed cases first, and splits the sections into pages. The
+/// constructor writes the second and later pages. The caller embeds the first page in index.html.
 class CaseSections {
  public:
-  CaseSections(const RunResult& run, const std::vector<CaseEvents>& parts, const ReportExtras& extras,
-               const OverflowPages& further);
+  CaseSections(const RunResult& run, const std::vector<CaseEvents>& case_events, const ReportExtras& extras,
+               const OverflowPages& overflow_pages);
 
   /// Returns the sections for index.html, with their heading.
   const std::string& first_page() const { return first_page_; }
@@ -27,7 +29,8 @@ class CaseSections {
 
  private:
   std::string first_page_;
-  std::map<std::string, size_t> pages_;  ///< page number by anchor
+  /// number of the page that holds each case's section, keyed by HTML anchor
+  std::map<std::string, size_t> pages_;
 };
 
 }  // namespace o2lab

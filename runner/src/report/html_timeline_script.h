@@ -4,8 +4,8 @@
 
 namespace o2lab {
 
-/// Adds zooming, panning and exact times to the timelines of timeline_svg.cc. LEFT, PLOT and LETTER must
-/// match the constants there.
+/// The JavaScript that adds zooming, panning and tooltips to the SVG timelines. Its constants LEFT, PLOT and
+/// LETTER must equal kTimelineLeftMarginPx, kTimelinePlotWidthPx and kMaxLetterWidthPx in timeline_svg.cc.
 inline constexpr char html_timeline_script[] = R"js(
 const LEFT = 64, PLOT = 920, LETTER = 6.1;
 const tip = document.createElement('div');

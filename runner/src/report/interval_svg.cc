@@ -14,7 +14,8 @@ std::string interval_svg(const Interval& interval) {
   const double measured = interval.measured ? to_seconds(*interval.measured) : 0;
   const double lower = interval.lower ? to_seconds(*interval.lower) : 0;
   const double upper = interval.upper ? to_seconds(*interval.upper) : 0;
-  // Scale to the largest value, so that the bounds are visible even without a measurement.
+  // Scale the bar to the largest of the measured duration and its two bounds, so that the bounds are visible
+  // even without a measurement.
   const double scale = width / std::max({measured * 1.08, lower * 1.25, upper * 1.08, 1e-9});
   const double band_end = interval.upper ? upper * scale : width;
 

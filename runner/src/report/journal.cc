@@ -19,12 +19,12 @@ namespace o2lab {
 
 using nlohmann::json;
 
-void to_json(json& out, const TypedCommand& typed) {
-  out = {{"args", typed.args}, {"dir", typed.dir}, {"command", typed.command}};
+void to_json(json& out, const TypedCommand& command_line) {
+  out = {{"args", command_line.args}, {"dir", command_line.dir}, {"command", command_line.command}};
 }
 
-void from_json(const json& in, TypedCommand& typed) {
-  typed = {in.at("args"), in.at("dir"), in.at("command")};
+void from_json(const json& in, TypedCommand& command_line) {
+  command_line = {in.at("args"), in.at("dir"), in.at("command")};
 }
 
 namespace {
@@ -61,8 +61,10 @@ RunRequest request_from_json(const json& in) {
 std::ifstream open_journal(const fs::path& file) {
   std::ifstream in(file);
   if (!in)
-    fail(ErrorKind::input, "{}: not found: a run can be resumed only if its first lab had started",
-         file.native());
+    fail(
+        ErrorKind::input,
+        "{}: not found: a run can be resumed only if it got far enough to write this journal file: start a new run",
+        file.native());
   return in;
 }
 
@@ -70,7 +72,8 @@ std::ifstream open_journal(const fs::path& file) {
   fail(ErrorKind::input, "{}: not a valid progress.jsonl: {}", file.native(), cause.what());
 }
 
-/// Removes an incomplete last line, so that the next line does not continue it.
+/// Truncates the journal file after its last newline, so that the next record is not appended to a partly
+/// written line.
 void drop_partial_line(const fs::path& file) {
   const std::string text = read_file(file);
   const size_t complete_size = text.rfind('\n') == std::string::npos ? 0 : text.rfind('\n') + 1;
@@ -111,7 +114,9 @@ Journal Journal::read(const fs::path& run_dir) {
     fail_invalid_journal(file, cause);
   }
   if (out.sessions_.empty())
-    fail(ErrorKind::input, "{}: does not record the start of a run: start a new run", file.native());
+    fail(ErrorKind::input,
+         "{}: the journal has no record that the run started, so the run cannot be resumed: start a new run",
+         file.native());
   std::vector<CaseResult> all = std::exchange(out.run_.cases, {});
   for (size_t i = 0; i < all.size(); ++i)
     if (!state.replaced.contains(i)) out.run_.cases.push_back(std::move(all[i]));
@@ -142,8 +147,8 @@ bool Journal::is_unfinished(const fs::path& run_dir) {
 void Journal::read_line(const json& line, ReadState& state) {
   ended_ = line.contains("ended");
   if (ended_) {
-    // The run ended without repeating these rounds, which happens with --until-confident. Their results
-    // without a verdict are dropped.
+    // The resumed run finished without repeating the trials that had no verdict before the resume, which can
+    // happen with --until-confident. Drop the results of those trials.
     for (const auto& [full_name, indices] : std::exchange(state.earlier, {}))
       state.replaced.insert(indices.begin(), indices.end());
   } else if (const auto at = line.find("sitting"); at != line.end()) {
@@ -162,8 +167,9 @@ void Journal::read_result(CaseResult result, ReadState& state) {
   set_file_clock(run_, result.folder(), clock);
   const std::string full_name = result.full_name();
   discarded_[full_name] += result.attempts - 1;
-  // The seed identifies the round. Skipped cases have no seed. Older versions also recorded no seed when a
-  // lab was lost.
+  // A result replaces a result without a verdict from before the resume if both belong to the same repetition
+  // of the case. The seed identifies the repetition. A seed of 0 matches any repetition: skipped cases have
+  // no seed, and older o2lab versions recorded none when a worker died.
   std::vector<size_t>& earlier = state.earlier[full_name];
   auto same = std::ranges::find_if(earlier, [&](size_t i) { return run_.cases[i].seed == result.seed; });
   if (same == earlier.end())
@@ -181,7 +187,8 @@ void Journal::add_start(int first_lab) {
   lock_ = UniqueFd(::open((run_dir_ / name).c_str(), O_RDWR | O_CLOEXEC));
   if (!lock_) fail_errno(fmt::format("open {}", (run_dir_ / name).native()));
   if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
-    fail(ErrorKind::environment, "{}: another process is running this run: wait for it or stop it",
+    fail(ErrorKind::environment,
+         "{}: another o2lab process is still executing this run: wait for that process to finish, or stop it",
          run_dir_.native());
   drop_partial_line(run_dir_ / name);
   sessions_.push_back({first_lab, wall_offset_ns()});
@@ -209,7 +216,8 @@ void Journal::append(const json& line) {
   if (written == static_cast<ssize_t>(text.size()) && ::fdatasync(fd.get()) == 0) return;
   const bool is_short_write = written >= 0 && written < static_cast<ssize_t>(text.size());
   const int error = is_short_write ? ENOSPC : errno;
-  // Remove the incomplete line, or the next one would continue it.
+  // The write failed. Remove the partly written line from the journal, so that the next record starts on a
+  // line of its own.
   if (before >= 0 && ::ftruncate(fd.get(), before) != 0) drop_partial_line(file);
   errno = error;
   fail_errno(fmt::format("write {}", file.native()));
@@ -236,7 +244,8 @@ int Journal::aborted_attempts(const std::string& full_name) const {
   fs::path dir = first;
   for (int repeat = 2; fs::exists(dir); dir = fmt::format("{}.{}", first.native(), repeat++))
     if (!fs::exists(dir / "verdict.json")) ++out;
-  // Discarded attempts (INFRA) have no verdict.json either, but they were not aborted.
+  // Attempts that were retried after an infrastructure error also leave a directory without verdict.json.
+  // Subtract them, because no crash ended them.
   if (const auto known = discarded_.find(full_name); known != discarded_.end()) out -= known->second;
   return std::max(out, 0);
 }

@@ -15,13 +15,13 @@ namespace o2lab {
 
 /// The command as the user typed it. It is recorded only if the cases run on another host (--connect).
 struct TypedCommand {
-  std::vector<std::string> args;  ///< like RunRequest::args
+  std::vector<std::string> args;  ///< command line without the program name
   std::string dir;
-  std::string command;  ///< command that repeats the run
+  std::string command;  ///< shell command that reruns the run with the same options
   bool operator==(const TypedCommand&) const = default;
 };
-void to_json(nlohmann::json& out, const TypedCommand& typed);
-void from_json(const nlohmann::json& in, TypedCommand& typed);
+void to_json(nlohmann::json& out, const TypedCommand& command_line);
+void from_json(const nlohmann::json& in, TypedCommand& command_line);
 
 /// The GoogleTest flags that select what runs. They may come from the environment, so the command line does
 /// not always show them.
@@ -33,23 +33,24 @@ struct GtestSelection {
 
 /// The parts of a run's command line and environment that are needed to resume the run.
 struct RunRequest {
-  std::vector<std::string> args;   ///< command line without the program name, with the seed
+  std::vector<std::string> args;   ///< command line without the program name; includes --seed
   std::string dir;                 ///< working directory for relative paths in `args`
-  Shard shard;                     ///< GTEST_SHARD_INDEX, GTEST_TOTAL_SHARDS
+  Shard shard;                     ///< from GTEST_SHARD_INDEX and GTEST_TOTAL_SHARDS
   std::vector<std::string> cases;  ///< all selected cases, including those of other shards
-  /// Hash of each kernel flavour that the cases need, if it was built.
+  /// The build hash of each kernel that the cases need, keyed by kernel flavour. Kernels that were not built
+  /// are left out.
   std::map<std::string, std::string> kernels;
-  std::string image;                    ///< hash of the default image
-  std::string plan;                     ///< ID of the nightly plan; empty if there is none
-  std::string leg;                      ///< leg of that plan
-  std::optional<TypedCommand> typed;    ///< nullopt if the command was typed on this host
-  std::optional<GtestSelection> gtest;  ///< nullopt in files of older versions
+  std::string image;                    ///< build hash of the default guest image
+  std::string plan;                     ///< ID of the plan given with --plan; empty if there is none
+  std::string leg;                      ///< name of the plan's leg (kernel and case selection), from --leg
+  std::optional<TypedCommand> typed;    ///< set only if another host started the run with --connect
+  std::optional<GtestSelection> gtest;  ///< nullopt in journals written by older o2lab versions
   bool operator==(const RunRequest&) const = default;
 };
 
-/// Writes and reads progress.jsonl in a run directory. The file holds the request, followed by the result of
-/// each case. Each result is synced to disk before the next case begins, so `o2lab run --resume` can continue
-/// after any crash, as often as needed.
+/// Writes and reads progress.jsonl in a run directory. The file holds the RunRequest, followed by the result
+/// of each case. Each result is synced to disk before the next case begins, so `o2lab run --resume` can
+/// continue after any crash, as often as needed.
 ///
 /// The first start and each resumption are called sessions (the key "sitting" in the file). Each session has
 /// its own clock, because it may run on another boot or host. Each session also uses new lab numbers.
@@ -58,35 +59,41 @@ class Journal {
   static constexpr const char* name = "progress.jsonl";
 
   Journal() = default;  ///< creates a journal that writes nothing
-  /// Starts the file of a new run. Throws an infra error.
+  /// Creates the journal file of a new run. Throws ErrorKind::infra if the file cannot be written.
   Journal(const fs::path& run_dir, const RunRequest& request, const RunResult& run);
-  /// Reads the journal of an earlier session and ignores an incomplete last line. Throws an input error if
-  /// there is no such file.
+  /// Reads the journal in a run directory and ignores an incomplete last line. Throws ErrorKind::input if the
+  /// journal is missing or invalid.
   static Journal read(const fs::path& run_dir);
-  /// Reads only the request. Throws like read().
+  /// Reads only the RunRequest from the first line of the journal. Throws ErrorKind::input if the journal is
+  /// missing or invalid.
   static RunRequest read_request(const fs::path& run_dir);
   /// Returns whether the directory has a journal that does not record the end of the run. Reads only the last
   /// line.
   static bool is_unfinished(const fs::path& run_dir);
 
-  /// Starts a new session in this process, with labs numbered from `first_lab`. Throws an environment error
-  /// if another process, on this or another host, is executing the run.
+  /// Locks the journal and records that this process starts or resumes the run, with labs numbered from
+  /// `first_lab`. Throws ErrorKind::environment if another process, on this or another host, is executing the
+  /// run.
   void add_start(int first_lab);
-  /// Appends the result of a case, which may be a skip. Throws an infra error.
+  /// Appends the result of a case, including a skipped case. Throws ErrorKind::infra if the journal cannot be
+  /// written.
   void add(const CaseResult& result);
-  /// Marks the run as finished. The reports are written after this call.
+  /// Records in the journal that the run has finished. The caller writes the run's reports afterwards.
   void end();
 
   const RunRequest& asked() const { return request_; }
-  /// Returns the run with its finished cases, on the clock of the first session. If a later session repeated
-  /// a round of a case, only the last result is included.
+  /// Returns the run with the results recorded so far. All timestamps use the monotonic clock of the run's
+  /// first start. If a trial without a verdict was repeated after a resume, only the later result is
+  /// included.
   const RunResult& run() const { return run_; }
-  /// Returns whether the last session finished the run.
+  /// Returns whether the last line of the journal records that the run finished.
   bool ended() const { return ended_; }
   int starts() const { return static_cast<int>(sessions_.size()); }
-  /// Returns the first unused lab number for a new session. Also checks the event files in the run directory.
+  /// Returns the first lab number that a resumed run can use. The number is higher than any in the journal or
+  /// in the names of the run's events-N.jsonl files.
   int next_lab() const;
-  /// Returns the offset that converts the clock of this lab's session to the clock of the run.
+  /// Returns the offset that converts the timestamps of a lab to the monotonic clock of the run's first
+  /// start. The clocks differ if the lab ran after a resume on another boot or host.
   Duration clock_offset_of_lab(int lab) const;
   /// Counts the attempts of the case that were cut off by a crash of the host or the runner. Attempts that
   /// the user interrupted do not count.
@@ -101,10 +108,10 @@ class Journal {
   /// The indices in run_.cases of the results without a verdict, keyed by the full name of the case.
   using ResultsWithoutVerdict = std::map<std::string, std::vector<size_t>>;
   struct ReadState {
-    /// `earlier` is from previous sessions, whose rounds a later session repeats. `current` is from the
-    /// session that is being read.
+    /// `earlier` holds the results from before the most recently read resume, which later results may
+    /// replace. `current` holds the results read since that resume.
     ResultsWithoutVerdict earlier, current;
-    std::set<size_t> replaced;  ///< indices of results that a later result supersedes
+    std::set<size_t> replaced;  ///< indices in run_.cases of results that a later result replaces
   };
   void read_line(const nlohmann::json& line, ReadState& state);
   void read_result(CaseResult result, ReadState& state);
@@ -115,7 +122,7 @@ class Journal {
   RunResult run_;
   bool ended_ = false;
   std::vector<Start> sessions_;
-  std::map<std::string, int> discarded_;  ///< discarded attempts by case
+  std::map<std::string, int> discarded_;  ///< number of retried attempts, keyed by the full name of the case
 };
 
 }  // namespace o2lab

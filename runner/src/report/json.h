@@ -18,8 +18,8 @@ std::string verdict_json(const CaseResult& result);
 /// Returns timing.json of a case: {"case", "started_ns", "ended_ns", "intervals": [...]}.
 std::string timing_json(const CaseResult& result);
 
-/// Reads a results.json, given as a file or a run directory; throws an input error with the file name if it
-/// is invalid.
+/// Reads a results.json. `path` is the file or its run directory. Throws ErrorKind::input, naming the file,
+/// if the file is missing or invalid.
 RunResult read_results(const fs::path& path);
 
 /// Formats JSON with indentation and a final newline. Replaces bytes that are not valid UTF-8.

@@ -48,7 +48,8 @@ std::string format_bound(const std::optional<Duration>& d) {
   return d ? human(*d) : "-";
 }
 
-/// Text of <failure>, complete enough for readers who see only this file.
+/// Returns the text of a case's JUnit <failure> element. The text includes the details of the failure,
+/// because a CI system may show nothing but junit.xml.
 std::string failure_text(const CaseResult& c) {
   std::string out;
   for (const Finding& m : c.messages)
@@ -75,8 +76,9 @@ std::string output_text(const CaseResult& c) {
   return out;
 }
 
-/// `repetition` counts the results of this case in the suite, from 1. It becomes part of the name, because
-/// GitLab and others show only one result per name.
+/// Adds a <testcase> element for one result. `repetition` numbers the results of a repeated case from 1. The
+/// number becomes part of the testcase name, because GitLab and other CI systems show only one result per
+/// name.
 void add_case(pugi::xml_node suite, const std::string& classname, const CaseResult& c, int repetition) {
   pugi::xml_node node = suite.append_child("testcase");
   add_attribute(node, "classname", classname);

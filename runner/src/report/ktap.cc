@@ -14,7 +14,8 @@
 namespace o2lab {
 namespace {
 
-/// A description must not contain '#', which starts a directive.
+/// Converts a name to the description field of a KTAP result line. Replaces '#', which would start a KTAP
+/// directive.
 std::string description(const std::string& name) {
   std::string out = one_line(name);
   std::replace(out.begin(), out.end(), '#', '_');
@@ -45,7 +46,8 @@ void add_case(std::string& out, size_t number, const CaseResult& c) {
     if (c.failure != FailureClass::none)
       add_diagnostics(out, indent, fmt::format("{}: {}", c.name, name_of(c.failure)));
     for (const Finding& m : c.messages) {
-      // The failure message of a script case already starts with its file and line.
+      // Prefix the message with its file and line, unless it already starts with them, as the messages of
+      // shell script cases do.
       const std::string place = m.place(), name = place.substr(place.rfind('/') + 1);
       add_diagnostics(out, indent,
                       place.empty() || m.text.starts_with(name + ":") ? m.text : place + ": " + m.text);

@@ -8,9 +8,10 @@
 
 namespace o2lab {
 
-/// Returns results.ktap: KTAP version 1 (Documentation/dev-tools/ktap.rst) with one level of subtests for the
-/// suites. A suite fails if any of its cases fails, and is SKIP if all were skipped. Cases with class TIMEOUT
-/// have the directive TIMEOUT, errors ERROR.
+/// Returns the contents of results.ktap in KTAP version 1 (Documentation/dev-tools/ktap.rst). Each suite is a
+/// top-level test with its cases as subtests. A suite fails if any of its cases fails, and is SKIP if all its
+/// cases were skipped. A case that timed out has the directive TIMEOUT, and a case with an infrastructure
+/// error has the directive ERROR.
 std::string ktap(const RunResult& run);
 
 }  // namespace o2lab

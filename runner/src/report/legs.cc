@@ -53,7 +53,8 @@ std::vector<RunLeg> legs_of(const RunResult& run) {
     leg.run.command = part.command;
   }
   if (legs.empty()) legs.push_back({"", without_cases, {}, true});
-  // Only in a merged run does "@" in a directory name introduce the leg.
+  // In a merged run, the name of a case directory ends in "@LEG". In any other run, an "@" in the name does
+  // not denote a leg.
   const bool merged = run.statistics.contains("parts");
   for (size_t at = 0; at < run.cases.size(); ++at) {
     const std::string name = merged ? leg_of(run.cases[at]) : "";

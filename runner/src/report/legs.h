@@ -14,7 +14,7 @@ namespace o2lab {
 /// One of the runs that were merged.
 struct RunPart {
   std::string id;
-  std::string leg;   ///< empty if there is only one leg
+  std::string leg;   ///< name of this run's kernel and topology group (leg); empty if there is only one
   std::string host;  ///< host name
   KernelInfo kernel;
   std::string accel;
@@ -22,37 +22,43 @@ struct RunPart {
   Shard shard;
   uint64_t seed = 0;
   std::string command;
-  int cases = 0;  ///< number of cases from this part
+  int cases = 0;  ///< number of case results that this run contributed
 };
-/// Reads the parts from `statistics.parts` of a results.json; empty if the run was not merged.
+/// Returns the runs that were merged into `run`, from `statistics.parts` of its results.json. The result is
+/// empty if `run` is not a merged run.
 std::vector<RunPart> parts_of(const RunResult& run);
-/// Returns the leg that the case ran in, from the suffix @LEG of its directory. Returns an empty string if
-/// there is only one leg.
+/// Returns the name of the leg (the kernel and topology group of a merged run) that the case ran in, from the
+/// suffix "@LEG" of the case's directory. Returns an empty string if the run has only one leg.
 std::string leg_of(const CaseResult& result);
-/// Name to display: SUITE.NAME, with the leg if the run has several.
+/// Returns "Suite.Name", followed by the name of the leg in parentheses if the case is from a merged run with
+/// several kernels or topologies.
 std::string display_name(const CaseResult& result);
 
+/// The cases of a merged run that ran with the same --kernel and topology.
 struct RunLeg {
-  std::string name;  ///< empty if there is only one leg
-  RunResult run;     ///< the cases of the leg, with kernel, topology, seed and command of its first part
-  std::vector<size_t> cases;  ///< indices of these cases in the whole run
-  /// False if no part belongs to this leg. All of its cases are then lost, and its kernel is unknown.
+  std::string name;  ///< empty if the run has only one leg
+  RunResult run;     ///< the leg's cases, with the kernel, topology, seed and command of its first shard
+  std::vector<size_t> cases;  ///< indices of the leg's cases in the `cases` of the merged run
+  /// False if none of the merged runs belongs to this leg. All cases of the leg are then placeholders for
+  /// missing results, and the leg's kernel is unknown.
   bool has_part = false;
 };
-/// Splits a run into its legs, without empty ones; legs that have parts come first. A run that was not merged
-/// is a single leg.
+/// Splits a merged run into its legs (groups of cases with the same kernel and topology). Legs without cases
+/// are left out, and legs with only missing results come last. A run that was not merged is returned as a
+/// single leg.
 std::vector<RunLeg> legs_of(const RunResult& run);
 
 /// Keys of the cases in the history database, in the order of run.cases.
 std::vector<CaseKey> keys_of(const RunResult& run);
 
 struct Suite {
-  /// SUITE, or SUITE@LEG, because readers of JUnit and KTAP identify a case only by its names.
+  /// The name of the suite. "@LEG" is appended for a merged run with several legs (kernel and topology
+  /// groups), because CI systems identify a case only by its suite name and case name.
   std::string name;
-  std::vector<CaseResult> cases;  ///< never empty
+  std::vector<CaseResult> cases;  ///< the results of the suite's cases; never empty
 };
 
-/// Groups the cases of a leg by suite, in the order in which they first ran.
+/// Groups the cases of a leg by test suite. The suites are in the order in which they first ran.
 std::vector<Suite> by_suite(const RunLeg& leg);
 
 }  // namespace o2lab

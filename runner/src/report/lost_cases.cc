@@ -11,7 +11,8 @@ namespace o2lab {
 
 std::vector<ExpectedCase> requested_cases(const RunRequest& request, const std::string& leg) {
   const RequestOptions options = parse_request(request);
-  // Without a plan, GoogleTest assigns the cases to shards and does not record how.
+  // Without --plan, GoogleTest distributes the cases over the shards and does not record which shard got a
+  // case.
   const bool knows_shard = !request.plan.empty() || request.shard.total == 1;
   std::vector<ExpectedCase> out;
   for (const std::string& name : request.cases)
@@ -24,7 +25,8 @@ std::map<std::string, std::string> lost_rounds(const RunRequest& request, const 
   const RequestOptions options = parse_request(request);
   if (options.ends_by_outcome()) return {};
   std::map<std::string, int> results;
-  // A case that cannot run does not always have a skip result for every round.
+  // A skipped case may have a single skip result instead of one per repetition, so its missing repetitions
+  // are not reported.
   std::set<std::string> skipped;
   for (const CaseResult& one : run.cases) {
     ++results[one.full_name()];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds lost results: cases or rounds that should have run, but that no part of a merged run contains.
+// Finds missing results for `o2lab merge`: cases or repetitions that should have run, but that none of the
+// merged runs contains.
 #pragma once
 
 #include <map>
@@ -12,21 +13,22 @@
 
 namespace o2lab {
 
-/// A case that one of the parts must have.
+/// A case for which one of the merged runs must have a result.
 struct ExpectedCase {
   std::string leg;
   std::string name;
-  std::optional<int> shard = {};  ///< shard that should have run it, if that is known
+  std::optional<int> shard = {};  ///< index of the shard that should have run the case, if known
 };
 
 /// Returns the cases that a run and the other shards of the same command should have run.
 std::vector<ExpectedCase> requested_cases(const RunRequest& request, const std::string& leg);
 
-/// Returns a message for each case that has results for only some of its rounds, keyed by the full name of
-/// the case.
+/// Returns an error message for each case that has fewer results than --repeat asked for, keyed by the full
+/// name of the case.
 std::map<std::string, std::string> lost_rounds(const RunRequest& request, const RunResult& run);
 
-/// Returns the placeholder for a lost result: an infrastructure error with `message`.
+/// Returns a result that stands in for a case that should have run but has no result. The result is an
+/// infrastructure error with `message`.
 CaseResult lost_case(const std::string& full_name, const std::string& message, TimePoint at);
 
 }  // namespace o2lab

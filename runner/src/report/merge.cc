@@ -21,13 +21,15 @@
 namespace o2lab {
 namespace {
 
-/// Returns a key that is equal for all parts of one leg.
+/// Returns the key by which the input runs are grouped into legs: the leg name from the nightly plan, or else
+/// the kernel flavour, kernel hash and topology.
 std::string leg_key(const MergePart& part) {
   if (!part.asked.leg.empty()) return part.asked.leg;
   return fmt::format("{} {} {}", part.run.kernel.flavour, part.run.kernel.hash, part.run.topology);
 }
 
-/// Returns the short name of each leg, keyed by leg_key(). The name is empty if there is only one leg.
+/// Returns the display name of each leg (group of runs with the same kernel and topology), keyed by
+/// leg_grouping_key(). The name is empty if there is only one leg.
 std::map<std::string, std::string> names_of_legs(const std::vector<MergePart>& parts,
                                                  const std::vector<ExpectedCase>& expected) {
   const bool planned = std::any_of(expected.begin(), expected.end(),
@@ -51,12 +53,13 @@ std::map<std::string, std::string> names_of_legs(const std::vector<MergePart>& p
   return out;
 }
 
-/// Derives the id from the ids of the parts, so that merging the same parts again gives the same run.
-std::string merged_run_id(const std::vector<MergePart>& parts, const std::string& earliest) {
+/// Derives the ID of the merged run from the IDs of the input runs, so that merging the same runs again gives
+/// the same ID.
+std::string merged_run_id(const std::vector<MergePart>& parts, const std::string& earliest_run_id) {
   std::set<std::string> ids;
   for (const MergePart& part : parts) ids.insert(part.run.id);
   const std::string sum = sha256_of(fmt::format("{}", fmt::join(ids, "\n")));
-  return fmt::format("{}-m{}", earliest.substr(0, earliest.find('-')), sum.substr(0, 6));
+  return fmt::format("{}-m{}", earliest_run_id.substr(0, earliest_run_id.find('-')), sum.substr(0, 6));
 }
 
 int64_t wall_start(const RunResult& run) {
@@ -67,7 +70,8 @@ void refuse_duplicates(const std::vector<MergePart>& parts) {
   std::map<std::string, std::string> by_id;
   for (const MergePart& part : parts)
     if (const auto [at, is_new] = by_id.emplace(part.run.id, part.dir.native()); !is_new)
-      fail(ErrorKind::input, "{} and {} are the same run {}", at->second, part.dir.native(), part.run.id);
+      fail(ErrorKind::input, "the directories {} and {} hold the same run {}: give only one of them",
+           at->second, part.dir.native(), part.run.id);
   std::map<std::pair<std::string, std::string>, const MergePart*> by_case;
   std::set<std::string> duplicates;
   for (const MergePart& part : parts)
@@ -77,7 +81,10 @@ void refuse_duplicates(const std::vector<MergePart>& parts) {
         duplicates.insert(fmt::format("{} ({} and {})", one.full_name(), at->second->run.id, part.run.id));
     }
   if (!duplicates.empty())
-    fail(ErrorKind::input, "cases that are in two parts of one leg: {}", fmt::join(duplicates, ", "));
+    fail(
+        ErrorKind::input,
+        "cannot merge runs that contain the same case on the same kernel and topology; leave one of the runs out: {}",
+        fmt::join(duplicates, ", "));
 }
 
 nlohmann::json json_of(const RunPart& p) {
@@ -101,7 +108,7 @@ RunPart part_of(const MergePart& from, const std::string& leg) {
           from.run.command,  static_cast<int>(from.run.cases.size())};
 }
 
-/// Returns the cases that the parts should have run according to their command lines.
+/// Returns the cases that the input runs should have run according to their recorded command lines.
 std::vector<ExpectedCase> cases_requested_by(const std::vector<MergePart>& parts) {
   std::vector<ExpectedCase> out;
   std::set<std::pair<std::string, std::string>> seen;
@@ -146,17 +153,17 @@ class Merger {
 
  private:
   void add(const MergePart& part) {
-    const Duration by = clock_difference(part.run.wall_offset, out_.run.wall_offset);
+    const Duration time_offset = clock_difference(part.run.wall_offset, out_.run.wall_offset);
     const std::string& leg = legs_.at(leg_key(part));
     int highest = part.events.highest_lab();
     for (CaseResult one : part.run.cases) {
       const std::string before = one.folder();
       const std::string after = leg.empty() ? before : fmt::format("{}@{}", before, leg);
-      shift(one, by);
+      shift(one, time_offset);
       highest = std::max(highest, one.lab);
       one.lab += next_lab_;
       one.dir = after;
-      set_file_clock(out_.run, after, by + file_clock_offset(part.run, before));
+      set_file_clock(out_.run, after, time_offset + file_clock_offset(part.run, before));
       for (Artefact& file : one.artefacts)
         if (file.path.rfind(before + "/", 0) == 0) file.path = after + file.path.substr(before.size());
       if (one.flavour.empty()) one.flavour = part.run.kernel.flavour;
@@ -164,12 +171,13 @@ class Merger {
       present_.emplace(leg_key(part), one.full_name());
       out_.run.cases.push_back(std::move(one));
     }
-    out_.events.add(part.events, by, next_lab_);
+    out_.events.add(part.events, time_offset, next_lab_);
     next_lab_ += highest + 1;
     add_outcome(part, leg);
   }
 
-  /// Copies the data that affects the exit code of the part, apart from the verdicts.
+  /// Adds to the merged run everything besides the verdicts that affects the exit code of an input run: its
+  /// --rate results, unmet conditions, unfinished state and missing repetitions.
   void add_outcome(const MergePart& part, const std::string& leg) {
     RunResult& run = out_.run;
     run.statistics["parts"].push_back(json_of(part_of(part, leg)));
@@ -194,8 +202,8 @@ class Merger {
     return lost;
   }
 
-  /// Marks the run as unfinished if a shard of a plan is missing. A part records only its own cases, so
-  /// without the plan the cases of the missing shard are unknown.
+  /// Marks the merged run as unfinished if a shard of a nightly plan is not among the input runs. Each shard
+  /// records only its own cases, so without --plan the cases of the missing shard cannot be listed.
   void add_absent_shards() {
     std::map<std::string, std::set<int>> shards;  // by leg
     for (const MergePart& part : parts_) shards[leg_key(part)].insert(part.asked.shard.index);
@@ -221,7 +229,8 @@ class Merger {
     }
   }
 
-  /// Sorts the cases in the planned order, whichever shard finished first.
+  /// Sorts the cases of the merged run into their planned order, so that the order does not depend on which
+  /// shard finished first.
   void sort_cases() {
     std::map<std::pair<std::string, std::string>, size_t> positions;
     for (const ExpectedCase& one : expected_) {
@@ -266,7 +275,9 @@ MergePart read_part(const fs::path& dir) {
     out.events = read_events(out.dir);
   }
   if (!parts_of(out.run).empty())
-    fail(ErrorKind::input, "{}: is a merged run: name its parts instead", dir.native());
+    fail(ErrorKind::input,
+         "{}: this run is itself the result of `o2lab merge`: give the original run directories instead",
+         dir.native());
   if (const std::string text = read_file_or_empty(out.dir / kMergedFileName); !text.empty()) {
     const auto before = nlohmann::json::parse(text, nullptr, false);
     if (before.is_object()) out.merged_before = before.value("into", "");
@@ -287,15 +298,16 @@ void write_merged_verdicts(const RunResult& run, const fs::path& run_dir) {
 }
 
 bool add_merged(RunHistory& history, const RunResult& run, const fs::path& run_dir,
-                const std::vector<CaseEvents>& parts, const std::vector<std::string>& replaces) {
+                const std::vector<CaseEvents>& case_events, const std::vector<std::string>& replaces) {
   bool added = false, first = true;
   for (RunLeg& leg : legs_of(run)) {
     if (!leg.has_part) continue;
     if (!leg.name.empty()) leg.run.id += "-" + leg.name;
     std::vector<CaseEvents> events;
     for (const size_t at : leg.cases)
-      if (at < parts.size()) events.push_back(parts[at]);
-    // Delete the replaced runs in the same transaction as adding the first leg.
+      if (at < case_events.size()) events.push_back(case_events[at]);
+    // The first call of history.add() also deletes the runs in `replaces`, so that the deletion and the first
+    // insertion share one transaction.
     const bool is_new = history.add(leg.run, run_dir, events,
                                     std::exchange(first, false) ? replaces : std::vector<std::string>{});
     added = added || is_new;

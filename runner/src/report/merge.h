@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Combines several runs (shards or legs) into one run, for `o2lab merge`.
+// Combines several runs into one run, for `o2lab merge`. The runs may be shards of one set of cases, or may
+// use different kernels and topologies.
 #pragma once
 
 #include <string>
@@ -14,19 +15,20 @@
 
 namespace o2lab {
 
-/// The file that `o2lab merge` writes to the directory of each part. It holds the ID of the merged run.
+/// The file that `o2lab merge` writes into each input run directory. The file holds the ID of the merged run.
 inline constexpr const char* kMergedFileName = "merged.json";
 
-/// A run to merge: a shard, a leg, or both.
+/// One of the run directories given to `o2lab merge`, with its results and events.
 struct MergePart {
   fs::path dir;
   RunResult run;              ///< includes only the cases that finished
-  RunRequest asked;           ///< empty if an older version made the run, without progress.jsonl
-  EventIndex events;          ///< on the clock of the run
-  std::string merged_before;  ///< id of the run that it was already merged into; empty if none
+  RunRequest asked;           ///< how the run was started; empty for old runs without progress.jsonl
+  EventIndex events;          ///< timestamps use the monotonic clock of this input run
+  std::string merged_before;  ///< ID of an earlier merged run that contains this run; empty if none
 };
 
-/// Reads a finished or unfinished run directory. Throws an input error if it holds no run or a merged one.
+/// Reads a finished or unfinished run directory as input for a merge. Throws ErrorKind::input if the
+/// directory holds no run, or holds a run that is itself a merged run.
 MergePart read_part(const fs::path& dir);
 
 struct MergedRun {
@@ -34,25 +36,27 @@ struct MergedRun {
   EventIndex events;
   /// The case directories to copy: the current path, and the name in the new run directory.
   std::vector<std::pair<fs::path, fs::path>> folders;
-  std::vector<std::string> lost;  ///< cases that should have run but did not, one line each
+  std::vector<std::string> lost;  ///< one message for each case that lacks an expected result
 };
 
-/// Merges runs into one, on the clock of the run that started first. Parts belong to the same leg if they
-/// name the same leg or, without a name, have the same kernel and topology. Lost cases and rounds get the
-/// verdict error. Lost results and unfinished parts make the merged run unfinished. `expected` lists all
-/// planned cases in order; if it is empty, the cases that the parts selected are expected. Throws an input
-/// error if a part is given twice or if two parts of a leg have the same case.
+/// Merges runs into one. Timestamps are converted to the clock of the run that started first. Runs are
+/// grouped into legs by the leg name from the nightly plan or, without a plan, by kernel and topology.
+/// `expected` lists all planned cases in order; if it is empty, the cases that the runs selected are
+/// expected. An expected case or repetition without a result gets the verdict error. A missing result or an
+/// unfinished input run marks the merged run as unfinished. Throws ErrorKind::input if a run is given twice,
+/// or if two runs of one leg contain the same case.
 MergedRun merge_runs(const std::vector<MergePart>& parts, const std::vector<ExpectedCase>& expected = {});
 
-/// Writes verdict.json and timing.json of each case to its directory below `run_dir`, with the paths that are
-/// valid there. Timestamps use the clock of the other files in that directory. The files are replaced rather
-/// than overwritten, because they may be hard links to the originals.
+/// Rewrites verdict.json and timing.json in each case directory of the merged run, so that the artefact paths
+/// in them point into `run_dir`. The timestamps are converted back to the clock that the other files of the
+/// case use. The two files are replaced rather than overwritten in place, because they may be hard links to
+/// the files of an input run.
 void write_merged_verdicts(const RunResult& run, const fs::path& run_dir);
 
-/// Stores a merged run in the history. A stored run has one kernel, so each leg becomes a run of its own:
-/// "ID", or "ID-LEG" if there are several. Deletes the runs `replaces` in the same transaction. Returns false
-/// if everything was there already.
+/// Stores a merged run in the history. A stored run can have only one kernel, so a merged run with several
+/// legs (kernel and topology groups) is stored as one run per leg, with the ID "RUN_ID-LEG". Also deletes the
+/// stored runs whose IDs are in `replaces`. Returns false if all legs were already stored.
 bool add_merged(RunHistory& history, const RunResult& run, const fs::path& run_dir,
-                const std::vector<CaseEvents>& parts, const std::vector<std::string>& replaces = {});
+                const std::vector<CaseEvents>& case_events, const std::vector<std::string>& replaces = {});
 
 }  // namespace o2lab

@@ -17,23 +17,25 @@ namespace {
 /// The journal does not record why a run did not end, so this message lists the possible reasons.
 constexpr const char* kNoEndRecorded = "it was stopped or killed, or is still running";
 
-/// Returns the result of --rate for each case in `holder["question"]`, or an empty array if --rate was not
-/// given.
-nlohmann::json rate_answers(const nlohmann::json& holder) {
-  const auto question = holder.find("question");
-  return question != holder.end() && question->contains("rate") ? question->at("cases")
-                                                                : nlohmann::json::array();
+/// Returns the JSON array that says for each case whether its failure rate is below the limit given with
+/// --rate. `statistics` is RunResult::statistics, or the entry of one merged run in it. Returns an empty
+/// array if --rate was not given.
+nlohmann::json rate_answers(const nlohmann::json& statistics) {
+  const auto question = statistics.find("question");
+  return question != statistics.end() && question->contains("rate") ? question->at("cases")
+                                                                    : nlohmann::json::array();
 }
 
 bool is_below_rate(const nlohmann::json& answer) {
   return answer.at("answer") == name_of(RateQuestion::Answer::below);
 }
 
-/// Returns leg and full name of each case whose failure rate is below --rate.
+/// Returns the cases whose failure rate was shown to be below the limit given with --rate. Each element holds
+/// the leg name (empty unless the run was merged) and the full name of the case.
 std::set<std::pair<std::string, std::string>> cases_below_rate(const RunResult& run) {
   std::set<std::pair<std::string, std::string>> out;
-  const auto add = [&](const nlohmann::json& holder, const std::string& leg) {
-    for (const nlohmann::json& answer : rate_answers(holder))
+  const auto add = [&](const nlohmann::json& statistics, const std::string& leg) {
+    for (const nlohmann::json& answer : rate_answers(statistics))
       if (is_below_rate(answer)) out.emplace(leg, answer.at("case"));
   };
   add(run.statistics, "");
@@ -68,9 +70,9 @@ std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips) {
   return out;
 }
 
-RunResult run_from_journal(const Journal& progress) {
-  RunResult run = progress.run();
-  const RequestOptions options = parse_request(progress.asked());
+RunResult run_from_journal(const Journal& journal) {
+  RunResult run = journal.run();
+  const RequestOptions options = parse_request(journal.asked());
   for (const CaseResult& one : run.cases)
     run.duration = std::max<Duration>(run.duration, one.ended - run.started);
   if (options.ends_by_outcome()) run.statistics["sampling"] = "outcome";
@@ -80,7 +82,7 @@ RunResult run_from_journal(const Journal& progress) {
       if (one.verdict != Verdict::skip) question.add(one);
     add_rate_answer(run, question);
   }
-  if (!progress.ended()) run.unfinished = kNoEndRecorded;
+  if (!journal.ended()) run.unfinished = kNoEndRecorded;
   run.unmet = unmet_conditions(run, options.no_skips);
   return run;
 }
@@ -89,7 +91,8 @@ RunResult read_run(const fs::path& run_dir) {
   std::error_code error;
   if (!fs::exists(run_dir / Journal::name, error)) {
     RunResult run = read_results(run_dir);
-    // Earlier releases recorded an interrupt only as the reason for skipping the cases that were running.
+    // Earlier o2lab releases did not mark an interrupted run as unfinished. They only skipped the running
+    // cases with the reason "interrupted".
     const auto was_interrupted = [](const CaseResult& one) {
       return one.verdict == Verdict::skip && one.reason() == "interrupted";
     };
@@ -104,10 +107,11 @@ RunResult read_run(const fs::path& run_dir) {
     run.unmet = unmet_conditions(run, parse_request(Journal::read_request(run_dir)).no_skips);
     return run;
   }
-  // A run that was resumed and then killed still has the results.json of its earlier session.
-  const Journal progress = Journal::read(run_dir);
-  if (count_verdicts(run) < count_verdicts(progress.run()))
-    return with_tests(run_from_journal(progress), run_dir);
+  // If a run was resumed and then killed, its results.json dates from before the resume. Use the journal
+  // instead if it has more verdicts.
+  const Journal journal = Journal::read(run_dir);
+  if (count_verdicts(run) < count_verdicts(journal.run()))
+    return with_tests(run_from_journal(journal), run_dir);
   if (run.unfinished.empty()) run.unfinished = kNoEndRecorded;
   return run;
 }

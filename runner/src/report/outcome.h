@@ -14,27 +14,32 @@
 
 namespace o2lab {
 
-/// Stores the result of --until-confident in the run.
+/// Stores in the run the failure rates that `o2lab run --until-confident` estimated, as summary lines and as
+/// JSON.
 void add_rate_answer(RunResult& run, const RateQuestion& question);
 
-/// Returns one line for each condition that the run does not meet: --rate, and --no-skips if `no_skips`.
+/// Returns one message for each pass condition that the run violates: a failure rate that was not shown to be
+/// below --rate, or skipped cases if `no_skips` (--no-skips) is set.
 std::vector<std::string> unmet_conditions(const RunResult& run, bool no_skips);
 
-/// Returns the run as recorded in progress.jsonl, with `unfinished` and `unmet` filled in.
-RunResult run_from_journal(const Journal& progress);
+/// Builds the result of a run from its journal (progress.jsonl). Also records in the result whether the run
+/// finished and which of --rate and --no-skips it violated.
+RunResult run_from_journal(const Journal& journal);
 
-/// Reads a run directory of any release: results.json, or progress.jsonl if the run was killed before it
-/// wrote its reports. Fills in `unfinished` and `unmet`. Throws an input error if the directory holds no run.
+/// Reads the result of a run from a run directory written by any o2lab release. The source is results.json,
+/// or progress.jsonl if the run was killed before it wrote its reports. Also determines whether the run
+/// finished and which of --rate and --no-skips it violated. Throws ErrorKind::input if the directory holds no
+/// run.
 RunResult read_run(const fs::path& run_dir);
 
 /// Returns the reasons why the run fails regardless of the verdicts of its cases, one line each.
 std::vector<std::string> run_problems(const RunResult& run);
-/// Returns run_problems() as failed cases of a suite "o2lab", because readers of JUnit and KTAP evaluate only
-/// cases.
+/// Returns the reasons from run_level_failures() as failed cases of a synthetic suite "o2lab", or nullopt if
+/// there are none. CI systems that read JUnit or KTAP notice only failed cases.
 std::optional<Suite> run_problems_suite(const RunResult& run);
 
-/// Returns 1 if there are run_problems() or a case failed, 4 if nothing ran, otherwise 0. Failures of a case
-/// whose rate is below --rate do not count.
+/// Returns the exit code of a run: 1 if a case failed or run_level_failures() is not empty, 4 if no case ran,
+/// otherwise 0. Failures of a case do not count if its failure rate is below the limit given with --rate.
 int exit_code_of(const RunResult& run);
 
 }  // namespace o2lab

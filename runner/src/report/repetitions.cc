@@ -13,7 +13,8 @@ namespace o2lab {
 
 std::vector<std::string> repetition_lines(const RunResult& run) {
   std::vector<std::string> out = run.answers;
-  // The same case in two legs is not a repetition, because the legs run under different conditions.
+  // Compute the failure rates separately for each leg of a merged run. Legs differ in kernel or topology, so
+  // results from two legs are not repetitions of each other.
   for (const RunLeg& leg : legs_of(run)) {
     const std::vector<CaseRate> rates = repeated_case_rates(leg.run.cases);
     std::set<std::string> kernels;

@@ -10,7 +10,8 @@
 namespace o2lab {
 namespace {
 
-/// Returns the last value of "NAME VALUE" or "NAME=VALUE".
+/// Returns the value of the last occurrence of the option `name` in a command line, written as "NAME VALUE"
+/// or "NAME=VALUE".
 std::optional<std::string> option_value(const std::vector<std::string>& args, const std::string& name) {
   std::optional<std::string> value;
   for (size_t i = 0; i < args.size() && args[i] != "--"; ++i) {
@@ -25,7 +26,8 @@ std::optional<double> option_number(const std::vector<std::string>& args, const 
   return value ? std::optional(std::strtod(value->c_str(), nullptr)) : std::nullopt;
 }
 
-/// CLI11 also accepts a flag with a value, such as --no-skips=true.
+/// Returns whether a command line sets the flag `name`. The command-line parser (CLI11) also accepts a flag
+/// with a value, such as --no-skips=true or --no-skips=off.
 bool has_flag(const std::vector<std::string>& args, const std::string& name) {
   return std::ranges::any_of(args, [&](const std::string& arg) {
     if (!arg.starts_with(name + "=")) return arg == name;

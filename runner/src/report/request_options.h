@@ -12,21 +12,24 @@
 
 namespace o2lab {
 
-/// The maximum number of rounds of a run; also stands for "unlimited".
+/// The maximum number of rounds (repetitions of all selected cases) in a run. A request for unlimited
+/// repetition uses this value.
 inline constexpr int64_t kMaxRounds = 1000000;
-/// Returns the number of rounds for --repeat and --gtest_repeat, which multiply.
+/// Returns how often each case runs: the product of --repeat and --gtest_repeat, at most kMaxRounds. A
+/// negative --gtest_repeat gives kMaxRounds.
 int count_rounds(int64_t repeat, int64_t gtest_repeat);
 
 struct RequestOptions {
   int rounds = 1;
-  std::string filter = "*";  ///< --gtest_filter
+  std::string filter = "*";  ///< value of --gtest_filter
   bool no_skips = false;
   bool until_fail = false;
-  std::optional<RateQuestion::Options> question;  ///< --until-confident
+  std::optional<RateQuestion::Options> question;  ///< set if --until-confident was given
 
-  /// Returns whether the number of rounds depends on the results. `rounds` does not apply then.
+  /// Returns whether the cases repeat until a result stops them (--until-fail or --until-confident), instead
+  /// of a fixed number of times.
   bool ends_by_outcome() const { return until_fail || question; }
-  /// True if `filter` selects the case.
+  /// Returns whether the --gtest_filter pattern selects the case.
   bool selects(const std::string& full_name) const;
 };
 

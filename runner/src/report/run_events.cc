@@ -24,31 +24,32 @@ std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir) {
   return out;
 }
 
-EventIndex gather_events(const fs::path& run_dir, const Journal* progress) {
+EventIndex gather_events(const fs::path& run_dir, const Journal* journal) {
   EventIndex out;
   out.add_file(run_dir / "events.jsonl");
   for (const auto& [lab, file] : lab_event_files(run_dir))
     // A run may have been killed after it copied a lab's events to events.jsonl but before it deleted the
     // lab's file.
     if (!out.has_lab(lab))
-      out.add_file(file, lab, progress != nullptr ? progress->clock_offset_of_lab(lab) : Duration());
+      out.add_file(file, lab, journal != nullptr ? journal->clock_offset_of_lab(lab) : Duration());
   return out;
 }
 
 EventIndex read_events(const fs::path& run_dir) {
   std::error_code error;
-  // Only the per-lab files need their clocks converted.
+  // The journal is needed only for the clock offsets of the per-lab event files. The timestamps in
+  // events.jsonl have already been converted.
   if (lab_event_files(run_dir).empty() || !fs::exists(run_dir / Journal::name, error))
     return gather_events(run_dir, nullptr);
-  const Journal progress = Journal::read(run_dir);
-  return gather_events(run_dir, &progress);
+  const Journal journal = Journal::read(run_dir);
+  return gather_events(run_dir, &journal);
 }
 
-std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* progress) {
+std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* journal) {
   try {
-    events = gather_events(run_dir, progress);
+    events = gather_events(run_dir, journal);
     events.write(run_dir / "events.jsonl",
-                 progress != nullptr ? progress->run().wall_offset : wall_offset_ns());
+                 journal != nullptr ? journal->run().wall_offset : wall_offset_ns());
   } catch (const Error& error) {
     return error.what();
   }

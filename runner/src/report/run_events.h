@@ -11,19 +11,20 @@
 
 namespace o2lab {
 
-/// Returns the per-lab event files that have not been joined yet, sorted by lab number.
+/// Returns the lab number and path of each events-N.jsonl file in the run directory, sorted by lab number.
+/// These files exist until they are joined into events.jsonl.
 std::vector<std::pair<int, fs::path>> lab_event_files(const fs::path& run_dir);
 
-/// Indexes events.jsonl and the per-lab files. `progress` provides the clock offsets of a resumed run; it may
-/// be null if the run was never resumed.
-EventIndex gather_events(const fs::path& run_dir, const Journal* progress);
+/// Indexes a run's events.jsonl and its per-lab events-N.jsonl files. `journal` provides the clock offsets of
+/// a resumed run; it may be null if the run was never resumed.
+EventIndex gather_events(const fs::path& run_dir, const Journal* journal);
 
-/// Calls gather_events() with the run's progress.jsonl, if that exists. The index is empty if there are no
-/// events.
+/// Indexes all event files of a run directory. Takes the clock offsets from the run's journal
+/// (progress.jsonl), if there is one. The index is empty if the run has no events.
 EventIndex read_events(const fs::path& run_dir);
 
 /// Joins all event files of the run into events.jsonl and deletes the per-lab files. Returns an error message
 /// if a file cannot be read or written, otherwise an empty string.
-std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* progress = nullptr);
+std::string join_events(const fs::path& run_dir, EventIndex& events, const Journal* journal = nullptr);
 
 }  // namespace o2lab

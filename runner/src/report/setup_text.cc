@@ -15,7 +15,7 @@ namespace o2lab {
 
 namespace {
 
-/// Groups cases by a descriptive text, in the order in which the texts first appear.
+/// Groups case names by the description of the kernel or cluster configuration that the cases ran on.
 class CaseGroups {
  public:
   void add(const std::string& text, const std::string& case_name) {
@@ -46,7 +46,8 @@ class CaseGroups {
   std::set<std::string> all_;
 };
 
-/// Runs of earlier releases have no description, but they list their patches.
+/// Returns the description of a kernel. Runs from earlier o2lab releases did not store one, so it is then
+/// built from the kernel version and the number of patches.
 std::string description_of(const KernelInfo& kernel) {
   if (!kernel.description.empty() || kernel.version.empty()) return kernel.description;
   if (kernel.series.empty()) return kernel.version + ", no patches added";

@@ -14,20 +14,21 @@ namespace o2lab {
 std::string kernel_label(const std::string& name, const std::string& description);
 
 struct SetupLines {
-  /// A kernel or a set-up, and the cases that use it.
+  /// The description of one kernel or cluster configuration, and the cases that ran on it.
   struct Line {
     std::string text;
-    std::string cases;  ///< the names of the cases, or their number if there are many; empty: all cases
+    std::string cases;  ///< the case names, or "N cases" if there are many; empty if all cases used it
     std::string with_cases() const { return cases.empty() ? text : text + ", for " + cases; }
   };
-  std::vector<Line> kernels;   ///< never empty if the run has a kernel
-  std::vector<Line> clusters;  ///< empty if no case had nodes
+  std::vector<Line> kernels;   ///< one line per kernel; never empty if the run has a kernel
+  std::vector<Line> clusters;  ///< one line per cluster configuration; empty if no case started nodes
 };
 
 /// Groups the cases by kernel and by cluster set-up, the largest group first.
 SetupLines setup_lines(const RunResult& run);
 
-/// Returns the lines "kernel    …" and "cluster   …" of the terminal summary.
+/// Formats the kernels and cluster configurations of a run as the lines labelled "kernel" and "cluster" in
+/// the terminal summary.
 std::string setup_summary(const SetupLines& lines);
 
 }  // namespace o2lab

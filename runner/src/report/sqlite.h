@@ -15,16 +15,16 @@ struct sqlite3_stmt;
 
 namespace o2lab {
 
-/// A prepared statement. The Database must outlive it. Any error throws an environment error with the
-/// statement.
+/// A prepared SQLite statement. The Database must outlive it. On an SQLite error, the methods throw
+/// ErrorKind::environment with a message that includes the SQL text.
 class Statement {
  public:
-  /// Binds the next parameter, starting with the first.
+  /// Binds a value to the next unbound "?" parameter of the statement, from left to right.
   Statement& bind(const std::string& text);
   Statement& bind(int64_t number);
   Statement& bind(int number) { return bind(int64_t{number}); }
   Statement& bind(double number);
-  Statement& bind(const std::optional<Duration>& time);  ///< as nanoseconds, or NULL
+  Statement& bind(const std::optional<Duration>& time);  ///< binds nanoseconds, or NULL for nullopt
   /// Goes to the next row; false if there is none.
   bool step();
   /// Runs the statement to its end and resets it for new parameters.
@@ -47,10 +47,11 @@ class Statement {
   int bound_ = 0;
 };
 
-/// Connection to an SQLite file that several processes may use. Waits up to 20 s for their locks.
+/// A connection to an SQLite file that several processes may use. Waits up to 20 s for a lock that another
+/// process holds.
 class Database {
  public:
-  /// Opens or creates the file; throws an environment error with its name.
+  /// Opens or creates the database file. Throws ErrorKind::environment, naming the file, if that fails.
   explicit Database(const fs::path& file);
   Statement prepare(const std::string& sql) { return {db_.get(), sql}; }
   /// Runs SQL without parameters or results.

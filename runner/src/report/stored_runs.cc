@@ -30,8 +30,10 @@ bool is_run_dir(const fs::path& dir) {
 std::string no_ordinary_run(const fs::path& run_dir) {
   std::error_code error;
   for (const char* name : {"matrix.json", "against.json", "bisect.json", "try.json"})
-    if (fs::exists(run_dir / name, error)) return "its cases ran on several kernels";
-  return fs::exists(run_dir / kReproductionName, error) ? "it was meant to reproduce a failure" : "";
+    if (fs::exists(run_dir / name, error)) return "the run tested its cases on several kernels";
+  return fs::exists(run_dir / kReproductionName, error)
+             ? "the run was started by `o2lab repro` or `o2lab bisect` to provoke a known failure"
+             : "";
 }
 
 bool is_merge_part(const fs::path& run_dir) {
@@ -52,26 +54,27 @@ RunHistory open_history(const fs::path& results) {
   return out;
 }
 
-RunHistory open_history_for_run(const std::string& runs, const fs::path& results) {
+RunHistory open_history_for_run(const std::string& run_argument, const fs::path& results) {
   std::error_code error;
-  const fs::path sibling_history = fs::canonical(runs, error).parent_path() / kHistoryName;
-  if (!error && !runs.empty() && is_run_dir(runs) && fs::exists(sibling_history, error))
+  const fs::path sibling_history = fs::canonical(run_argument, error).parent_path() / kHistoryName;
+  if (!error && !run_argument.empty() && is_run_dir(run_argument) && fs::exists(sibling_history, error))
     return RunHistory(sibling_history);
   return open_history(results);
 }
 
-std::string resolve_run_argument(RunHistory& history, const std::string& runs) {
-  if (!is_run_dir(runs)) return runs;
-  if (is_merge_part(runs))
+std::string resolve_run_argument(RunHistory& history, const std::string& run_argument) {
+  if (!is_run_dir(run_argument)) return run_argument;
+  if (is_merge_part(run_argument))
     fail(
         ErrorKind::input,
-        "{}: this run is a part of a merged run: name the merged run instead, or create it with `o2lab merge`",
-        runs);
-  if (const std::string reason = no_ordinary_run(runs); !reason.empty())
-    fail(ErrorKind::input, "{}: {}, so it cannot be compared with other runs", runs, reason);
-  const RunResult run = read_run(runs);
-  import_run(history, run, runs);
-  // A run with several legs is stored as separate runs "ID-LEG".
+        "{}: this run is a part of a merged run and is not stored on its own: give the directory of the merged run instead, which `o2lab merge` creates",
+        run_argument);
+  if (const std::string reason = no_ordinary_run(run_argument); !reason.empty())
+    fail(ErrorKind::input, "{}: {}, so it cannot be compared with other runs", run_argument, reason);
+  const RunResult run = read_run(run_argument);
+  import_run(history, run, run_argument);
+  // A merged run with several kernels or topologies is stored as separate runs with the IDs "RUN_ID-LEG", so
+  // return a pattern that matches them all.
   return history.runs(run.id).empty() ? run.id + "-*" : run.id;
 }
 
@@ -106,9 +109,10 @@ std::vector<std::string> unfinished_runs_in(const fs::path& results, int64_t sin
   return out;
 }
 
-Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& parts) {
+Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<CaseEvents>& case_events) {
   try {
-    // Merged runs and their parts belong to the user's history, wherever the parts are stored.
+    // Merged runs and their input runs use the user's default history database, even if they are in a
+    // directory given with --results.
     const bool is_merge_related = is_merge_part(run_dir) || !parts_of(run).empty();
     // The path is made canonical because parent_path() of "results/ID/" is "results/ID".
     RunHistory history =
@@ -119,7 +123,7 @@ Past remember(const RunResult& run, const fs::path& run_dir, const std::vector<C
         std::ranges::any_of(run.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
     if (any_ran && !contains(run.command, "--no-faults") && no_ordinary_run(run_dir).empty() &&
         !is_merge_related)
-      history.add(run, run_dir, parts, {run.id});
+      history.add(run, run_dir, case_events, {run.id});
     return past;
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: this run could not be stored in the history: {}\n", error.what());

@@ -14,8 +14,9 @@
 namespace o2lab {
 namespace {
 
-/// Finds the event in which `survivor` wrongly declared the running node `dead` to be down. That mistake is
-/// the cause of writes after a fence.
+/// Finds the event in which the node `survivor` declared the node `dead` to be down although that node was
+/// still running. This false detection is the root cause when the audit finds disk writes from a node that
+/// was considered fenced.
 std::optional<CaseSummaryEntry> false_death_event(int dead, int survivor, const std::vector<Event>& events) {
   bool is_running = false;
   for (const Event& e : events) {
@@ -30,8 +31,8 @@ std::optional<CaseSummaryEntry> false_death_event(int dead, int survivor, const 
   return {};
 }
 
-/// Returns the entry for a node death. An error event of the node in the 5 s before its death is preferred,
-/// because it usually shows the cause.
+/// Returns the summary entry for an unexpected node death. If the node logged an error event in the 5 s
+/// before its death, the entry describes that event, because it usually shows the cause.
 CaseSummaryEntry entry_of_death(const Finding& finding, const std::vector<Event>& events) {
   const Event* chosen = nullptr;
   for (const Event& e : events) {
@@ -47,8 +48,8 @@ CaseSummaryEntry entry_of_death(const Finding& finding, const std::vector<Event>
           chosen->source == event_source::kConsole ? chosen->fields.value("title", "") : ""};
 }
 
-/// Returns the entry for a finding with a known time. Returns nullopt for other findings, such as failed
-/// expectations, which show only the effect of an earlier problem.
+/// Returns the summary entry for a finding whose exact time is known. Returns nullopt for other findings,
+/// such as failed assertions, which show only the effect of an earlier problem.
 std::optional<CaseSummaryEntry> entry_of(const Finding& finding, const CaseResult& result,
                                          const std::vector<Event>& events) {
   switch (finding.kind) {

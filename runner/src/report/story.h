@@ -11,19 +11,19 @@
 
 namespace o2lab {
 
-/// An action, expectation or problem, and its time.
+/// One timestamped line in the HTML report's summary of a case: an action of the case, or a problem.
 struct CaseSummaryEntry {
   TimePoint at;
   std::string text;
   int node = 0;           ///< node whose console log shows the problem; 0 if none
-  std::string line = {};  ///< text to find in that console
+  std::string line = {};  ///< text by which to find the problem in that node's console log
 };
 
 /// Returns the steps and injected faults of a case, in order. `events` are the events of the case.
 std::vector<CaseSummaryEntry> case_actions(const std::vector<Event>& events);
 
-/// Returns one sentence for each expected node death and each bounded interval, followed by the expectations
-/// that all cases share.
+/// Describes what had to happen for the case to pass. Returns one sentence for each expected node death and
+/// for each measured interval with bounds, followed by one sentence on the checks that apply to every case.
 std::vector<std::string> case_expectations(const CaseResult& result, const std::vector<Event>& events);
 
 /// Returns the first problem of a failed case, or nullopt if the case did not fail. The first problem is the

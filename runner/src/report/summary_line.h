@@ -10,9 +10,9 @@ namespace o2lab {
 
 struct Counts {
   int passed = 0;
-  int failed = 0;  ///< verdicts fail and error, without expected failures
+  int failed = 0;  ///< cases with the verdict fail or error, not counting expected failures
   int skipped = 0;
-  int errors = 0;    ///< how many of `failed` are errors
+  int errors = 0;    ///< cases with an infrastructure error; also counted in `failed`
   int expected = 0;  ///< expected failures (cases/expected.toml); not included in `failed`
   int retried = 0;   ///< cases with more than one attempt, whatever the result
 };
@@ -22,8 +22,8 @@ Counts count(const std::vector<CaseResult>& cases);
 /// Returns the last line that a run prints, such as "12 passed, 1 failed, 2 skipped".
 std::string summary_line(const Counts& counts);
 
-/// Formats the duration of a run: "47.4 s", or with --clock "12.9 s real time, 47.4 s lab time (--clock
-/// auto)".
+/// Formats the duration of a run, such as "47.4 s". If the run used --clock, the nodes' clock (lab time) may
+/// have run faster than real time, so both are given: "12.9 s real time, 47.4 s lab time (--clock auto)".
 std::string took(const RunResult& run);
 
 }  // namespace o2lab

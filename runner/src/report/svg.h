@@ -17,14 +17,14 @@ namespace o2lab {
 /// scale, which starts at 0. The colours come from the report's style sheet.
 std::string interval_svg(const Interval& interval);
 
-/// Selects at most `limit` events of a case for the timeline, oldest first. Drops informational events before
-/// faults and failures.
+/// Selects at most `limit` events of a case for the timeline, oldest first. If there are more, informational
+/// events are dropped first, and faults and failures last.
 std::vector<Event> timeline_events(const CaseResult& result, const std::vector<Event>& events,
                                    size_t limit = 180);
 
 /// Data for the timeline of one case.
 struct TimelineData {
-  std::vector<Event> shown;  ///< timeline_events()
+  std::vector<Event> shown;  ///< the events to draw, selected by timeline_events()
   std::vector<Span> spans;
   std::map<int, std::vector<TimePoint>> beats;  ///< heartbeat writes that reached the disk, by node
   std::optional<TimePoint> first_problem;
@@ -36,7 +36,8 @@ struct TimelineData {
 /// an empty string if there are no events.
 std::string timeline_svg(const CaseResult& result, const TimelineData& view);
 
-/// Returns the SVG definitions of the event marks, which each page must include once.
+/// Returns the SVG <defs> element with the shapes of the timeline's event symbols. Each HTML page must
+/// include it once.
 std::string timeline_symbols();
 
 }  // namespace o2lab

@@ -14,21 +14,23 @@ namespace o2lab {
 /// Removes terminal control sequences (ECMA-48 CSI and OSC) and carriage returns from console text.
 std::string strip_terminal(std::string_view text);
 
-/// Escapes text for HTML, also within quoted attributes. Applies xml_chars() first.
+/// Escapes text for HTML, also within quoted attributes. Also replaces characters that are not allowed in
+/// XML.
 std::string html(std::string_view text);
 
 /// Returns the failure class and the complete first message. The first line alone is not enough, because
 /// GoogleTest prints the compared values in later lines.
 std::string full_reason(const CaseResult& result);
 
-/// Encodes a relative path for href: percent-encodes all bytes except unreserved ones and '/' (RFC 3986), so
-/// that it cannot end the attribute or name a scheme.
+/// Percent-encodes a relative path for an HTML href attribute. Encodes all bytes except '/' and the
+/// unreserved characters of RFC 3986, so that the path can neither end the attribute nor start with a URL
+/// scheme.
 std::string href(std::string_view path);
 
 /// First line of a kernel report, as on the console.
 std::string first_line(const CaseKernelReport& report);
 
-/// Returns the first or last `lines` lines.
+/// head() returns the first `lines` lines of a text, and tail() returns the last `lines` lines.
 std::string head(std::string_view text, size_t lines);
 std::string tail(std::string_view text, size_t lines);
 

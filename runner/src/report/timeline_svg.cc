@@ -13,7 +13,7 @@
 namespace o2lab {
 namespace {
 
-// Keep in sync with html_timeline_script.h.
+// The left margin, plot width and letter width must equal LEFT, PLOT and LETTER in html_timeline_script.h.
 constexpr double left_margin = 64;
 constexpr double plot_width = 920;
 constexpr double width = left_margin + plot_width + 16;
@@ -23,13 +23,14 @@ constexpr double marks_height = 30;
 constexpr double beats_height = 8;
 constexpr double peer_height = 6;
 constexpr size_t max_peers = 16;
-// Limits for the spans that show when a node saw a peer as up or was connected to it. Thousands of spans
-// would be unreadable. Each pair of nodes still gets a few, because an empty row would look as if the two had
-// never been connected.
+// Limits for the number of bars that show when a node saw a peer as up or was connected to it. Thousands of
+// bars would be unreadable. Each pair of nodes still gets a few, because an empty row would look as if the
+// two nodes had never been connected.
 constexpr size_t max_peer_spans = 240;
 constexpr size_t min_spans_per_pair = 3;
 
-/// The smallest step of 1, 2 or 5 times a power of ten that gives at most ten ticks.
+/// Returns the distance in seconds between the ticks of a time axis that is `seconds` long. The distance is
+/// the smallest value of 1, 2 or 5 times a power of ten that gives at most ten ticks.
 double tick_step(double seconds) {
   const double rough = std::max(seconds, 1e-6) / 10;
   const double power = std::pow(10, std::floor(std::log10(rough)));
@@ -58,7 +59,8 @@ struct Extent {
   double to;
 };
 
-/// Reserves horizontal space in a lane. Returns false if the space overlaps an earlier reservation.
+/// Reserves horizontal space for a text label in one lane of the timeline. Returns false if `wanted` overlaps
+/// a range in `taken`.
 bool reserve_extent(std::vector<Extent>& taken, Extent wanted) {
   for (const Extent& s : taken)
     if (wanted.from < s.to && s.from < wanted.to) return false;
@@ -69,7 +71,7 @@ bool reserve_extent(std::vector<Extent>& taken, Extent wanted) {
 struct Lane {
   double top = 0;
   double height = 0;
-  std::vector<int> peers;  ///< in the order of their rows
+  std::vector<int> peers;  ///< numbers of the peer nodes that have a row in this lane, from top to bottom
   double marks() const { return top + marks_height / 2; }
   double beats() const { return top + marks_height; }
   double peer(int number) const {
@@ -99,7 +101,8 @@ class TimelineRenderer {
       out_ += fmt::format(R"(<text class="lane" x="0" y="{:.0f}">{}</text>)", lane.marks() + 4, name);
     out_ += fmt::format(R"(<svg x="{}" width="{}" height="{:.0f}">)", left_margin, plot_width, bottom_ + 22);
     draw_axis();
-    // Use seconds as coordinates and scale the group, so that zooming changes only one number.
+    // The x coordinates within this SVG group are seconds, and a transform scales them to pixels. Zooming
+    // then has to change only the scale factor.
     out_ += fmt::format(R"x(<g class="x" transform="scale({:.4f} 1)">)x", plot_width / seconds_);
     draw_spans();
     draw_heartbeats();
@@ -202,7 +205,8 @@ class TimelineRenderer {
     std::map<std::string, std::vector<Extent>> taken;
     const auto x_of = [&](const Event& e) { return plot_width * seconds(e.at) / seconds_; };
     for (const Event& e : view_.shown) taken[lane_of(e)].push_back({x_of(e) - 7, x_of(e) + 7});
-    // Label problems and faults first, then the others where there is space.
+    // Place the text labels of problems and injected faults first. Other events get a label only if space is
+    // left.
     std::map<const Event*, std::string> labels;
     for (const bool important : {true, false})
       for (const Event& e : view_.shown) {

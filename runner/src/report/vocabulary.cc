@@ -15,9 +15,10 @@ namespace {
 
 constexpr size_t kMaxLabelLength = 120;
 
-/// Defines how an event is displayed. The first rule that has the event's type and a matching condition
-/// applies. A condition is "key=value", "key~substring" or empty. In a label, {field} is replaced by the
-/// value of that field. An empty label is derived from the event's kind.
+/// Defines how one type of event is displayed in the timeline. The first rule whose type and condition match
+/// an event applies. The condition tests a field of the event: "key=value" for equality, "key~text" for a
+/// substring, or empty to match always. In the label, {field} is replaced by the value of that field. If the
+/// label is empty, label_of() builds one from the event's kind.
 struct Rule {
   EventType type;
   const char* condition;
@@ -27,7 +28,7 @@ struct Rule {
 
 constexpr Rule kRules[] = {
     {event_type::kGuestClock, "", Mark::hidden, ""},
-    // Membership and connections restored from a checkpoint.
+    // Hide the membership and connection events that only replay the state saved in a checkpoint.
     {event_type::kMembershipChange, "restored=true", Mark::hidden,
      "node {node} was {event} at the checkpoint"},
     {event_type::kConnection, "restored=true", Mark::hidden,

@@ -21,21 +21,21 @@ void write_case_reports(const CaseResult& result, const fs::path& run_dir) {
   write_file(dir / "timing.json", timing_json(result));
 }
 
-void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& parts, const fs::path& run_dir,
-                       ReportExtras extras) {
+void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& case_events,
+                       const fs::path& run_dir, ReportExtras extras) {
   read_case_files(run, run_dir, extras);
   constexpr size_t kPageBytes = 8 << 20;
   size_t pages = 1;
-  const OverflowPages further{kPageBytes, [&](const std::string& name, const std::string& text) {
-                                write_file(run_dir / name, text);
-                                ++pages;
-                              }};
+  const OverflowPages overflow_pages{kPageBytes, [&](const std::string& name, const std::string& text) {
+                                       write_file(run_dir / name, text);
+                                       ++pages;
+                                     }};
   const std::vector<std::pair<const char*, std::function<std::string()>>> files = {
       {"run.json", [&] { return run_json(run); }},
       {"results.json", [&] { return results_json(run); }},
       {"results.ktap", [&] { return ktap(run); }},
       {"junit.xml", [&] { return junit_xml(run); }},
-      {"index.html", [&] { return index_html(run, parts, extras, further); }},
+      {"index.html", [&] { return index_html(run, case_events, extras, overflow_pages); }},
   };
   std::string errors;
   for (const auto& [name, text] : files) {
@@ -45,9 +45,10 @@ void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& part
       errors += fmt::format("{}{}: {}", errors.empty() ? "" : "; ", name, error.what());
     }
   }
-  // An earlier report of this run may have had more pages.
+  // Delete leftover cases-N.html files, in case an earlier report of this run had more pages.
   for (std::error_code ignored; fs::remove(run_dir / html_page_name(pages + 1), ignored);) ++pages;
-  if (!errors.empty()) fail(ErrorKind::infra, "reports of the run are incomplete: {}", errors);
+  if (!errors.empty())
+    fail(ErrorKind::infra, "some report files of the run could not be written: {}", errors);
 }
 
 }  // namespace o2lab

@@ -12,13 +12,14 @@
 namespace o2lab {
 
 /// Creates the directory of the case (CaseResult::folder()) and writes verdict.json and timing.json to it.
-/// Throws an infra error.
+/// Throws ErrorKind::infra if that fails.
 void write_case_reports(const CaseResult& result, const fs::path& run_dir);
 
 /// Writes run.json, results.json, results.ktap, junit.xml and index.html. A large run also gets cases-N.html.
-/// If a file cannot be written, writes the others and then throws an infra error that names all failed files.
-/// `parts` comes from split_events(). `extras` is completed by read_case_files().
-void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& parts, const fs::path& run_dir,
-                       ReportExtras extras = {});
+/// If a file cannot be written, writes the other files and then throws ErrorKind::infra, naming all files
+/// that failed. `case_events` comes from split_events_by_case(). The heartbeat writes and console logs are
+/// added to `extras` here.
+void write_run_reports(const RunResult& run, const std::vector<CaseEvents>& case_events,
+                       const fs::path& run_dir, ReportExtras extras = {});
 
 }  // namespace o2lab

@@ -46,8 +46,8 @@ std::set<CaseKey> environments_of(const SamplesByCase& sides) {
   return out;
 }
 
-/// Finds the case in the first set that corresponds to a case in the second set. An environment is a kernel
-/// flavour together with a topology.
+/// Finds, for a case in the second set of results, the case in the first set (the baseline) to compare it
+/// with. In this class, "environment" means a kernel flavour together with a topology.
 class Pairing {
  public:
   Pairing(const SamplesByCase& a, const SamplesByCase& b)
@@ -56,7 +56,8 @@ class Pairing {
   SamplesByCase::const_iterator find_baseline(const CaseKey& after) const {
     const auto same = a_.find(after);
     if (same != a_.end() || environments_a_.count(without_name(after)) > 0) return same;
-    // If the two sets ran in different environments, pair the case across those environments.
+    // The baseline has nothing in this environment. Match the case by name alone, provided that each set ran
+    // it in exactly one environment that the other set lacks.
     const auto only = find_unique(a_, after.name);
     if (only == a_.end() || environments_b_.count(without_name(only->first)) > 0) return a_.end();
     return find_unique(b_, after.name) == b_.end() ? a_.end() : only;
@@ -79,23 +80,24 @@ class Pairing {
   std::set<CaseKey> environments_a_, environments_b_;
 };
 
-/// Returns the median change of the intervals of each case, as a logarithm. The intervals of one case are not
-/// independent, so they count as one value.
-std::vector<double> log_changes_by_case(const std::vector<ComparedInterval>& all, bool whole) {
+/// Returns one value per case: the median of ln(duration in b / duration in a) over the case's intervals. The
+/// intervals of one case are not independent, so they count as one value. If `whole_case` is set, only the
+/// total duration of each case is used, otherwise only its other intervals.
+std::vector<double> log_changes_by_case(const std::vector<ComparedInterval>& intervals, bool whole_case) {
   std::map<std::string, std::vector<double>> by_case;
-  for (const ComparedInterval& i : all)
+  for (const ComparedInterval& i : intervals)
     if (const double before = median(i.a), after = median(i.b);
-        (i.name == kWholeCase) == whole && before > 0 && after > 0)
+        (i.name == kWholeCase) == whole_case && before > 0 && after > 0)
       by_case[i.label()].push_back(std::log(after / before));
   std::vector<double> out;
   for (const auto& [label, values] : by_case) out.push_back(median(values));
   return out;
 }
 
-void correct_for_multiple_tests(Comparison& c) {
+void correct_for_multiple_tests(Comparison& comparison) {
   std::vector<double> p;
   std::vector<ComparedInterval*> known;
-  for (ComparedInterval& i : c.intervals) {
+  for (ComparedInterval& i : comparison.intervals) {
     if (!i.shift.known) continue;
     known.push_back(&i);
     p.push_back(i.p);
@@ -103,10 +105,10 @@ void correct_for_multiple_tests(Comparison& c) {
   const std::vector<bool> holds = benjamini_hochberg(p);
   for (size_t i = 0; i < known.size(); ++i) {
     known[i]->holds = holds[i];
-    c.hold += holds[i] ? 1 : 0;
-    c.differ += known[i]->shift.differs() ? 1 : 0;
+    comparison.hold += holds[i] ? 1 : 0;
+    comparison.differ += known[i]->shift.differs() ? 1 : 0;
   }
-  c.looked_at = known.size();
+  comparison.looked_at = known.size();
 }
 
 }  // namespace

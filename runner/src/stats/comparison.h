@@ -18,62 +18,68 @@ struct Sample {
   std::string topology = {};                            ///< topology, which sets the timeouts
 };
 
-/// A case that occurs in both sets. Both ran it on the same kernel flavour and topology, unless the sets have
-/// none in common.
+/// A case that occurs in both compared sets of results. Normally both sets ran it on the same kernel flavour
+/// and topology. Results from different flavours or topologies are compared only if the sets have no such
+/// combination in common.
 struct ComparedCase {
   std::string test;
-  /// The kernel flavour and topology, such as "debug, kernel-defaults" or "lab against debug". Empty if both
-  /// sets used the same single one.
+  /// The kernel flavour and topology that the case ran on, such as "debug, kernel-defaults". If the two
+  /// compared sets differ in these, both are named, as in "stock against debug". Empty if all cases of both
+  /// sets used the same flavour and topology.
   std::string on;
   std::string label() const { return on.empty() ? test : test + " on " + on; }
 };
 
-/// An interval of a case, measured in both sets.
+/// The durations of one named interval of a case in both compared sets of results.
 struct ComparedInterval : ComparedCase {
   std::string name;
   std::vector<double> a, b;
   Shift shift;
-  double p = 1;        ///< p-value of the shift: shift_p_value()
-  bool holds = false;  ///< still significant after correction for multiple tests: benjamini_hochberg()
-  /// Returns "slower by 0.8 s, 95 % CI 0.3 to 1.4 s", "no difference shown (…)" or "too few to tell …".
+  double p = 1;        ///< p-value of the difference in duration (Mann-Whitney test)
+  bool holds = false;  ///< the difference is significant after the Benjamini-Hochberg correction
+  /// Describes the change of the duration, as in "slower by 0.8 s, 95 % CI 0.3 to 1.4 s", or says that the
+  /// change is not significant or that there are too few measurements.
   std::string text() const;
 };
 
 struct ComparedVerdict : ComparedCase {
   int a_ran = 0, a_failed = 0, b_ran = 0, b_failed = 0;
-  double p = 1;  ///< fisher(): probability of such a difference if both rates are equal
+  double p = 1;  ///< p-value of the difference between the two failure rates (Fisher's exact test)
 };
 
-/// The change of one kind of duration over all cases that occur in both sets. Each case contributes one
-/// relative change. For a case with several intervals, that is their median change.
+/// The typical relative change of duration over all cases that occur in both compared sets of results. Each
+/// case contributes one ratio. For a case with several measured intervals, the ratio is the median over its
+/// intervals.
 struct OverallChange {
-  std::string name;  ///< "whole case", "other intervals"
+  std::string name;  ///< which durations were compared: "whole case" or "other intervals"
   size_t pairs = 0;
-  Shift shift;  ///< shift of ln(b / a)
-  /// Returns a text such as "slower by 3.1 %, 95 % CI 1.0 to 5.2 % (84 pairs)".
+  Shift shift;  ///< estimate of ln(later duration / baseline duration)
+  /// Describes the change, as in "slower by 3.1 %, 95 % CI 1.0 to 5.2 % (84 pairs)", where each pair is one
+  /// case.
   std::string text() const;
 };
 
 struct Comparison {
   std::vector<OverallChange> overall;
   std::vector<ComparedInterval> intervals;
-  std::vector<ComparedVerdict> new_failures;  ///< never failed in a, failed in b
-  std::vector<ComparedVerdict> mended;        ///< failed in a, never in b
-  int in_both = 0;                            ///< number of cases that ran in both
+  std::vector<ComparedVerdict> new_failures;  ///< cases that never failed in set a, but failed in set b
+  std::vector<ComparedVerdict> mended;        ///< cases that failed in set a, but never in set b
+  int in_both = 0;                            ///< number of cases that ran in both sets
   std::vector<std::string> only_a, only_b;    ///< cases that ran in only one set
-  size_t looked_at = 0;                       ///< number of intervals with enough values to compare
-  size_t differ = 0;                          ///< how many of them differ, each tested alone
-  size_t hold = 0;                            ///< how many still differ after correction for multiple tests
-  /// Returns "12 of 240 intervals differ …" with the number that is expected by chance. Returns an empty
-  /// string for fewer than two intervals.
+  size_t looked_at = 0;                       ///< number of intervals with enough measurements for a test
+  size_t differ = 0;  ///< number of intervals that differ at the 5 % level, uncorrected
+  size_t hold = 0;    ///< number of intervals that differ after correction for multiple tests
+  /// Returns a sentence on how many intervals differ in duration before and after the correction for multiple
+  /// tests, and how many would differ by chance. Returns an empty string if fewer than two intervals were
+  /// tested.
   std::string together() const;
 };
 
 /// Name of the interval from the start to the end of a case.
 inline constexpr const char* kWholeCase = "whole case";
 
-/// Compares two sets of results. Only passed cases count for durations. The duration of a whole case is its
-/// interval "whole case".
+/// Compares the results `b` with the baseline `a`. Durations are taken only from cases that passed. The total
+/// duration of a case is compared like any other interval, under the name kWholeCaseIntervalName.
 Comparison compare(const std::vector<Sample>& a, const std::vector<Sample>& b);
 
 }  // namespace o2lab

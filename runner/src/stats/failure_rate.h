@@ -24,37 +24,41 @@ struct FailureRate {
 /// The rule that ended a series of trials. The Wilson interval is valid only if the number of trials did not
 /// depend on their results.
 enum class Sampling {
-  fixed,    ///< a fixed number of trials
-  outcome,  ///< the results: the first failure, or enough confidence about the rate
+  fixed,    ///< the number of trials was fixed in advance
+  outcome,  ///< the trials stopped at the first failure, or when the failure rate was known well enough
 };
-/// Reads `statistics.sampling` of the run; fixed unless it is "outcome".
+/// Returns the rule that ended the repetitions of a run, from `statistics.sampling` in its results. The
+/// default is a fixed number of trials.
 Sampling sampling_of(const RunResult& run);
-/// Returns the 95 % confidence interval: the Wilson interval for a fixed number of trials, otherwise a
-/// confidence sequence.
+/// Returns the 95 % confidence interval of a failure rate. It is the Wilson interval if the number of trials
+/// was fixed. Otherwise it is a confidence sequence, which stays valid when the results decide when to stop.
 Range interval_of(const FailureRate& rate, Sampling sampling);
-/// Returns the JSON key for the result of interval_of(): "wilson_95" or "confidence_sequence_95".
+/// Returns the JSON key under which the confidence interval of a failure rate is stored: "wilson_95" or
+/// "confidence_sequence_95".
 const char* key_of(Sampling sampling);
 
-/// Returns a text such as "3 of 20 failed, 15 % [5.2-36]", with interval_of() in brackets.
+/// Formats a failure rate, as in "3 of 20 failed, 15 % [5.2-36]". The brackets hold the 95 % confidence
+/// interval in percent.
 std::string text_of(const FailureRate& rate, Sampling sampling = Sampling::fixed);
 /// Formats a fraction as a percentage with two significant digits: "15", "5.2", "0.52".
 std::string percent(double fraction);
 
 /// Failure rate of one case on one kernel.
 struct CaseRate {
-  std::string test;    ///< Suite.Name
-  std::string kernel;  ///< flavour, or FLAVOUR@PART
+  std::string test;    ///< full name of the case, "Suite.Name"
+  std::string kernel;  ///< kernel flavour, optionally with "@PART" for a prefix of the patch series
   FailureRate rate;
 };
 /// Returns the rates of all cases with more than one verdict, in the order in which the cases first ran.
 std::vector<CaseRate> repeated_case_rates(const std::vector<CaseResult>& cases);
-/// Returns [{"case", "kernel", "ran", "failed", "rate", key_of(sampling): [low, high]}, …].
+/// Returns a JSON array with one object per case. Each object has the keys "case", "kernel", "ran", "failed"
+/// and "rate", and the confidence interval [low, high] under the key from confidence_interval_json_key().
 nlohmann::json rates_json(const std::vector<CaseRate>& rates, Sampling sampling = Sampling::fixed);
 
-/// Returns whether to stop repeating a case because its runs are inconclusive. A run is inconclusive if, for
-/// example, it has no verdict or fails for an unrelated reason. The limit is 3 such runs in a row. It is 10
-/// if an earlier run was conclusive, because later runs then probably will be too. All commands that repeat
-/// runs use this rule.
+/// Returns whether to stop repeating a case because too many consecutive trials were inconclusive. A trial is
+/// inconclusive if, for example, it has no verdict or fails for an unrelated reason. The limit is 3 trials.
+/// The limit is 10 if an earlier trial was conclusive, because later trials then probably will be too. All
+/// commands that repeat cases use this rule.
 bool should_give_up(int inconclusive_in_a_row, bool any_conclusive);
 
 /// Decides when `o2lab run --until-confident` has run each case often enough to know its failure rate. Uses a
@@ -62,20 +66,23 @@ bool should_give_up(int inconclusive_in_a_row, bool any_conclusive);
 class RateQuestion {
  public:
   struct Options {
-    double confidence = 0.95;  ///< between 0.5 and 1
-    double within = 0.1;       ///< stop when the interval is at most twice this wide
-    /// If set, stop instead when the failure rate is known to be below or above this.
+    double confidence = 0.95;  ///< required confidence level, between 0.5 and 1
+    double within = 0.1;       ///< stop when the failure rate is known to within plus or minus this fraction
+    /// The failure rate limit from --rate. If set, `within` is ignored, and the trials stop when the failure
+    /// rate is known to be below or above the limit.
     std::optional<double> rate;
   };
-  /// `open`: more trials are needed. `narrow`: the interval is as narrow as Options::within demands. `below`
-  /// and `above`: the failure rate is on that side of Options::rate. `no_verdict`: the case was given up.
+  /// What is known about the failure rate of a case. `open`: more trials are needed. `narrow`: the confidence
+  /// interval is as narrow as Options::within demands. `below` and `above`: the failure rate is below or
+  /// above Options::rate. `no_verdict`: the trials were stopped because too many in a row had no verdict.
   enum class Answer { open, narrow, below, above, no_verdict };
 
   explicit RateQuestion(const Options& options) : options_(options) {}
-  /// Adds a case that will run.
+  /// Registers a case before its first trial, so that the case is listed even if it never gets a result.
   void expect(const std::string& test) { cases_[test]; }
   void add(const CaseResult& result);
-  /// True if the case needs no more runs. Cases that repeatedly end without a verdict are given up.
+  /// Returns whether the case needs no more trials, because its failure rate is known well enough or because
+  /// too many consecutive trials had no verdict.
   bool answered(const std::string& test) const { return answer(test) != Answer::open; }
   Answer answer(const std::string& test) const;
   /// Returns one line per case, such as "Suite.Name: 0 of 116 failed, below 5 % with 95 % confidence".

@@ -78,8 +78,8 @@ std::array<bool, 2> FindingComparison::matched(const std::optional<FindingId>& i
     for (const size_t side : {0U, 1U}) paired.at(side) += runs.at(side)->shows(id) ? 1 : 0;
     if (++complete < kMinPairs) continue;
     for (const size_t side : {0U, 1U}) {
-      // The unpaired run of this side is not counted, because its result is the reason why the case is being
-      // repeated.
+      // An unpaired trial on this kernel is left out of this kernel's count. Its failure is the reason why
+      // the case is being repeated, so counting it would bias the comparison.
       const int other = paired.at(1 - side) + unpaired.at(1 - side);
       const bool seen = paired.at(side) + unpaired.at(side) > 0;
       out.at(side) = out.at(side) || (seen && other > 0 && other >= paired.at(side));

@@ -15,45 +15,55 @@
 
 namespace o2lab {
 
-/// How often one finding occurred on each of the two sides (kernels).
+/// How often one finding occurred on each of two compared kernels. The arrays are indexed by kernel (`side`,
+/// 0 or 1).
 struct FindingTally {
-  std::optional<FindingId> id;          ///< empty: this tally counts every failure, whatever its findings
-  Finding example;                      ///< one occurrence, from a paired run if there is one
-  std::array<FailureRate, 2> all{};     ///< rates over all runs with a verdict
-  std::array<FailureRate, 2> paired{};  ///< rates over the runs that belong to a pair
-  std::array<int64_t, 2> discarded{};   ///< runs that had the finding only in an attempt without a verdict
-  double confidence = 0;                ///< confidence that the paired rates differ
-  bool differs = false;                 ///< `confidence` has reached the required level
-  /// For each side, whether the other side had the finding at least as often at some point from the third
-  /// pair on. A failure on this side is then attributed to chance.
+  std::optional<FindingId> id;       ///< the finding; nullopt if this tally counts failures of any kind
+  Finding example;                   ///< one occurrence of the finding, from a paired trial if there is one
+  std::array<FailureRate, 2> all{};  ///< per kernel, how many of the trials with a verdict had the finding
+  /// Per kernel, how many of the paired trials had the finding. A pair consists of one trial on each kernel.
+  std::array<FailureRate, 2> paired{};
+  /// Per kernel, the number of trials that had the finding only in an attempt without a verdict, such as an
+  /// attempt that was retried after an infrastructure error.
+  std::array<int64_t, 2> discarded{};
+  /// The statistical confidence (0 to 1) that the finding's rate differs between the kernels, computed from
+  /// the paired trials.
+  double confidence = 0;
+  bool differs = false;  ///< the confidence has reached KernelComparison::Options::confidence
+  /// Per kernel, whether the other kernel had the finding at least as often, at any point after three or more
+  /// pairs of trials. The finding is then attributed to chance rather than to this kernel.
   std::array<bool, 2> matched{};
 
-  /// Returns whether only this side had the finding. An occurrence in a retried attempt on the other side
-  /// does not offset a failure on this side.
+  /// Returns whether the finding occurred only on the kernel `side` (0 or 1). If a trial on this kernel
+  /// failed with the finding, occurrences in retried attempts on the other kernel are ignored.
   bool only_on(size_t side) const;
   bool surely_more_on(size_t side) const {
     return differs && paired.at(side).share() > paired.at(1 - side).share();
   }
-  /// Returns "2 of 6 runs", "1 retried attempt", or both.
+  /// Describes how often the finding occurred on the kernel `side`: "2 of 6 runs", "1 retried attempt", or
+  /// both.
   std::string count_text(size_t side) const;
 };
 
-/// Returns the kind, place, text and counts of the finding. `sides` holds the JSON keys for the counts of the
-/// two sides.
+/// Returns a JSON object with the kind, location and text of a finding, and its counts on the two kernels.
+/// `sides` holds the JSON keys under which the counts of kernel 0 and kernel 1 are stored.
 nlohmann::json tally_json(const FindingTally& tally, const std::array<std::string, 2>& sides);
 
-/// Collects the runs of a case on two sides, and tests for each finding whether one side has it more often.
+/// Collects the trials of one case on two kernels, and tests for each finding whether it occurs more often on
+/// one kernel.
 class FindingComparison {
  public:
   explicit FindingComparison(KernelComparison::Options options) : options_(std::move(options)) {}
 
-  /// Adds a run. `pair` counts from 0. A run without a pair is counted, but is not used in the statistical
-  /// test.
+  /// Adds the result of a trial on the kernel `side` (0 or 1). `pair` is the index of the pair of trials, one
+  /// per kernel, that this trial belongs to. A trial without a pair is counted, but is not used in the
+  /// statistical test.
   void add(size_t side, std::optional<int64_t> pair, const CaseResult& result);
 
   /// Returns the tally of all failures, followed by one tally for each finding, the most severe first.
   std::vector<FindingTally> tallies() const;
-  /// True if too many pairs in a row lacked a verdict.
+  /// Returns whether the comparison should stop because too many consecutive pairs of trials (one trial per
+  /// kernel) had a trial without a verdict.
   bool given_up() const { return compare(std::nullopt).given_up(); }
 
  private:

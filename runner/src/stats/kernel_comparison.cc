@@ -19,18 +19,20 @@ double confidence_percent(double confidence) {
 
 }  // namespace
 
-size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half) {
-  // Finaliser of splitmix64, so that the order in one pair does not depend on its neighbours.
+size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t position_in_pair) {
+  // Hash the seed and the pair index with the splitmix64 finaliser, so that the kernel order in one pair of
+  // trials is independent of the order in the other pairs.
   uint64_t x = seed + static_cast<uint64_t>(pair + 1) * 0x9e3779b97f4a7c15ULL;
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9ULL;
   x = (x ^ (x >> 27)) * 0x94d049bb133111ebULL;
-  return static_cast<size_t>((x ^ (x >> 31)) & 1) ^ half;
+  return static_cast<size_t>((x ^ (x >> 31)) & 1) ^ position_in_pair;
 }
 
 int exit_code_without_difference(const std::vector<CaseResult>& results) {
   if (std::ranges::none_of(results, &CaseResult::has_verdict)) return 4;
   std::set<std::string> kernels, with_errors;
-  // Keyed by case. Cases that were always skipped have no entry.
+  // For each case, the kernels on which it got a pass or fail verdict. Cases that were always skipped have no
+  // entry.
   std::map<std::string, std::set<std::string>> kernels_with_verdict;
   for (const CaseResult& result : results) {
     kernels.insert(result.flavour);
@@ -52,8 +54,8 @@ void KernelComparison::add(int64_t pair, size_t kernel, const CaseResult& result
   Pair& entry = waiting_[pair];
   entry.outcomes[kernel] =
       result.has_verdict() ? (result.counts_as_failure() ? Trial::failed : Trial::passed) : Trial::no_verdict;
-  // Process the pairs in their planned order. The order in which they finish may depend on their results,
-  // which would bias the test.
+  // Feed the pairs of trials to the sequential test in the order of their indices. The order in which they
+  // finish may depend on their results, which would bias the test.
   for (auto at = waiting_.find(next_pair_); at != waiting_.end() && at->second.complete();
        at = waiting_.find(next_pair_)) {
     pairs_without_verdict_ = at->second.has_verdict() ? 0 : pairs_without_verdict_ + 1;

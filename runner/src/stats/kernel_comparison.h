@@ -16,13 +16,15 @@
 
 namespace o2lab {
 
-/// Returns the kernel (0 or 1) for the first or second trial (`half` 0 or 1) of a pair. The order is
-/// pseudo-random, so that neither kernel always comes first.
-size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t half);
+/// Returns which of the two compared kernels (0 or 1) a trial runs on. Trials run in pairs with one trial per
+/// kernel; `pair` is the index of the pair, and `position_in_pair` is 0 or 1. The order within a pair is
+/// pseudo-random, so that neither kernel always runs first.
+size_t kernel_for_trial(uint64_t seed, int64_t pair, size_t position_in_pair);
 
-/// Returns the exit code of a comparison of two kernels that found no difference. The code is 0 if every case
-/// that ran has a verdict on both kernels, and 4 if no case has any verdict. Otherwise it is 3 if an
-/// infrastructure error caused a missing verdict, and 4 if not.
+/// Returns the exit code for a comparison of two kernels that found no difference between them:
+/// - 0 if every case that ran has a verdict on both kernels
+/// - 4 if no case has any verdict
+/// - otherwise 3 if an infrastructure error caused a missing verdict, and 4 if only skips did
 int exit_code_without_difference(const std::vector<CaseResult>& results);
 
 /// Collects the results of a case on two kernels and tests whether the failure rates differ.
@@ -34,36 +36,41 @@ class KernelComparison {
     /// is known. If false, Fisher's exact test is applied after a fixed number of pairs.
     bool until_confident = false;
     double confidence = 0.95;
-    double within = 0.1;  ///< rates that differ by at most this count as equal
+    double within = 0.1;  ///< failure rates that differ by at most this fraction count as equal
   };
   explicit KernelComparison(Options options) : options_(std::move(options)) {}
 
-  /// Adds the result of a trial on kernel 0 or 1. `pair` counts from 0; pairs may finish in any order.
+  /// Adds the result of a trial on kernel 0 or 1. `pair` is the index, from 0, of the pair of trials (one per
+  /// kernel) that the trial belongs to. Pairs may finish in any order.
   void add(int64_t pair, size_t kernel, const CaseResult& result);
-  /// Returns the confidence that the rates differ.
+  /// Returns the statistical confidence (0 to 1), computed from the trials so far, that the two kernels have
+  /// different failure rates.
   double confidence() const;
   bool differ() const { return confidence() >= options_.confidence; }
-  /// Returns whether the confidence sequences of the two rates show that they differ by at most `within`.
+  /// Returns whether the trials show, with the required confidence, that the two failure rates differ by at
+  /// most Options::within. Always false unless Options::until_confident is set.
   bool similar() const;
-  /// True if too many pairs in a row lacked a verdict.
+  /// Returns whether the comparison should stop because too many consecutive pairs of trials (one trial per
+  /// kernel) had a trial without a verdict.
   bool given_up() const {
     return should_give_up(pairs_without_verdict_, next_pair_ > pairs_without_verdict_);
   }
   bool answered() const { return differ() || similar() || given_up(); }
-  /// Returns a text such as "3 of 200 failed on lab@none, 0 of 600 on lab; 99.9 % sure that the rates
-  /// differ".
+  /// Describes the failure counts on both kernels and the confidence, as in "3 of 200 failed on debug, 0 of
+  /// 600 on stock; 99.9 % sure that the rates differ".
   std::string text() const;
-  /// Returns a summary such as "fails on lab@none (2 of 2), not on lab (0 of 2); too few to be sure: --repeat
-  /// 4".
+  /// Returns the conclusion of the comparison in one line, as in "fails on debug (2 of 2), not on stock (0 of
+  /// 2); too few to be sure: --repeat 4". The --repeat value is the number of trials that would make the
+  /// difference significant.
   std::string answer() const;
-  /// True if both kernels have verdicts, and none is a failure.
+  /// Returns whether at least one trial passed on each kernel and no trial failed.
   bool all_passed() const { return has_both() && rates_[0].failed + rates_[1].failed == 0; }
   nlohmann::json json() const;
 
  private:
   bool has_both() const { return rates_[0].ran > 0 && rates_[1].ran > 0; }
-  /// Returns how many pairs would make the difference significant if the rates stayed the same, or 0 if 1000
-  /// pairs would not be enough.
+  /// Returns how many trials per kernel would make the difference significant if the failure rates stayed as
+  /// observed, or 0 if 1000 would not be enough.
   int64_t pairs_needed() const;
 
   const Options options_;
@@ -75,9 +82,9 @@ class KernelComparison {
   };
   std::array<FailureRate, 2> rates_;
   std::map<int64_t, Pair> waiting_;
-  int64_t next_pair_ = 0;  ///< next pair to add to the evidence
+  int64_t next_pair_ = 0;  ///< index of the next pair of trials to feed to the sequential test
   RatesDiffer evidence_;
-  int pairs_without_verdict_ = 0;  ///< consecutive pairs without two verdicts
+  int pairs_without_verdict_ = 0;  ///< consecutive pairs of trials in which a trial had no verdict
 };
 
 }  // namespace o2lab

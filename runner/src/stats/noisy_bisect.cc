@@ -11,9 +11,10 @@ namespace o2lab {
 
 namespace {
 
-/// The fraction of the allowed error probability that the search uses. In simulations with a real culprit and
-/// a low failure rate, up to 1.6 times as many results were wrong as calculated. The reason is that the prior
-/// also covers "never fails", "always fails" and all rates.
+/// The bisection stops only when its computed probability of error is at most this fraction of the allowed
+/// one (1 - Options::confidence). The margin is needed because the prior also covers "never fails", "always
+/// fails" and all failure rates. In simulations with a real culprit and a low failure rate, wrong results
+/// were up to 1.6 times as frequent as computed.
 constexpr double kMargin = 0.5;
 
 double entropy(double weight) {
@@ -37,9 +38,9 @@ void NoisyBisect::cannot_tell(size_t step) {
   tallies_.at(step) = {};
 }
 
-NoisyBisect::Tally NoisyBisect::tally_from(size_t fails) const {
+NoisyBisect::Tally NoisyBisect::tally_from(size_t first_step) const {
   Tally out;
-  for (size_t step = fails; step < tallies_.size(); ++step) {
+  for (size_t step = first_step; step < tallies_.size(); ++step) {
     out.passed += tallies_[step].passed;
     out.failed += tallies_[step].failed;
   }
@@ -59,7 +60,8 @@ std::vector<NoisyBisect::Hypothesis> NoisyBisect::hypotheses() const {
     double log = std::log(steps) + log_beta(f, p) +
                  static_cast<double>(before.passed) * std::log1p(-options_.background);
     if (before.failed > 0)
-      // The logarithm is -inf if `background_rate` is 0, which rules this hypothesis out.
+      // If Options::background_rate is 0, the logarithm is -inf. A failure before the culprit then gives this
+      // hypothesis the probability 0.
       log += static_cast<double>(before.failed) * std::log(options_.background);
     out.push_back({passes, fails, log, f / (f + p)});
   };
@@ -74,19 +76,20 @@ std::vector<NoisyBisect::Hypothesis> NoisyBisect::hypotheses() const {
   }
   add(testable_.size());
   double max_log_weight = out.front().weight;
-  for (const Hypothesis& place : out) max_log_weight = std::max(max_log_weight, place.weight);
+  for (const Hypothesis& hypothesis : out) max_log_weight = std::max(max_log_weight, hypothesis.weight);
   double total = 0;
-  for (Hypothesis& place : out) total += place.weight = std::exp(place.weight - max_log_weight);
-  for (Hypothesis& place : out) place.weight /= total;
+  for (Hypothesis& hypothesis : out)
+    total += hypothesis.weight = std::exp(hypothesis.weight - max_log_weight);
+  for (Hypothesis& hypothesis : out) hypothesis.weight /= total;
   return out;
 }
 
-NoisyBisect::Answer NoisyBisect::answer_of(const Hypothesis& place) const {
-  const Found found = place.fails > options_.last ? Found::never_fails
-                      : place.passes < 0          ? Found::fails_everywhere
-                                                  : Found::place;
-  return {found, static_cast<size_t>(std::max<int64_t>(place.passes, 0)),
-          std::min(place.fails, options_.last), place.weight};
+NoisyBisect::Answer NoisyBisect::answer_of(const Hypothesis& hypothesis) const {
+  const Found found = hypothesis.fails > options_.last ? Found::never_fails
+                      : hypothesis.passes < 0          ? Found::fails_everywhere
+                                                       : Found::place;
+  return {found, static_cast<size_t>(std::max<int64_t>(hypothesis.passes, 0)),
+          std::min(hypothesis.fails, options_.last), hypothesis.weight};
 }
 
 NoisyBisect::Answer NoisyBisect::best() const {
@@ -115,7 +118,9 @@ std::optional<size_t> NoisyBisect::next(const std::function<double(size_t)>& cos
   double best_gain = -1;
   double current_entropy = 0;
   for (const Hypothesis& place : all) current_entropy += entropy(place.weight);
-  // The step all[i].fails is affected by the culprit under the hypotheses 0 to i.
+  // Compute the expected information gain of a trial at each testable step, all[i].first_bad. Under the
+  // hypotheses 0 to i, that step contains the culprit and fails at the hypothesis's rate. Under the others it
+  // fails at the background rate.
   for (size_t i = 0; i + 1 < all.size(); ++i) {
     double fails = 0;
     for (size_t j = 0; j < all.size(); ++j)

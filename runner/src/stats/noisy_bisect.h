@@ -9,7 +9,8 @@
 
 namespace o2lab {
 
-/// Finds the step (the culprit) that introduced an intermittent failure.
+/// Bisects a sequence of steps, such as commits or patches, to find the step (the culprit) that introduced an
+/// intermittent failure.
 ///
 /// Steps are numbered 0 to n. Steps before the culprit pass. The culprit and all later steps fail at the
 /// same, unknown rate. All positions of the culprit start out equally probable, and Bayes' rule updates them
@@ -19,33 +20,35 @@ namespace o2lab {
 class NoisyBisect {
  public:
   struct Options {
-    size_t last = 1;           ///< last step, which fails; step 0 passes
+    size_t last = 1;           ///< index of the last step, which is known to fail; step 0 is known to pass
     double confidence = 0.99;  ///< required probability that the answer is right, between 0.5 and 1
     double background = 0;     ///< failure rate of steps before the culprit
-    /// The last step counts as good after it has passed this many times without a failure.
+    /// The bisection ends with Found::never_fails if the last step passes this many trials without ever
+    /// failing.
     int64_t give_up = 100;
   };
   enum class Found {
     nothing_yet,
     place,
-    fails_everywhere,  ///< the first step that can be tested fails already
-    never_fails,       ///< the last step does not fail
+    fails_everywhere,  ///< even the earliest testable step fails, so no step is known to be good
+    never_fails,       ///< the failure does not reproduce even at the last step
     cannot_tell,       ///< the last step cannot be tested
   };
   struct Answer {
     Found found = Found::nothing_yet;
-    /// The culprit is after this step. 0 for fails_everywhere, where there is no such step.
+    /// The latest step that is believed to be good; the culprit comes after it. 0 for
+    /// Found::fails_everywhere, where no step is good.
     size_t passes = 0;
-    /// The culprit is at or before this step. If steps between `last_good` and this one cannot be tested, it
-    /// may be any of them.
+    /// The earliest step that is believed to be bad. It is the culprit, unless there are untestable steps
+    /// between `last_good` and this step; any of those may then be the culprit.
     size_t fails = 0;
     double confidence = 0;
   };
   struct Tally {
     int64_t passed = 0, failed = 0;
   };
-  /// How often the last step must fail before other steps are tried. These failures give an estimate of the
-  /// rate.
+  /// The number of failures that must be seen at the last (known-bad) step before other steps are tested.
+  /// These failures give an estimate of the failure rate.
   static constexpr int64_t failures_before_search = 3;
 
   explicit NoisyBisect(const Options& options);
@@ -63,20 +66,20 @@ class NoisyBisect {
   Answer best() const;
   const Tally& tally(size_t step) const { return tallies_.at(step); }
   bool can_tell(size_t step) const { return testable_.at(step); }
-  /// Returns the sum of the trials of step `fails` and all later steps.
-  Tally tally_from(size_t fails) const;
+  /// Returns the total numbers of passed and failed trials at `first_step` and all later steps.
+  Tally tally_from(size_t first_step) const;
 
  private:
-  /// The hypothesis that the culprit is after step `passes` and at or before step `fails`. `passes` is -1 if
-  /// no earlier step can be tested. `fails` is last + 1 if no step fails.
+  /// The hypothesis that the culprit is after step `last_good` and at or before step `first_bad`. `last_good`
+  /// is -1 if no earlier step can be tested. `first_bad` is Options::last + 1 if no step fails.
   struct Hypothesis {
     int64_t passes = -1;
     size_t fails = 0;
     double weight = 0;        ///< probability of this hypothesis
-    double failure_rate = 0;  ///< expected failure rate from the culprit on
+    double failure_rate = 0;  ///< expected failure rate of the culprit and all later steps
   };
   std::vector<Hypothesis> hypotheses() const;
-  Answer answer_of(const Hypothesis& place) const;
+  Answer answer_of(const Hypothesis& hypothesis) const;
 
   Options options_;
   std::vector<Tally> tallies_;

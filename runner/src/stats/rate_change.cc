@@ -8,7 +8,8 @@
 namespace o2lab {
 namespace {
 
-/// Logarithm of the maximum likelihood of these results under one constant rate.
+/// Returns the binomial log-likelihood of the trial counts at the failure rate that fits them best, failed /
+/// ran.
 double max_log_likelihood(const FailureRate& rate) {
   const auto term = [&](int64_t n) {
     return n == 0 ? 0
@@ -19,29 +20,30 @@ double max_log_likelihood(const FailureRate& rate) {
 
 struct SharpestChange {
   size_t first = 0;
-  double ratio = 0;  ///< log-likelihood ratio
+  double ratio = 0;  ///< log-likelihood ratio of "the rate changes at run `first`" to "the rate is constant"
 };
 
-SharpestChange find_sharpest_change(const std::vector<FailureRate>& runs, const FailureRate& all,
+SharpestChange find_sharpest_change(const std::vector<FailureRate>& runs, const FailureRate& total,
                                     RateDirection direction) {
   SharpestChange out;
   FailureRate before;
   for (size_t first = 1; first < runs.size(); ++first) {
     before.ran += runs[first - 1].ran;
     before.failed += runs[first - 1].failed;
-    const FailureRate after{all.ran - before.ran, all.failed - before.failed};
+    const FailureRate after{total.ran - before.ran, total.failed - before.failed};
     if (before.ran == 0 || after.ran == 0) continue;
     const double rise = after.share() - before.share();
     if (direction == RateDirection::up ? rise <= 0 : rise >= 0) continue;
-    const double ratio = max_log_likelihood(before) + max_log_likelihood(after) - max_log_likelihood(all);
+    const double ratio = max_log_likelihood(before) + max_log_likelihood(after) - max_log_likelihood(total);
     if (ratio > out.ratio) out = {first, ratio};
   }
   return out;
 }
 
-/// Distributes the same number of failures randomly over all trials.
-void shuffle_failures(std::vector<FailureRate>& runs, const FailureRate& all, std::mt19937_64& random) {
-  int64_t trials = all.ran, failures_left = all.failed;
+/// Redistributes the failures randomly over all trials of all runs, for the permutation test. The total
+/// number of failures and the number of trials in each run stay the same.
+void shuffle_failures(std::vector<FailureRate>& runs, const FailureRate& total, std::mt19937_64& random) {
+  int64_t trials = total.ran, failures_left = total.failed;
   for (FailureRate& run : runs) {
     run.failed = 0;
     for (int64_t i = 0; i < run.ran; ++i, --trials) {
@@ -55,13 +57,13 @@ void shuffle_failures(std::vector<FailureRate>& runs, const FailureRate& all, st
 }  // namespace
 
 RateChange rate_change(const std::vector<FailureRate>& runs, RateDirection direction) {
-  FailureRate all;
+  FailureRate total;
   for (const FailureRate& run : runs) {
-    all.ran += run.ran;
-    all.failed += run.failed;
+    total.ran += run.ran;
+    total.failed += run.failed;
   }
   RateChange out;
-  const SharpestChange observed = find_sharpest_change(runs, all, direction);
+  const SharpestChange observed = find_sharpest_change(runs, total, direction);
   if (observed.first == 0) return out;
   out.first = observed.first;
   for (size_t i = 0; i < runs.size(); ++i) {
@@ -75,8 +77,8 @@ RateChange rate_change(const std::vector<FailureRate>& runs, RateDirection direc
   std::vector<FailureRate> shuffled = runs;
   int as_sharp = 1;  // the observed order counts as one
   for (int i = 0; i < shuffles; ++i) {
-    shuffle_failures(shuffled, all, random);
-    as_sharp += find_sharpest_change(shuffled, all, direction).ratio >= observed.ratio - tolerance ? 1 : 0;
+    shuffle_failures(shuffled, total, random);
+    as_sharp += find_sharpest_change(shuffled, total, direction).ratio >= observed.ratio - tolerance ? 1 : 0;
   }
   out.probability = static_cast<double>(as_sharp) / (shuffles + 1);
   return out;

@@ -8,7 +8,8 @@ namespace o2lab {
 
 namespace {
 
-/// Log-likelihood of this many hits and misses.
+/// Returns the log-likelihood of `hits` successes and `misses` failures in Bernoulli trials with the success
+/// probability `rate`.
 double log_likelihood(double rate, double hits, double misses) {
   double out = 0;
   if (hits > 0) out += hits * std::log(rate);
@@ -24,7 +25,8 @@ Range confidence_sequence(int64_t hits, int64_t trials, double confidence) {
   const auto misses = static_cast<double>(trials - hits);
   const double min_log_likelihood =
       log_beta(k + 0.5, misses + 0.5) - log_beta(0.5, 0.5) + std::log1p(-confidence);
-  // The likelihood falls on both sides of the observed rate, so each bound can be found by bisection.
+  // The likelihood decreases monotonically on both sides of the observed rate, so a binary search finds each
+  // bound of the confidence interval.
   const auto find_bound = [&](double inside, double outside) {
     if (log_likelihood(outside, k, misses) >= min_log_likelihood) return outside;
     while (std::abs(inside - outside) > 1e-9) {
@@ -37,7 +39,7 @@ Range confidence_sequence(int64_t hits, int64_t trials, double confidence) {
   return {find_bound(observed_rate, 0), find_bound(observed_rate, 1)};
 }
 
-void RatesDiffer::add_pair(bool a, bool b) {
+void RatesDiffer::add_pair(bool a_failed, bool b_failed) {
   // The rates are estimated from the earlier pairs. Half a failure and half a pass are added, so that no
   // estimate is 0 or 1.
   const auto estimate = [&](int64_t failed) {
@@ -49,11 +51,11 @@ void RatesDiffer::add_pair(bool a, bool b) {
   const auto log_ratio = [&](bool failed, double rate) {
     return std::log(failed ? rate / mean_rate : (1 - rate) / (1 - mean_rate));
   };
-  log_evidence_ += log_ratio(a, rate_a) + log_ratio(b, rate_b);
+  log_evidence_ += log_ratio(a_failed, rate_a) + log_ratio(b_failed, rate_b);
   max_log_evidence_ = std::max(max_log_evidence_, log_evidence_);
   ++pairs_;
-  failed_a_ += a ? 1 : 0;
-  failed_b_ += b ? 1 : 0;
+  failed_a_ += a_failed ? 1 : 0;
+  failed_b_ += b_failed ? 1 : 0;
 }
 
 double RatesDiffer::confidence() const {

@@ -10,9 +10,10 @@
 
 namespace o2lab {
 
-/// Returns the confidence sequence for the rate of `hits` in `trials`. It contains every rate under which the
-/// trials are at most 1/(1 - confidence) times less probable than under a Beta(1/2, 1/2) mixture of all rates
-/// (Robbins, 1970, by Ville's inequality). Without trials, the range is 0 to 1.
+/// Returns a confidence interval for the rate of `hits` in `trials` that stays valid even if it is checked
+/// after every trial (a confidence sequence). The interval contains every rate whose likelihood is at least
+/// (1 - confidence) times the likelihood under a Beta(1/2, 1/2) mixture of all rates (Robbins, 1970, by
+/// Ville's inequality). Without trials, the range is 0 to 1.
 Range confidence_sequence(int64_t hits, int64_t trials, double confidence);
 
 /// Tests whether two kinds of trial, run in pairs, fail at different rates. Each pair contributes a
@@ -22,9 +23,10 @@ Range confidence_sequence(int64_t hits, int64_t trials, double confidence);
 /// Grünwald, "Generic E-variables for exact sequential k-sample tests", 2024).
 class RatesDiffer {
  public:
-  /// Adds a pair of trials; true means failed.
-  void add_pair(bool a, bool b);
-  /// Confidence that the rates differ, from 0 to below 1. Never decreases.
+  /// Adds the outcomes of one trial of each of the two compared kinds, a and b.
+  void add_pair(bool a_failed, bool b_failed);
+  /// Returns the confidence, from 0 to below 1, that the two failure rates differ. The value never decreases
+  /// as trials are added.
   double confidence() const;
 
  private:

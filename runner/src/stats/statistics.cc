@@ -25,13 +25,14 @@ double normal_quantile(double probability) {
   return low;
 }
 
-/// Standard deviation of the Mann-Whitney statistic of m and n values; the normal approximation for many
-/// values.
+/// Returns the standard deviation of the Mann-Whitney U statistic for samples of m and n values. It is used
+/// for the normal approximation with large samples.
 double rank_sum_deviation(size_t m, size_t n) {
   return std::sqrt(static_cast<double>(m * n * (m + n + 1)) / 12);
 }
 
-// Largest m * n for the exact distribution; above, the normal approximation is good enough.
+// The exact distribution of the Mann-Whitney U statistic is used if the product of the two sample sizes is at
+// most this value. For larger samples the normal approximation is good enough.
 constexpr size_t max_exact_product = 2500;
 
 /// P(U <= u) for u from 0 to m * n / 2, where U is the Mann-Whitney statistic of m and n values.
@@ -52,8 +53,9 @@ std::vector<double> rank_sum_below(size_t m, size_t n) {
   return ways;
 }
 
-/// Number of sorted differences to leave out at each end to get the confidence interval of the shift: the
-/// largest k with P(U < k) <= `tail`.
+/// Returns the largest k with P(U < k) <= `tail`, where U is the Mann-Whitney statistic for samples of m and
+/// n values. The k-th smallest and the k-th largest pairwise difference of the samples are the bounds of the
+/// confidence interval of their shift.
 size_t trimmed_count(size_t m, size_t n, double tail) {
   if (m * n > max_exact_product)
     return static_cast<size_t>(
@@ -63,9 +65,9 @@ size_t trimmed_count(size_t m, size_t n, double tail) {
   return k == below.end() ? m * n / 2 : static_cast<size_t>(k - below.begin());
 }
 
-/// The counterpart of trimmed_count() for n paired differences and the signed rank sum W. Returns the largest
-/// k with P(W < k) <= 2.5 %. The number of ways to get W = w is the number of subsets of 1 to n with the sum
-/// w.
+/// Returns the largest k with P(W < k) <= 2.5 %, where W is the Wilcoxon signed-rank statistic of n paired
+/// differences. The exact distribution is computed by counting the subsets of the ranks 1 to n that have each
+/// sum.
 size_t trimmed_pair_count(size_t n) {
   if (n > 50) {
     const auto d = static_cast<double>(n);
@@ -105,14 +107,16 @@ double pair_mean_at(const std::vector<double>& sorted, size_t rank) {
   return high;
 }
 
-/// The median of `all`, and the interval that remains with k values left out at each end.
-Shift shift_from_differences(std::vector<double> all, size_t k) {
+/// Returns the median of `differences`, with a confidence interval from the k-th smallest to the k-th largest
+/// difference. If k is 0, the interval is unbounded.
+Shift shift_from_differences(std::vector<double> differences, size_t k) {
   Shift out;
-  std::sort(all.begin(), all.end());
-  out.median = median(all);
+  std::sort(differences.begin(), differences.end());
+  out.median = median(differences);
   out.known = k > 0;
   constexpr double infinity = std::numeric_limits<double>::infinity();
-  out.interval = out.known ? Range{all[k - 1], all[all.size() - k]} : Range{-infinity, infinity};
+  out.interval =
+      out.known ? Range{differences[k - 1], differences[differences.size() - k]} : Range{-infinity, infinity};
   return out;
 }
 
@@ -189,15 +193,15 @@ double shift_p_value(const std::vector<double>& a, const std::vector<double>& b)
   return std::min(1.0, 2 * rank_sum_below(a.size(), b.size())[against]);
 }
 
-std::vector<bool> benjamini_hochberg(const std::vector<double>& p, double false_discovery_rate) {
-  std::vector<double> sorted = p;
+std::vector<bool> benjamini_hochberg(const std::vector<double>& p_values, double false_discovery_rate) {
+  std::vector<double> sorted = p_values;
   std::sort(sorted.begin(), sorted.end());
   double limit = -1;
   for (size_t i = 0; i < sorted.size(); ++i)
     if (sorted[i] <= false_discovery_rate * static_cast<double>(i + 1) / static_cast<double>(sorted.size()))
       limit = sorted[i];
   std::vector<bool> out;
-  for (const double one : p) out.push_back(one <= limit);
+  for (const double one : p_values) out.push_back(one <= limit);
   return out;
 }
 

@@ -9,10 +9,11 @@
 
 namespace o2lab {
 
-/// Median; for an even number of values, the mean of the middle two. Throws an infra error if there are none.
+/// Returns the median; for an even number of values, the mean of the middle two. Throws ErrorKind::infra if
+/// `values` is empty.
 double median(std::vector<double> values);
-/// Quantile with linear interpolation (type 7 of Hyndman and Fan, 1996); quantile(v, 0.5) is median(v).
-/// Throws like median().
+/// Returns a quantile with linear interpolation (type 7 of Hyndman and Fan, 1996). Throws ErrorKind::infra if
+/// `values` is empty.
 double quantile(std::vector<double> values, double probability);
 
 struct Range {
@@ -31,34 +32,36 @@ Range wilson(int64_t hits, int64_t trials, double confidence = 0.95);
 /// as this one.
 double fisher(int64_t hits_a, int64_t trials_a, int64_t hits_b, int64_t trials_b);
 
-/// How much larger the values of b are than those of a.
+/// An estimate of how much larger the values of a sample b are than those of a sample a, with a confidence
+/// interval.
 struct Shift {
   double median = 0;  ///< Hodges-Lehmann estimate: the median of all differences b - a
   /// Confidence interval by the exact distribution of the rank sum (Mann and Whitney, 1947).
   Range interval;
-  /// There are enough values for an interval. At 95 %, the minimum sample sizes are 4 and 4, 3 and 5, or 2
-  /// and 8.
+  /// True if the samples are large enough for a finite confidence interval. At 95 % confidence, the two
+  /// samples need at least 4 and 4, 3 and 5, or 2 and 8 values.
   bool known = false;
   bool differs() const { return known && (interval.low > 0 || interval.high < 0); }
 };
 
-/// Estimates the shift between two samples. Assumes only that both have the same distribution except for the
-/// shift. Deterministic.
+/// Estimates how much larger the values of `b` are than those of `a` (Hodges-Lehmann estimate). Assumes only
+/// that both samples have the same distribution apart from this shift. Uses no random resampling.
 Shift shift_of(const std::vector<double>& a, const std::vector<double>& b, double confidence = 0.95);
-/// Returns the p-value of the shift: the smallest p for which shift_of(a, b, 1 - p).differs() is true, or 1
-/// if there is none.
+/// Returns the two-sided p-value of the Mann-Whitney test of `a` against `b`. It is the smallest p for which
+/// estimate_location_shift(a, b, 1 - p) is significant, or 1 if there is no such p.
 double shift_p_value(const std::vector<double>& a, const std::vector<double>& b);
-/// Returns how many outliers the interval of shift_of() tolerates for samples of m and n values. That is the
-/// number of differences outside the interval on each side. 0 means that there are too few values.
+/// Returns how many outliers the confidence interval of estimate_location_shift() tolerates, for samples of m
+/// and n values. The result is the rank, counted from either end, of the pairwise differences that bound the
+/// interval. 0 means that the samples are too small for an interval.
 size_t tolerated_outliers(size_t m, size_t n, double confidence);
 
-/// Estimates the shift of paired values from their differences b - a: the median of the means of all pairs of
-/// differences, with an interval of at least 95 % by the exact distribution of the signed rank sum (Wilcoxon,
-/// 1945). Needs at least 6 pairs.
+/// Estimates the shift between paired samples from the differences b - a of the pairs. The estimate is the
+/// Hodges-Lehmann pseudomedian of the differences. The confidence interval has a level of at least 95 %,
+/// comes from the Wilcoxon signed-rank test, and needs at least 6 pairs.
 Shift shift_of_pairs(const std::vector<double>& differences);
 
 /// Corrects for multiple tests (Benjamini and Hochberg, 1995). Returns for each p-value whether it is still
 /// significant at the given false discovery rate.
-std::vector<bool> benjamini_hochberg(const std::vector<double>& p, double false_discovery_rate = 0.05);
+std::vector<bool> benjamini_hochberg(const std::vector<double>& p_values, double false_discovery_rate = 0.05);
 
 }  // namespace o2lab

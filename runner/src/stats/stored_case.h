@@ -14,26 +14,26 @@ namespace o2lab {
 /// A run in the history database.
 struct StoredRun {
   std::string id;
-  std::string dir;         ///< absolute; may have been deleted
-  int64_t started_ns = 0;  ///< wall time
+  std::string dir;         ///< absolute path of the run directory, which may have been deleted since
+  int64_t started_ns = 0;  ///< wall-clock time, in nanoseconds since the Unix epoch
   int64_t ended_ns = 0;
-  std::string started;  ///< "2026-11-22T15:50:03.123Z"
+  std::string started;  ///< start time in ISO 8601, such as "2026-11-22T15:50:03.123Z"
   std::string flavour;
   std::string version;
   std::string kernel_hash;
   std::string accel;
   std::string topology;
-  std::string host;  ///< empty for runs stored by older versions
+  std::string host;  ///< host name; empty for runs stored by older o2lab versions
   std::string command;
   int64_t passed = 0;
   int64_t failed = 0;
   int64_t skipped = 0;
-  bool finished = true;  ///< always true for runs stored by older versions
+  bool finished = true;  ///< false if the run was interrupted; older o2lab versions always stored true
 };
 
 /// A kernel report of a stored case.
 struct StoredReport {
-  int node = 0;  ///< from 1
+  int node = 0;  ///< number of the node that logged the report, counted from 1
   std::string kind;
   ReportFingerprint fingerprint;
 };
@@ -42,24 +42,24 @@ struct StoredReport {
 struct SeenReport {
   ReportFingerprint fingerprint;
   std::string run;
-  std::string started;  ///< start of that run, wall time
+  std::string started;  ///< start time of the run, in ISO 8601
 };
 
 /// Result of one case in one run.
 struct StoredCase {
   int64_t id = 0;
   std::string run;
-  std::string started;  ///< start of the run, wall time
+  std::string started;  ///< start time of the run, in ISO 8601
   int64_t started_ns = 0;
-  std::string kernel;   ///< flavour and version
-  std::string flavour;  ///< flavour that the case ran on
+  std::string kernel;   ///< kernel flavour and version, separated by a space
+  std::string flavour;  ///< kernel flavour that the case ran on
   std::string kernel_hash;
   std::string topology;
   std::string accel;
   std::string name;
-  std::string folder;   ///< relative to the run directory
-  std::string verdict;  ///< name_of(Verdict)
-  std::string failure;  ///< name_of(FailureClass)
+  std::string folder;   ///< directory of the case, relative to the run directory
+  std::string verdict;  ///< "pass", "fail", "skip" or "error"
+  std::string failure;  ///< the FailureClass as text, such as "TIMEOUT"
   std::string reason;
   std::string expected;  ///< reason and link from cases/expected.toml if the case is expected to fail
   Duration duration{};
@@ -79,8 +79,8 @@ struct CaseKey {
   auto operator<=>(const CaseKey&) const = default;  // NOLINT: the null pointer is in generated code
 };
 CaseKey key_of(const StoredCase& one);
-/// Returns a label such as "Suite.Name on debug, kernel-defaults". The topology is left out if each case
-/// chose its own.
+/// Returns "CASE on FLAVOUR, TOPOLOGY", such as "Suite.Name on debug, kernel-defaults". The topology is left
+/// out if the run did not force one topology on all cases.
 std::string label_of(const CaseKey& key);
 
 }  // namespace o2lab

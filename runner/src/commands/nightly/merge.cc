@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab merge: combines the run directories of several shards or legs into one run directory.
+// o2lab merge: combines several run directories into one. The runs may be shards of one set of cases, or runs
+// on different kernels and topologies (legs).
 #include "report/merge.h"
 
 #include <fmt/format.h>
@@ -40,8 +41,9 @@ void link_or_copy_case_dir(const fs::path& from, const fs::path& to) {
   if (error) fail(ErrorKind::infra, "{} to {}: {}", from.native(), to.native(), error.message());
 }
 
-/// Returns the IDs of the stored runs that the merged run replaces: an earlier version of itself, its parts,
-/// and any run that the parts were merged into before a late shard arrived.
+/// Returns the IDs of the runs to delete from the history when the merged run `id` is stored. These are a
+/// previous copy of the merged run, the input runs, and any earlier merge of the input runs that was made
+/// before all shards had finished.
 std::vector<std::string> replaced_run_ids(RunHistory& history, const std::vector<MergePart>& parts,
                                           const std::string& id) {
   std::vector<std::string> out;
@@ -84,7 +86,10 @@ static int run_merge(const MergeOptions& options) {
     const NightPlan plan = read_plan(options.plan);
     for (const MergePart& part : parts)
       if (part.asked.plan != plan.id)
-        fail(ErrorKind::input, "{}: not a part of the plan given with --plan", part.dir.native());
+        fail(
+            ErrorKind::input,
+            "{}: this run was not started from the plan given with --plan: leave the run out, or give the plan that it used",
+            part.dir.native());
     expected = expected_of(plan);
   }
   MergedRun merged = merge_runs(parts, expected);
@@ -111,8 +116,9 @@ static int run_merge(const MergeOptions& options) {
 int merge_command(Args& args) {
   MergeOptions options;
   args.add("RUN", options.runs, "Run directories to merge, finished or not").required().takes(1, -1);
-  args.add("--plan", options.plan,
-           "Plan that lists the expected cases; default: the cases that each run selected")
+  args.add(
+          "--plan", options.plan,
+          "Plan file from `o2lab plan`, used to detect cases without a result; default: expect the cases that each run selected")
       .existing_file();
   add_results_option(args, options.results, "Directory in which the merged run directory is created");
   args.footer(

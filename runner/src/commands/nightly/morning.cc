@@ -15,9 +15,10 @@ void append_if_absent(std::vector<std::string>& all, const std::string& one) {
   if (std::find(all.begin(), all.end(), one) == all.end()) all.push_back(one);
 }
 
-/// Finds cases, or whole flavours, that had a verdict in the previous week but are missing from the latest
-/// nightly run.
-void find_missing(NightlyReport& out, const std::vector<StoredCase>& tonight,
+/// Adds to the report the cases that had a verdict in the previous week but are missing from the latest
+/// nightly run. If nothing at all ran on a kernel flavour and topology, adds one entry for that combination
+/// instead.
+void find_missing(NightlyReport& report, const std::vector<StoredCase>& tonight,
                   const std::vector<StoredCase>& earlier) {
   using FlavourAndTopology = std::pair<std::string, std::string>;
   std::set<FlavourAndTopology> configurations;
@@ -30,7 +31,7 @@ void find_missing(NightlyReport& out, const std::vector<StoredCase>& tonight,
     else
       ran.insert(key_of(one));
   }
-  const int64_t from = out.night.empty() ? 0 : out.night.front().started_ns - kOneWeekNs;
+  const int64_t from = report.night.empty() ? 0 : report.night.front().started_ns - kOneWeekNs;
   std::map<CaseKey, MissingCase> missing, not_run;
   for (const StoredCase& one : earlier) {  // later entries overwrite earlier ones
     if (!one.has_verdict() || one.started_ns < from) continue;
@@ -40,14 +41,14 @@ void find_missing(NightlyReport& out, const std::vector<StoredCase>& tonight,
     else if (ran.count(key) == 0)
       missing[key] = {key, one.run, one.started, skipped.count(key) == 0 ? "" : skipped.at(key)};
   }
-  for (auto& [key, one] : missing) out.missing.push_back(std::move(one));
-  for (auto& [key, one] : not_run) out.not_run.push_back(std::move(one));
+  for (auto& [key, one] : missing) report.missing.push_back(std::move(one));
+  for (auto& [key, one] : not_run) report.not_run.push_back(std::move(one));
 }
 
 }  // namespace
 
 std::vector<NightlyKernelReport> group_kernel_reports(const std::vector<StoredCase>& tonight,
-                                                      const std::vector<SeenReport>& seen) {
+                                                      const std::vector<SeenReport>& known_reports) {
   std::vector<NightlyKernelReport> out;
   for (const StoredCase& one : tonight)
     for (const StoredReport& report : one.reports) {
@@ -71,10 +72,10 @@ std::vector<NightlyKernelReport> group_kernel_reports(const std::vector<StoredCa
       append_if_absent(known->runs, one.run);
     }
   for (NightlyKernelReport& report : out) {
-    const auto before = std::find_if(seen.begin(), seen.end(), [&](const SeenReport& one) {
+    const auto before = std::find_if(known_reports.begin(), known_reports.end(), [&](const SeenReport& one) {
       return is_same_report(one.fingerprint, report.fingerprint);
     });
-    report.is_new = before == seen.end();
+    report.is_new = before == known_reports.end();
     if (report.is_new) continue;
     report.first_run = before->run;
     report.first_started = before->started;
@@ -102,7 +103,8 @@ bool NightlyReport::has_anything_new() const {
 std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t now_ns, Duration max_age) {
   const auto newest = std::ranges::max_element(runs, {}, &StoredRun::ended_ns);
   if (newest == runs.end() || now_ns - newest->ended_ns > max_age.count()) return {};
-  // A run that took more than a day must still be selected.
+  // The 24-hour window is extended if necessary, so that it includes the newest run even if that run took
+  // more than a day.
   const int64_t begin = std::min(newest->started_ns, newest->ended_ns - Duration(24h).count());
   std::erase_if(runs, [&](const StoredRun& run) { return run.started_ns < begin; });
   return runs;
@@ -110,12 +112,12 @@ std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t 
 
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
-                                   const std::vector<SeenReport>& seen) {
+                                   const std::vector<SeenReport>& known_reports) {
   NightlyReport out;
   out.night = std::move(night);
   out.cases = classify_cases(tonight, earlier);
   out.times = find_duration_changes(tonight, earlier);
-  out.reports = group_kernel_reports(tonight, seen);
+  out.reports = group_kernel_reports(tonight, known_reports);
   find_missing(out, tonight, earlier);
   return out;
 }

@@ -15,11 +15,12 @@
 
 namespace o2lab {
 
-/// The confidence level for each kind of reported change. If nothing has changed, the probability of any
-/// false alarm of that kind is at most 1 %, however many cases and durations are compared.
+/// The confidence level of the statistical tests in the nightly report. If nothing has changed, the
+/// probability of reporting any change of a failure rate is at most 1 %, however many cases are compared. The
+/// same bound holds separately for durations.
 constexpr double kNightlyConfidence = 0.99;
 
-/// The trials of one case in one run.
+/// How often one case ran and failed in one stored run.
 struct NightlyRunRate {
   std::string id;
   std::string started;
@@ -38,21 +39,22 @@ struct NightlyCase {
   CaseStatus status = CaseStatus::passes;
   FailureRate tonight, before;
   std::vector<NightlyRunRate> runs;  ///< runs with a verdict, oldest first
-  /// The index in `runs` of the run in which the case began to fail, or began to pass again; nullopt if
-  /// unknown.
+  /// The index in `run_failure_rates` of the run in which the case began to fail, or began to pass again;
+  /// nullopt if unknown.
   std::optional<size_t> since;
-  /// The sharpest rise of the failure rate if the case failed tonight, otherwise the sharpest fall.
+  /// The most likely change point of the failure rate over all runs. It is a rise if the case failed in the
+  /// latest nightly run, otherwise a fall.
   RateChange change;
-  /// The result that the report links to: tonight's last failure if there is one, otherwise the last earlier
-  /// failure of a flaky case, otherwise tonight's last result.
+  /// The result that the report links to. It is the last failure in the latest nightly run, if there is one.
+  /// Otherwise it is the last earlier failure if the case is flaky, or else the last result.
   StoredCase shown;
-  /// The run ID and case directory of each failure tonight, oldest first.
+  /// The run ID and case directory of each failure in the latest nightly run, oldest first.
   std::vector<std::pair<std::string, std::string>> failures;
   std::string why;      ///< one sentence that explains `status`
-  bool is_new = false;  ///< needs attention and was not in the previous nightly report
+  bool is_new = false;  ///< the case needs attention, and the previous nightly report did not show this
 };
 
-/// The measurements of one duration of a case in all runs that measured it.
+/// A significant change of one measured duration of a case, with the measurements from all runs.
 struct DurationChange {
   struct Run {
     std::string id;
@@ -60,53 +62,59 @@ struct DurationChange {
     std::vector<double> seconds;
   };
   CaseKey key;
-  std::string name;       ///< name of the interval, or kWholeCase
-  std::vector<Run> runs;  ///< oldest first
-  size_t since = 0;       ///< index in `runs`: this run and later ones are compared with those before
+  std::string name;       ///< name of the measured interval, or kWholeCaseIntervalName
+  std::vector<Run> runs;  ///< the runs that measured the duration, oldest first
+  size_t since = 0;  ///< index in `runs` of the first run after the change; earlier runs are the baseline
   std::vector<double> before, now;
   Shift shift;
-  std::string linked_run;     ///< last run that measured the duration
-  std::string linked_folder;  ///< directory of the case in that run
-  bool is_new = false;        ///< the previous nightly report could not have shown this change
+  std::string linked_run;     ///< ID of the last run that measured the duration
+  std::string linked_folder;  ///< directory of the case within the linked run
+  bool is_new = false;        ///< the previous nightly report did not have enough data to show this change
 };
 
 /// The durations that changed significantly.
 struct DurationChanges {
-  size_t looked_at = 0;  ///< number of durations that were measured both tonight and before
-  size_t too_few = 0;    ///< how many of these have too few measurements for a comparison
-  /// The confidence level of each single interval, chosen so that all intervals together reach
-  /// kNightlyConfidence.
+  size_t looked_at = 0;  ///< number of durations measured in both the latest nightly run and earlier runs
+  size_t too_few = 0;    ///< number of durations with too few measurements for a statistical test
+  /// The confidence level used for each duration. It is Bonferroni-corrected, so that the confidence
+  /// intervals of all durations together reach kNightlyConfidence.
   double confidence = 0;
   std::vector<DurationChange> slower, faster;
-  OverallChange overall;  ///< duration of whole cases: tonight's median compared with earlier
+  /// change of the cases' total durations from earlier runs to the latest nightly run
+  OverallChange overall;
 };
 
-/// A kernel report (such as an oops or a lockdep warning) that occurred at least once tonight.
+/// A kernel report (such as an oops or a lockdep warning) that occurred in the latest nightly run.
 struct NightlyKernelReport {
   ReportFingerprint fingerprint;
   std::string kind;
   size_t count = 0;
-  std::vector<std::string> cases, nodes, runs;  ///< where it occurred, without duplicates
+  std::vector<std::string> cases, nodes, runs;  ///< where the report occurred, without duplicates
   std::string linked_run, linked_folder;        ///< run and case directory of one occurrence
-  std::string first_run, first_started;         ///< ID and start time of the run in which it first occurred
+  std::string first_run, first_started;         ///< ID and start time of the first run with this report
   bool is_new = false;
 };
 
-/// A case that ran in the last week but not tonight, although other cases ran on its flavour and topology.
+/// A case that ran in the previous week but not in the latest nightly run, although other cases ran on the
+/// same kernel flavour and topology.
 struct MissingCase {
   CaseKey key;
   std::string run, started;  ///< ID and start time of the last run with a verdict for the case
-  std::string reason;        ///< why the case was skipped tonight; empty if it was not selected at all
+  std::string reason;        ///< why the latest nightly run skipped the case; empty if it was not selected
 };
 
 struct NightlyReport {
   std::vector<StoredRun> night;    ///< the runs that make up the latest nightly run, oldest first
-  std::vector<NightlyCase> cases;  ///< all cases that ran tonight, by name
+  std::vector<NightlyCase> cases;  ///< all cases of the latest nightly run, sorted by name
   DurationChanges times;
-  std::vector<NightlyKernelReport> reports;  ///< new ones first
-  std::vector<MissingCase> missing;          ///< single cases
-  std::vector<MissingCase> not_run;          ///< whole flavours and topologies; their keys have no name
-  std::vector<std::string> unfinished;       ///< IDs of tonight's runs that did not finish
+  std::vector<NightlyKernelReport> reports;  ///< kernel reports, those never seen before first
+  /// cases that ran in the previous week, but not in the latest nightly run
+  std::vector<MissingCase> missing;
+  /// The combinations of kernel flavour and topology that ran in the previous week, but not in the latest
+  /// nightly run. CaseKey::name is empty in these entries.
+  std::vector<MissingCase> not_run;
+  /// IDs of the runs in `runs` or the results directory that did not finish
+  std::vector<std::string> unfinished;
   std::vector<const NightlyCase*> of(CaseStatus status) const;
   bool has_anything_new() const;
 };
@@ -115,18 +123,19 @@ struct NightlyReport {
 /// ended more than `max_age` before `now_ns` (wall time), which means that there was no nightly run.
 std::vector<StoredRun> latest_nightly_runs(std::vector<StoredRun> runs, int64_t now_ns, Duration max_age);
 
-/// Builds the nightly report. `tonight` holds all results of the runs in `night`, and `earlier` holds earlier
-/// results of the same cases. Both are ordered oldest first.
+/// Builds the nightly report. `night` holds the runs that make up the latest nightly run, and `tonight` holds
+/// all their case results. `earlier` holds earlier results of the same cases. The results are ordered oldest
+/// first. `known_reports` holds the kernel reports of earlier runs.
 NightlyReport build_nightly_report(std::vector<StoredRun> night, const std::vector<StoredCase>& tonight,
                                    const std::vector<StoredCase>& earlier,
-                                   const std::vector<SeenReport>& seen);
+                                   const std::vector<SeenReport>& known_reports);
 
-// The steps of build_nightly_report().
+// The following functions each compute one section of the report for build_nightly_report().
 std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
                                         const std::vector<StoredCase>& earlier);
 DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
                                       const std::vector<StoredCase>& earlier);
 std::vector<NightlyKernelReport> group_kernel_reports(const std::vector<StoredCase>& tonight,
-                                                      const std::vector<SeenReport>& seen);
+                                                      const std::vector<SeenReport>& known_reports);
 
 }  // namespace o2lab

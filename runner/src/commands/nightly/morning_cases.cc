@@ -26,15 +26,16 @@ void add_run_rates(std::vector<NightlyRunRate>& runs, const std::vector<const St
   }
 }
 
-std::vector<FailureRate> rates_of(const std::vector<NightlyRunRate>& runs, bool with_tonight) {
+std::vector<FailureRate> rates_of(const std::vector<NightlyRunRate>& runs, bool include_latest_nightly) {
   std::vector<FailureRate> out;
   for (const NightlyRunRate& run : runs)
-    if (with_tonight || !run.tonight) out.push_back(run.rate);
+    if (include_latest_nightly || !run.tonight) out.push_back(run.rate);
   return out;
 }
 
-/// Returns the index of the first run in the unbroken series of failures that ends just before `end`. Returns
-/// runs.size() if there is no such series, or if any trial failed before the series.
+/// Finds the consecutive runs just before index `end` in which every trial failed, and returns the index of
+/// the first of them. Returns runs.size() if there are no such runs, or if any trial failed in an earlier
+/// run.
 size_t failing_since(const std::vector<NightlyRunRate>& runs, size_t end) {
   size_t first = end;
   while (first > 0 && runs[first - 1].rate.failed == runs[first - 1].rate.ran) --first;
@@ -43,18 +44,20 @@ size_t failing_since(const std::vector<NightlyRunRate>& runs, size_t end) {
   return clean && first < end ? first : runs.size();
 }
 
-/// Returns the index of tonight's first run, or runs.size() if there is none.
+/// Returns the index of the first run that belongs to the latest nightly run, or runs.size() if there is
+/// none.
 size_t first_of_tonight(const std::vector<NightlyRunRate>& runs) {
   const auto found =
       std::find_if(runs.begin(), runs.end(), [](const NightlyRunRate& run) { return run.tonight; });
   return static_cast<size_t>(found - runs.begin());
 }
 
-/// True if the same kernel both passed and failed the case: then the kernel alone is not the cause.
+/// Returns whether the case both passed and failed on the same kernel build. A kernel change alone then
+/// cannot explain the failures.
 bool kernel_passed_and_failed(const std::vector<NightlyRunRate>& runs) {
   std::map<std::string, FailureRate> kernels;
   for (const NightlyRunRate& run : runs) {
-    // A run without a kernel hash counts as a kernel of its own.
+    // A run without a kernel hash is keyed by its run ID, so that it is not grouped with any other run.
     FailureRate& rate = kernels[run.kernel_hash.empty() ? run.id : run.kernel_hash];
     rate.ran += run.rate.ran;
     rate.failed += run.rate.failed;
@@ -79,91 +82,104 @@ std::string format_probability(double probability) {
   return probability <= 0.0001 ? "at most 0.0001" : fmt::format("{:.2g}", probability);
 }
 
-FailureRate total_rate(const NightlyCase& c) {
-  return {c.tonight.ran + c.before.ran, c.tonight.failed + c.before.failed};
+FailureRate total_rate(const NightlyCase& nightly_case) {
+  return {nightly_case.tonight.ran + nightly_case.before.ran,
+          nightly_case.tonight.failed + nightly_case.before.failed};
 }
 
-void classify_failing(NightlyCase& c, double alpha) {
-  const size_t first_tonight = first_of_tonight(c.runs);
-  if (c.before.failed == 0) {
-    c.since = first_tonight;
-    c.status = CaseStatus::new_failure;
-    c.is_new = true;
-    if (c.before.ran == 0) {
-      c.why = fmt::format("{} of {} failed; there is no earlier run", c.tonight.failed, c.tonight.ran);
+void classify_failing(NightlyCase& nightly_case, double significance_level) {
+  const size_t first_tonight = first_of_tonight(nightly_case.runs);
+  if (nightly_case.before.failed == 0) {
+    nightly_case.since = first_tonight;
+    nightly_case.status = CaseStatus::new_failure;
+    nightly_case.is_new = true;
+    if (nightly_case.before.ran == 0) {
+      nightly_case.why = fmt::format("{} of {} failed; there is no earlier run", nightly_case.tonight.failed,
+                                     nightly_case.tonight.ran);
       return;
     }
-    c.why = fmt::format("{} of {} failed, none of {} before; the probability of that by chance is {}",
-                        c.tonight.failed, c.tonight.ran, c.before.ran,
-                        format_probability(fisher(c.tonight.failed, c.tonight.ran, 0, c.before.ran)));
-    if (c.tonight.failed < c.tonight.ran) c.why += "; not every time, so it may be flaky";
+    nightly_case.why =
+        fmt::format("{} of {} failed, none of {} before; the probability of that by chance is {}",
+                    nightly_case.tonight.failed, nightly_case.tonight.ran, nightly_case.before.ran,
+                    format_probability(fisher(nightly_case.tonight.failed, nightly_case.tonight.ran, 0,
+                                              nightly_case.before.ran)));
+    if (nightly_case.tonight.failed < nightly_case.tonight.ran)
+      nightly_case.why += "; not every time, so it may be flaky";
     return;
   }
-  if (const size_t from = failing_since(c.runs, c.runs.size()); from < first_tonight) {
-    c.status = CaseStatus::still_failing;
-    c.since = from;
-    c.why = fmt::format("all {} trials since then failed, none before", total_rate(c).failed);
+  if (const size_t from = failing_since(nightly_case.runs, nightly_case.runs.size()); from < first_tonight) {
+    nightly_case.status = CaseStatus::still_failing;
+    nightly_case.since = from;
+    nightly_case.why =
+        fmt::format("all {} trials since then failed, none before", total_rate(nightly_case).failed);
     return;
   }
-  const bool significant = c.change.first > 0 && c.change.probability <= alpha;
+  const bool significant =
+      nightly_case.change.first > 0 && nightly_case.change.probability <= significance_level;
   if (!significant) {
-    c.status = CaseStatus::flaky;
-    c.why =
+    nightly_case.status = CaseStatus::flaky;
+    nightly_case.why =
         fmt::format("{}; no evidence of a regression: the probability of this order at a constant rate is {}",
-                    text_of(total_rate(c)), format_probability(c.change.probability));
+                    text_of(total_rate(nightly_case)), format_probability(nightly_case.change.probability));
     return;
   }
-  c.since = c.change.first;
-  c.is_new = rate_change(rates_of(c.runs, false), RateDirection::up).probability > alpha;
-  c.status = c.is_new ? CaseStatus::new_failure : CaseStatus::still_failing;
-  c.why = fmt::format(
+  nightly_case.since = nightly_case.change.first;
+  nightly_case.is_new =
+      rate_change(rates_of(nightly_case.runs, false), RateDirection::up).probability > significance_level;
+  nightly_case.status = nightly_case.is_new ? CaseStatus::new_failure : CaseStatus::still_failing;
+  nightly_case.why = fmt::format(
       "fails more often: {} of {} since then, {} of {} before; the probability of that at a constant rate is {}",
-      c.change.after.failed, c.change.after.ran, c.change.before.failed, c.change.before.ran,
-      format_probability(c.change.probability));
+      nightly_case.change.after.failed, nightly_case.change.after.ran, nightly_case.change.before.failed,
+      nightly_case.change.before.ran, format_probability(nightly_case.change.probability));
 }
 
-void classify_passing(NightlyCase& c, double alpha) {
-  if (c.before.failed == 0) return;
-  const size_t first_tonight = first_of_tonight(c.runs);
-  const bool same_kernel_varies = kernel_passed_and_failed(c.runs);
-  const bool significant = c.change.first > 0 && c.change.probability <= alpha;
-  const bool had_failure_streak = failing_since(c.runs, first_tonight) < first_tonight;
+void classify_passing(NightlyCase& nightly_case, double significance_level) {
+  if (nightly_case.before.failed == 0) return;
+  const size_t first_tonight = first_of_tonight(nightly_case.runs);
+  const bool same_kernel_varies = kernel_passed_and_failed(nightly_case.runs);
+  const bool significant =
+      nightly_case.change.first > 0 && nightly_case.change.probability <= significance_level;
+  const bool had_failure_streak = failing_since(nightly_case.runs, first_tonight) < first_tonight;
   const bool was_significant =
-      significant && rate_change(rates_of(c.runs, false), RateDirection::down).probability <= alpha;
+      significant &&
+      rate_change(rates_of(nightly_case.runs, false), RateDirection::down).probability <= significance_level;
   if ((had_failure_streak && !same_kernel_varies) || (significant && !was_significant)) {
-    c.status = CaseStatus::fixed;
-    c.since = significant ? c.change.first : first_tonight;
-    c.why = fmt::format("{} of {} failed before", c.before.failed, c.before.ran);
+    nightly_case.status = CaseStatus::fixed;
+    nightly_case.since = significant ? nightly_case.change.first : first_tonight;
+    nightly_case.why =
+        fmt::format("{} of {} failed before", nightly_case.before.failed, nightly_case.before.ran);
     if (had_failure_streak && !same_kernel_varies)
-      c.why += ", all of the last ones; passes on another kernel";
+      nightly_case.why += ", all of the last ones; passes on another kernel";
     else
-      c.why += fmt::format("; the probability of this order at a constant rate is {}",
-                           format_probability(c.change.probability));
+      nightly_case.why += fmt::format("; the probability of this order at a constant rate is {}",
+                                      format_probability(nightly_case.change.probability));
     return;
   }
-  if (significant || !(same_kernel_varies || failure_groups(c.runs) > 1)) return;
-  c.status = CaseStatus::flaky;
-  c.why = text_of(total_rate(c)) + (same_kernel_varies ? "; the same kernel passed and failed it" : "");
+  if (significant || !(same_kernel_varies || failure_groups(nightly_case.runs) > 1)) return;
+  nightly_case.status = CaseStatus::flaky;
+  nightly_case.why = text_of(total_rate(nightly_case)) +
+                     (same_kernel_varies ? "; the same kernel passed and failed it" : "");
 }
 
-/// Reports rounds that ended in an error or were lost, even if other rounds of the case have a verdict.
-void classify_errors(NightlyCase& c, const CaseHistory& results) {
+/// Adds to the classification of a case the results of the latest nightly run that have the verdict error (an
+/// infrastructure error or a missing result), even if other repetitions of the case passed or failed.
+void classify_errors(NightlyCase& nightly_case, const CaseHistory& results) {
   const auto is_error = [](const StoredCase* one) { return one->verdict == "error"; };
   const ptrdiff_t errors = std::ranges::count_if(results.tonight, is_error);
   if (errors == 0) return;
-  if (c.tonight.failed == 0) c.status = CaseStatus::no_verdict;
-  if (c.tonight.ran > 0)
-    c.why += fmt::format("{}{} of {} results are errors", c.why.empty() ? "" : "; ", errors,
-                         results.tonight.size());
-  // The errors are new unless the previous run had errors too. Having no verdict at all is new if the
-  // previous run had one.
+  if (nightly_case.tonight.failed == 0) nightly_case.status = CaseStatus::no_verdict;
+  if (nightly_case.tonight.ran > 0)
+    nightly_case.why += fmt::format("{}{} of {} results are errors", nightly_case.why.empty() ? "" : "; ",
+                                    errors, results.tonight.size());
+  // The case is marked as new if the previous run had no errors. It is also marked as new if the previous run
+  // had a pass or fail verdict and the latest nightly run has none.
   bool had_error = false, had_verdict = false;
   for (const StoredCase* one : results.earlier)
     if (one->run == results.earlier.back()->run) {
       had_error = had_error || is_error(one);
       had_verdict = had_verdict || one->has_verdict();
     }
-  c.is_new = c.is_new || !had_error || (c.tonight.ran == 0 && had_verdict);
+  nightly_case.is_new = nightly_case.is_new || !had_error || (nightly_case.tonight.ran == 0 && had_verdict);
 }
 
 const StoredCase& result_to_show(const CaseHistory& results, CaseStatus status) {
@@ -227,7 +243,8 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
     }
     out.push_back(std::move(c));
   }
-  const double alpha = (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(hypothesis_tests, 1));
+  const double significance_level =
+      (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(hypothesis_tests, 1));
   for (NightlyCase& c : out) {
     const CaseHistory& results = all.at(c.key);
     const bool as_expected =
@@ -235,12 +252,12 @@ std::vector<NightlyCase> classify_cases(const std::vector<StoredCase>& tonight,
                     [](const StoredCase* one) { return one->verdict != "fail" || !one->expected.empty(); });
     if (c.tonight.failed == 0) {
       classify_errors(c, results);
-      if (c.status == CaseStatus::passes) classify_passing(c, alpha);
+      if (c.status == CaseStatus::passes) classify_passing(c, significance_level);
     } else if (as_expected) {
       c.status = CaseStatus::known_failure;
       c.why = text_of(c.tonight);
     } else {
-      classify_failing(c, alpha);
+      classify_failing(c, significance_level);
     }
     if (c.tonight.failed > 0) classify_errors(c, results);
     c.shown = result_to_show(results, c.status);

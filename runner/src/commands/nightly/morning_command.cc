@@ -22,7 +22,7 @@ namespace {
 
 struct MorningOptions {
   std::vector<std::string> runs;
-  int max_age = 24;  ///< hours since the newest run ended
+  int max_age = 24;  ///< maximum time since the newest run ended, in hours
   int against_runs = 20;
   fs::path results = default_run_options().results;
   std::string page;
@@ -41,13 +41,14 @@ std::vector<StoredRun> requested_runs(RunHistory& history, const std::vector<std
   return all;
 }
 
-/// Explains why there is no nightly run to report on. `all` holds every stored run.
-std::string nothing_ran_message(const std::vector<StoredRun>& all, bool has_recent_runs) {
-  if (all.empty() || has_recent_runs)
+/// Returns the message that explains why there is no nightly run to report on. `all_stored_runs` holds every
+/// run in the history.
+std::string nothing_ran_message(const std::vector<StoredRun>& all_stored_runs, bool has_recent_runs) {
+  if (all_stored_runs.empty() || has_recent_runs)
     return fmt::format(
         "nothing ran: no stored run has a case with a verdict: `{0} run` stores its results itself, and `{0} history --import results/*` imports runs from another machine; if the runs used --results, pass the same option here",
         typed_program());
-  const StoredRun& newest = *std::ranges::max_element(all, {}, &StoredRun::ended_ns);
+  const StoredRun& newest = *std::ranges::max_element(all_stored_runs, {}, &StoredRun::ended_ns);
   return fmt::format(
       "nothing ran since {}, when run {} ended: check that the nightly run was started, or select older runs with --max-age HOURS or --night",
       wall_time(from_ns(newest.ended_ns - wall_offset_ns())).substr(0, 16) + "Z", newest.id);

@@ -55,8 +55,8 @@ std::string file_links_html(const RunFileLinks& links, const std::string& run, c
          links.link(run, folder, "files");
 }
 
-/// Returns a link to the last reproducer bundle among tonight's failures. Only the first few failures of a
-/// run get a bundle.
+/// Returns a link to the reproducer bundle (bundle.tar.zst) of the case's last failure that has one, or an
+/// empty string. Only the first few failures of a run get a bundle.
 std::string bundle_link_html(const RunFileLinks& links, const NightlyCase& c) {
   for (auto at = c.failures.rbegin(); at != c.failures.rend(); ++at)
     if (const std::string bundle = at->second + "/bundle.tar.zst"; links.exists(at->first, bundle))
@@ -68,16 +68,18 @@ std::string since_html(const RunFileLinks& links, const std::string& run, const 
   return html(date_and_time(started)) + "<br>" + links.link(run, "index.html", run);
 }
 
-/// Draws all measurements of a duration: one column per run, oldest first, scale from 0 s. The later group is
-/// highlighted; lines show the medians of both groups.
-std::string duration_chart_svg(const DurationChange& time) {
+/// Draws all measurements of a duration as an SVG dot plot with one column per run, oldest first. The y axis
+/// starts at 0 s. The runs after the change are highlighted, and two lines show the medians before and after
+/// the change.
+std::string duration_chart_svg(const DurationChange& change) {
   constexpr double chart_width = 220;
   constexpr double chart_height = 56;
   constexpr double margin = 5;
   double max_seconds = 1e-6;
-  for (const auto* side : {&time.before, &time.now})
+  for (const auto* side : {&change.before, &change.now})
     for (const double seconds : *side) max_seconds = std::max(max_seconds, seconds);
-  const double step = (chart_width - 2 * margin) / static_cast<double>(std::max<size_t>(time.runs.size(), 1));
+  const double step =
+      (chart_width - 2 * margin) / static_cast<double>(std::max<size_t>(change.runs.size(), 1));
   const auto x = [&](size_t run) { return margin + step * static_cast<double>(run); };
   const auto y = [&](double seconds) {
     return chart_height - margin - (chart_height - 2 * margin) * seconds / max_seconds;
@@ -85,36 +87,36 @@ std::string duration_chart_svg(const DurationChange& time) {
   std::string out =
       fmt::format(R"(<svg viewBox="0 0 {0} {1}" width="{0}" height="{1}" role="img" aria-label="{2}">)"
                   R"(<rect class="rail" x="0" y="{3:.1f}" width="{0}" height="1"/>)",
-                  chart_width, chart_height, html(fmt::format("{} from run to run", time.name)), y(0));
-  const char* now = time.shift.median > 0 ? "bad" : "good";
-  for (size_t i = 0; i < time.runs.size(); ++i)
-    for (size_t n = 0; n < time.runs[i].seconds.size(); ++n) {
+                  chart_width, chart_height, html(fmt::format("{} from run to run", change.name)), y(0));
+  const char* now = change.shift.median > 0 ? "bad" : "good";
+  for (size_t i = 0; i < change.runs.size(); ++i)
+    for (size_t n = 0; n < change.runs[i].seconds.size(); ++n) {
       // Draw measurements of one run side by side, so that equal values stay visible.
       const double at =
-          x(i) + step * (static_cast<double>(n) + 0.5) / static_cast<double>(time.runs[i].seconds.size());
+          x(i) + step * (static_cast<double>(n) + 0.5) / static_cast<double>(change.runs[i].seconds.size());
       out += fmt::format(
           R"(<circle class="{}" cx="{:.1f}" cy="{:.1f}" r="2.5"><title>{}: {:.2f} s</title></circle>)",
-          i < time.since ? "past" : now, at, y(time.runs[i].seconds[n]), html(time.runs[i].id),
-          time.runs[i].seconds[n]);
+          i < change.since ? "past" : now, at, y(change.runs[i].seconds[n]), html(change.runs[i].id),
+          change.runs[i].seconds[n]);
     }
   const auto line = [&](double from, double to, double seconds) {
     out += fmt::format(R"(<line class="bound" x1="{:.1f}" x2="{:.1f}" y1="{:.1f}" y2="{:.1f}"/>)", from, to,
                        y(seconds), y(seconds));
   };
-  line(x(0), x(time.since), median(time.before));
-  line(x(time.since), x(time.runs.size()), median(time.now));
+  line(x(0), x(change.since), median(change.before));
+  line(x(change.since), x(change.runs.size()), median(change.now));
   return out + "</svg>";
 }
 
 constexpr const char* kTableBegin = "<div class=\"scroll\"><table class=\"morning\">\n";
 constexpr const char* kTableEnd = "</table></div>\n";
 
-std::string cases_html(const std::vector<const NightlyCase*>& all, const RunFileLinks& links,
+std::string cases_html(const std::vector<const NightlyCase*>& nightly_cases, const RunFileLinks& links,
                        const char* title, const char* note) {
-  if (all.empty()) return "";
-  std::string out = heading(title, all.size(), note) + kTableBegin +
+  if (nightly_cases.empty()) return "";
+  std::string out = heading(title, nightly_cases.size(), note) + kTableBegin +
                     "<tr><th>Runs</th><th>Case</th><th>Since</th><th>Details</th></tr>\n";
-  for (const NightlyCase* c : all) {
+  for (const NightlyCase* c : nightly_cases) {
     out += fmt::format("<tr><td>{}</td><td><b>{}</b>", run_marks_html(c->runs), html(label_of(c->key)));
     if (!c->why.empty()) out += "<div class=\"why\">" + html(c->why) + "</div>";
     if (c->shown.failed()) out += "<pre>" + html(one_line(c->shown.reason, 400)) + "</pre>";
@@ -127,17 +129,17 @@ std::string cases_html(const std::vector<const NightlyCase*>& all, const RunFile
   return out + kTableEnd;
 }
 
-std::string times_html(const std::vector<DurationChange>& all, const RunFileLinks& links,
+std::string times_html(const std::vector<DurationChange>& changes, const RunFileLinks& links,
                        const DurationChanges& durations, const char* title) {
-  if (all.empty()) return "";
+  if (changes.empty()) return "";
   const std::string note = fmt::format(
       "{} durations were compared. Brackets show the confidence interval of the change. Each interval has a level of {:.4g} %, so that all together have {:.0f} %. Changes of less than 10 % are not listed.",
       durations.looked_at, 100 * durations.confidence, 100 * kNightlyConfidence);
   std::string out =
-      heading(title, all.size(), note.c_str()) + kTableBegin +
+      heading(title, changes.size(), note.c_str()) + kTableBegin +
       R"(<tr><th>From run to run</th><th>Time</th><th class="num">Before</th><th class="num">Now</th>)"
       "<th>Shift</th><th>Since</th><th>Details</th></tr>\n";
-  for (const DurationChange& t : all)
+  for (const DurationChange& t : changes)
     out += fmt::format(
         "<tr><td>{}</td><td><b>{}</b><br>{}{}</td>"
         R"(<td class="num" data-title="Before">{:.2f} s<br><span class="soft">{}</span></td>)"

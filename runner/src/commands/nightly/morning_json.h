@@ -8,8 +8,8 @@
 
 namespace o2lab {
 
-/// Returns {"new", "runs", "cases": [{"case", "flavour", "topology", "standing", …}], "times", "reports",
-/// "missing", …}. Cases with the status `passes` are left out.
+/// Returns the nightly report as a JSON object with the keys "new", "runs", "cases", "times", "reports",
+/// "missing" and others. The "cases" array leaves out the cases with CaseStatus::passes.
 nlohmann::ordered_json nightly_report_json(const NightlyReport& nightly);
 
 }  // namespace o2lab

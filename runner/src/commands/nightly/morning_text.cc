@@ -28,11 +28,11 @@ std::vector<const NightlyCase*> cases_without_verdict(const NightlyReport& night
   return out;
 }
 
-std::string count_with_noun(size_t n, const char* one, const char* plural) {
-  return fmt::format("{} {}", n, n == 1 ? one : plural);
+std::string count_with_noun(size_t n, const char* singular, const char* plural) {
+  return fmt::format("{} {}", n, n == 1 ? singular : plural);
 }
 
-/// Returns the first three names and the number of remaining ones.
+/// Joins at most three names with commas, and appends "and N more" if there are more.
 std::string abbreviated_list(const std::vector<std::string>& names) {
   const size_t shown = std::min<size_t>(names.size(), 3);
   std::string out =
@@ -41,14 +41,14 @@ std::string abbreviated_list(const std::vector<std::string>& names) {
   return out;
 }
 
-std::vector<std::string> names_of(const std::vector<const NightlyCase*>& all) {
+std::vector<std::string> names_of(const std::vector<const NightlyCase*>& nightly_cases) {
   std::vector<std::string> out;
-  for (const NightlyCase* one : all) out.push_back(label_of(one->key));
+  for (const NightlyCase* one : nightly_cases) out.push_back(label_of(one->key));
   return out;
 }
 
-void add_lines(std::string& out, const char* title, const std::vector<const NightlyCase*>& all) {
-  for (const NightlyCase* one : all) {
+void add_lines(std::string& out, const char* title, const std::vector<const NightlyCase*>& nightly_cases) {
+  for (const NightlyCase* one : nightly_cases) {
     out += fmt::format("{:<14}{}", title, label_of(one->key));
     if (!one->why.empty()) out += ": " + one->why;
     if (one->since) out += fmt::format(" (since {})", one->runs[*one->since].id);
@@ -60,12 +60,12 @@ void add_lines(std::string& out, const char* title, const std::vector<const Nigh
 
 }  // namespace
 
-std::string text_of(const DurationChange& time) {
-  const bool slower = time.shift.median > 0;
-  const Range& range = time.shift.interval;
-  return fmt::format("{}: {} by {:.2f} s ({:.2f} to {:.2f} s), at least {:.2f} s", time.name,
-                     slower ? "slower" : "faster", std::abs(time.shift.median), median(time.before),
-                     median(time.now), slower ? range.low : -range.high);
+std::string text_of(const DurationChange& change) {
+  const bool slower = change.shift.median > 0;
+  const Range& range = change.shift.interval;
+  return fmt::format("{}: {} by {:.2f} s ({:.2f} to {:.2f} s), at least {:.2f} s", change.name,
+                     slower ? "slower" : "faster", std::abs(change.shift.median), median(change.before),
+                     median(change.now), slower ? range.low : -range.high);
 }
 
 std::string occurrences_text(const NightlyKernelReport& report) {

@@ -10,13 +10,16 @@ namespace o2lab {
 
 /// Returns a headline such as "2 new failures, 1 slowdown, 1 new kernel report" or "Nothing new".
 std::string nightly_report_headline(const NightlyReport& nightly);
-/// Returns a line such as "node2: cut to reset: slower by 1.50 s (4.10 to 5.60 s), at least 1.21 s".
-std::string text_of(const DurationChange& time);
-/// Returns how often, on which nodes and in which cases the report occurred: "3 on node1, node2, in A.B,
-/// A.C".
+/// Describes a changed duration in one line: the interval's name, the estimated change, the medians before
+/// and after, and the confidence bound nearest to zero. Example: "mount: slower by 1.50 s (4.10 to 5.60 s),
+/// at least 1.21 s".
+std::string text_of(const DurationChange& change);
+/// Describes how often, on which nodes and in which cases a kernel report occurred, in the form "COUNT on
+/// NODES, in CASES".
 std::string occurrences_text(const NightlyKernelReport& report);
 
-/// Returns the text for a terminal: one line per item, most urgent first.
+/// Returns the nightly report as text for a terminal, with one line per failure, slowdown or kernel report,
+/// most urgent first.
 std::string nightly_report_text(const NightlyReport& nightly);
 /// Returns the body of a cron job's mail: one paragraph, wrapped at 78 columns. `page` is the location of the
 /// HTML report.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the durations that changed, for the nightly report. It uses rank tests that are corrected for the
-// number of comparisons. A change is reported only if it is larger than the change of the other cases.
+// Finds the cases and intervals whose duration changed, for the nightly report. The Mann-Whitney rank test is
+// used, corrected for the number of comparisons. A change is reported only if it exceeds the change of the
+// other cases, which is attributed to the load of the host.
 #include <algorithm>
 #include <cmath>
 #include <map>
@@ -18,8 +19,8 @@ constexpr size_t min_tolerated_outliers = 3;  // outliers that the comparison sh
 constexpr size_t few_runs = 3;                // with fewer runs, a slow host may explain the change
 
 using Runs = std::vector<DurationChange::Run>;
-/// Case, accelerator and interval name. The accelerator matters because QEMU is many times slower without
-/// KVM.
+/// Identifies one measured duration: the case, the QEMU accelerator and the name of the interval. The
+/// accelerator is included because QEMU is many times slower without KVM.
 using TimeKey = std::tuple<CaseKey, std::string, std::string>;
 
 struct TimeSeries {
@@ -29,19 +30,20 @@ struct TimeSeries {
 };
 using AllTimes = std::map<TimeKey, TimeSeries>;
 
-void add_measurements(AllTimes& all, const StoredCase& one, bool tonight) {
-  if (one.verdict != "pass") return;
+void add_measurements(AllTimes& all_series, const StoredCase& result, bool tonight) {
+  if (result.verdict != "pass") return;
   const auto record = [&](const std::string& name, Duration took) {
-    const TimeKey key{key_of(one), one.accel, name};
-    if (tonight && all.count(key) == 0) return;
-    TimeSeries& m = all[key];
-    if (m.runs.empty() || m.runs.back().id != one.run) m.runs.push_back({one.run, one.started, {}});
-    m.runs.back().seconds.push_back(to_seconds(took));
-    if (!tonight) m.first_tonight = m.runs.size();
-    m.last = &one;
+    const TimeKey key{key_of(result), result.accel, name};
+    if (tonight && all_series.count(key) == 0) return;
+    TimeSeries& series = all_series[key];
+    if (series.runs.empty() || series.runs.back().id != result.run)
+      series.runs.push_back({result.run, result.started, {}});
+    series.runs.back().seconds.push_back(to_seconds(took));
+    if (!tonight) series.first_tonight = series.runs.size();
+    series.last = &result;
   };
-  record(kWholeCase, one.duration);
-  for (const Interval& i : one.intervals)
+  record(kWholeCase, result.duration);
+  for (const Interval& i : result.intervals)
     if (i.measured) record(i.name, *i.measured);
 }
 
@@ -51,9 +53,10 @@ std::vector<double> measurements_in(const Runs& runs, size_t from, size_t to) {
   return out;
 }
 
-/// Chooses the first run of the later group to compare: tonight's first, or an earlier one if tonight has too
-/// few measurements. Uses only the number of measurements, so that the values themselves cannot bias the
-/// choice.
+/// Splits the runs into a baseline and a later group, and returns the index of the first run of the later
+/// group. The later group normally is the latest nightly run, which starts at `first_tonight`. Earlier runs
+/// are added to the group if it has too few measurements. Only the number of measurements decides, so that
+/// the measured values cannot bias the split. Returns runs.size() if no split has enough measurements.
 size_t first_compared_run(const Runs& runs, size_t first_tonight, double confidence) {
   size_t best = runs.size(), max_outliers = 0;
   for (size_t first = first_tonight; first > 0; --first) {
@@ -68,15 +71,15 @@ size_t first_compared_run(const Runs& runs, size_t first_tonight, double confide
   return best;
 }
 
-/// Returns the logarithm of the factor by which the duration of each case changed. Runs that started before
-/// `from` are compared with runs that started between `from` and `until`.
+/// Returns ln(later median / earlier median) of the total duration of each case. The earlier median covers
+/// the runs that started before `from`, the later median those that started between `from` and `until`.
 std::map<CaseKey, double> changes_of_cases(const AllTimes& all, const std::string& accel,
                                            const std::string& from, const std::string& until) {
   std::map<CaseKey, double> out;
-  for (const auto& [key, m] : all) {
+  for (const auto& [key, series] : all) {
     if (std::get<2>(key) != kWholeCase || std::get<1>(key) != accel) continue;
     std::vector<double> before, now;
-    for (const DurationChange::Run& run : m.runs) {
+    for (const DurationChange::Run& run : series.runs) {
       if (run.started > until) continue;
       std::vector<double>& side = run.started < from ? before : now;
       side.insert(side.end(), run.seconds.begin(), run.seconds.end());
@@ -88,19 +91,20 @@ std::map<CaseKey, double> changes_of_cases(const AllTimes& all, const std::strin
   return out;
 }
 
-/// Estimates the factor by which the host alone slowed down or sped up a case. The estimate is the median
-/// change of the other cases. With fewer than `few_runs` runs, it is their largest change apart from
-/// outliers, because a busy host does not slow down all cases evenly. The result is at least 1 if `slower` is
-/// set, otherwise at most 1.
-double host_factor(const std::vector<double>& others, size_t runs, bool slower) {
-  if (others.empty()) return 1;
-  double out = median(others);
-  if (runs < few_runs && others.size() < 6) {
-    out = slower ? *std::max_element(others.begin(), others.end())
-                 : *std::min_element(others.begin(), others.end());
-  } else if (runs < few_runs) {
+/// Estimates the factor by which host load alone changed the duration of a case, from the log duration ratios
+/// of the other cases. The estimate is normally their median. If the change covers fewer than
+/// kMinRunsToTrustMedianHostSpeed runs, the estimate is their most extreme ratio apart from outliers, because
+/// a busy host does not slow down all cases evenly. The result is at least 1 if `slower` is set, otherwise at
+/// most 1.
+double host_factor(const std::vector<double>& other_log_ratios, size_t run_count, bool slower) {
+  if (other_log_ratios.empty()) return 1;
+  double out = median(other_log_ratios);
+  if (run_count < few_runs && other_log_ratios.size() < 6) {
+    out = slower ? *std::max_element(other_log_ratios.begin(), other_log_ratios.end())
+                 : *std::min_element(other_log_ratios.begin(), other_log_ratios.end());
+  } else if (run_count < few_runs) {
     std::vector<double> deviations;
-    for (const double one : others) deviations.push_back(std::abs(one - out));
+    for (const double one : other_log_ratios) deviations.push_back(std::abs(one - out));
     const double spread =
         3 * 1.4826 * median(deviations);  // three standard deviations of a normal distribution
     out += slower ? spread : -spread;
@@ -108,8 +112,8 @@ double host_factor(const std::vector<double>& others, size_t runs, bool slower) 
   return std::exp(slower ? std::max(out, 0.0) : std::min(out, 0.0));
 }
 
-/// Caches host_factor(). On a busy host the factor is needed for every case, and each calculation reads all
-/// cases.
+/// Caches the results of estimate_host_slowdown_factor(). On a busy host the factor is needed for every case,
+/// and each calculation reads the durations of all cases.
 class HostFactors {
  public:
   explicit HostFactors(const AllTimes& all) : all_(all) {}
@@ -120,7 +124,8 @@ class HostFactors {
     const auto [at, is_new] = periods_.try_emplace({accel, from, until});
     Period& period = at->second;
     if (is_new) period.changes = changes_of_cases(all_, accel, from, until);
-    // With many cases, leaving one out hardly changes the median, so all cases share one factor.
+    // The factor for a case normally excludes that case's own change. With many cases, one case hardly
+    // affects the median, so all cases share one cached factor.
     const bool shared = period.changes.size() > kManyCases;
     const std::pair<bool, bool> kind{runs < few_runs, slower};
     if (shared && period.factors.contains(kind)) return period.factors[kind];
@@ -152,9 +157,9 @@ bool is_relevant(const Shift& shift, const std::vector<double>& before) {
          std::abs(shift.median) >= std::max(min_change_seconds, min_relative_change * median(before));
 }
 
-/// Compares the runs from about `first_tonight` on with those before; nullopt if there are too few
-/// measurements.
-std::optional<RunComparison> compare_runs(HostFactors& hosts, const TimeKey& key, const Runs& runs,
+/// Tests whether a duration differs between the baseline runs and the later runs, after correcting for host
+/// load. choose_baseline_end_index() splits the runs. Returns nullopt if there are too few measurements.
+std::optional<RunComparison> compare_runs(HostFactors& host_slowdowns, const TimeKey& key, const Runs& runs,
                                           size_t first_tonight, double confidence) {
   const size_t first = first_compared_run(runs, first_tonight, confidence);
   if (first == runs.size()) return std::nullopt;
@@ -163,7 +168,7 @@ std::optional<RunComparison> compare_runs(HostFactors& hosts, const TimeKey& key
   if (!is_relevant(out.shift, out.before)) return out;
   const bool slower = out.shift.median > 0;
   const double host =
-      hosts.factor_for(key, runs[first].started, runs.back().started, runs.size() - first, slower);
+      host_slowdowns.factor_for(key, runs[first].started, runs.back().started, runs.size() - first, slower);
   std::vector<double> without_host = out.now;
   for (double& seconds : without_host) seconds /= host;
   const Shift adjusted = shift_of(out.before, without_host, confidence);
@@ -171,22 +176,26 @@ std::optional<RunComparison> compare_runs(HostFactors& hosts, const TimeKey& key
   return out;
 }
 
-/// Returns whether the previous nightly report could already show this change.
-bool was_reported_before(HostFactors& hosts, const TimeKey& key, const TimeSeries& m, double confidence,
-                         bool slower) {
-  if (m.first_tonight < 2) return false;
-  const Runs runs(m.runs.begin(), m.runs.begin() + static_cast<std::ptrdiff_t>(m.first_tonight));
-  const std::optional<RunComparison> comparison = compare_runs(hosts, key, runs, runs.size() - 1, confidence);
+/// Returns whether the duration had already changed in the same direction before the latest nightly run, so
+/// that the previous nightly report showed the change.
+bool was_reported_before(HostFactors& host_slowdowns, const TimeKey& key, const TimeSeries& series,
+                         double confidence, bool slower) {
+  if (series.first_tonight < 2) return false;
+  const Runs runs(series.runs.begin(),
+                  series.runs.begin() + static_cast<std::ptrdiff_t>(series.first_tonight));
+  const std::optional<RunComparison> comparison =
+      compare_runs(host_slowdowns, key, runs, runs.size() - 1, confidence);
   return comparison && comparison->changed && (comparison->shift.median > 0) == slower;
 }
 
-/// Returns the change of the total duration of the cases between earlier runs and tonight.
+/// Returns the typical relative change of the cases' total durations from the earlier runs to the latest
+/// nightly run.
 OverallChange overall_change(const AllTimes& all) {
   std::vector<double> ratios;
-  for (const auto& [key, m] : all) {
+  for (const auto& [key, series] : all) {
     if (std::get<2>(key) != kWholeCase) continue;
-    const double before = median(measurements_in(m.runs, 0, m.first_tonight));
-    const double now = median(measurements_in(m.runs, m.first_tonight, m.runs.size()));
+    const double before = median(measurements_in(series.runs, 0, series.first_tonight));
+    const double now = median(measurements_in(series.runs, series.first_tonight, series.runs.size()));
     if (before > 0 && now > 0) ratios.push_back(std::log(now / before));
   }
   return {kWholeCase, ratios.size(), shift_of_pairs(ratios)};
@@ -205,24 +214,24 @@ DurationChanges find_duration_changes(const std::vector<StoredCase>& tonight,
   out.looked_at = all.size();
   out.confidence = 1 - (1 - kNightlyConfidence) / static_cast<double>(std::max<size_t>(all.size(), 1));
   out.overall = overall_change(all);
-  HostFactors hosts(all);
-  for (const auto& [key, m] : all) {
+  HostFactors host_slowdowns(all);
+  for (const auto& [key, series] : all) {
     std::optional<RunComparison> comparison =
-        compare_runs(hosts, key, m.runs, m.first_tonight, out.confidence);
+        compare_runs(host_slowdowns, key, series.runs, series.first_tonight, out.confidence);
     if (!comparison) ++out.too_few;
     if (!comparison || !comparison->changed) continue;
     const bool slower = comparison->shift.median > 0;
     DurationChange found;
     found.key = std::get<0>(key);
     found.name = std::get<2>(key);
-    found.runs = m.runs;
+    found.runs = series.runs;
     found.since = comparison->first;
     found.before = std::move(comparison->before);
     found.now = std::move(comparison->now);
     found.shift = comparison->shift;
-    found.linked_run = m.last->run;
-    found.linked_folder = m.last->folder;
-    found.is_new = !was_reported_before(hosts, key, m, out.confidence, slower);
+    found.linked_run = series.last->run;
+    found.linked_folder = series.last->folder;
+    found.is_new = !was_reported_before(host_slowdowns, key, series, out.confidence, slower);
     (slower ? out.slower : out.faster).push_back(std::move(found));
   }
   return out;

@@ -29,24 +29,27 @@ namespace {
 
 struct PlanOptions : CaseChoice {
   RunOptions run = default_run_options();
-  std::vector<std::string> legs;  ///< KERNEL:SELECTION
+  std::vector<std::string> legs;  ///< values of --leg, each of the form KERNEL:SELECTION
   int shards = 1;
-  std::string out;   ///< empty: stdout
+  std::string out;   ///< plan file to write (--out); empty: stdout
   std::string plan;  ///< plan file given with --check
 };
 
 /// Assumed duration of a case that was never measured.
 constexpr double kUnknownSeconds = 40;
 
-/// Converts "stock:all" to a leg without cases.
+/// Parses a --leg value such as "stock:all" (kernel and case selection). The list of cases is filled in
+/// later.
 PlannedLeg parse_leg(const std::string& text) {
   const size_t colon = text.find(':');
   PlannedLeg out;
   out.kernel = text.substr(0, colon);
   out.selection = colon == std::string::npos ? "all" : text.substr(colon + 1);
   if (out.selection != "all" && out.selection != "lab-test" && out.selection != "nightly")
-    fail(ErrorKind::input, "--leg {}: no such selection: use KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
-         text);
+    fail(
+        ErrorKind::input,
+        "--leg {}: no such selection of cases after the colon: use KERNEL:all, KERNEL:lab-test or KERNEL:nightly",
+        text);
   out.name = out.kernel + "-" + out.selection;
   if (out.selection == "nightly") out.topology = "kernel-defaults";
   return out;
@@ -161,9 +164,10 @@ static int run_plan(const PlanOptions& options) {
 int plan_command(Args& args) {
   PlanOptions options;
   args.add("PATTERN", options.patterns,
-           "Case names, with the wildcards * and ?; default: the selection of each leg");
-  args.add("--leg", options.legs,
-           "KERNEL:SELECTION, a kernel and the cases to run on it; may be repeated; default: stock:all")
+           "Case names, with the wildcards * and ?; default: all cases that each --leg option selects");
+  args.add(
+          "--leg", options.legs,
+          "KERNEL:SELECTION, a kernel flavour and the set of cases to run on it (all, lab-test or nightly); may be repeated; default: stock:all")
       .repeatable();
   args.add("--shards", options.shards, "Number of hosts that share the nightly run")
       .from(1, 1000)

@@ -41,9 +41,9 @@ std::vector<Sample> samples_of(RunHistory& history, const std::string& pattern, 
   return out;
 }
 
-ordered_json json_of(const std::vector<ComparedVerdict>& all) {
+ordered_json json_of(const std::vector<ComparedVerdict>& verdicts) {
   ordered_json out = ordered_json::array();
-  for (const ComparedVerdict& v : all)
+  for (const ComparedVerdict& v : verdicts)
     out.push_back({{"case", v.test},
                    {"on", v.on},
                    {"a", {{"ran", v.a_ran}, {"failed", v.a_failed}}},
@@ -52,10 +52,10 @@ ordered_json json_of(const std::vector<ComparedVerdict>& all) {
   return out;
 }
 
-ordered_json json_of(const Comparison& c, const std::vector<std::string>& a,
-                     const std::vector<std::string>& b) {
+ordered_json json_of(const Comparison& comparison, const std::vector<std::string>& run_ids_a,
+                     const std::vector<std::string>& run_ids_b) {
   ordered_json intervals = ordered_json::array();
-  for (const ComparedInterval& i : c.intervals) {
+  for (const ComparedInterval& i : comparison.intervals) {
     ordered_json one{{"case", i.test},
                      {"on", i.on},
                      {"interval", i.name},
@@ -71,42 +71,43 @@ ordered_json json_of(const Comparison& c, const std::vector<std::string>& a,
     intervals.push_back(std::move(one));
   }
   ordered_json overall = ordered_json::array();
-  for (const OverallChange& o : c.overall)
+  for (const OverallChange& o : comparison.overall)
     overall.push_back({{"name", o.name},
                        {"pairs", o.pairs},
                        {"ratio", std::exp(o.shift.median)},
                        {"differs", o.shift.differs()},
                        {"text", o.text()}});
-  return {{"a", a},
-          {"b", b},
-          {"in_both", c.in_both},
-          {"new_failures", json_of(c.new_failures)},
-          {"mended", json_of(c.mended)},
-          {"only_a", c.only_a},
-          {"only_b", c.only_b},
+  return {{"a", run_ids_a},
+          {"b", run_ids_b},
+          {"in_both", comparison.in_both},
+          {"new_failures", json_of(comparison.new_failures)},
+          {"mended", json_of(comparison.mended)},
+          {"only_a", comparison.only_a},
+          {"only_b", comparison.only_b},
           {"overall", std::move(overall)},
-          {"looked_at", c.looked_at},
-          {"differ", c.differ},
-          {"hold", c.hold},
+          {"looked_at", comparison.looked_at},
+          {"differ", comparison.differ},
+          {"hold", comparison.hold},
           {"intervals", std::move(intervals)}};
 }
 
-void print_verdicts(const char* what, const std::vector<ComparedVerdict>& all) {
-  if (!all.empty()) fmt::print("{}\n", what);
-  for (const ComparedVerdict& v : all)
+void print_verdicts(const char* title, const std::vector<ComparedVerdict>& verdicts) {
+  if (!verdicts.empty()) fmt::print("{}\n", title);
+  for (const ComparedVerdict& v : verdicts)
     fmt::print("  {}: {} of {} failed before, {} of {} now, p = {:.2g} (Fisher)\n", v.label(), v.a_failed,
                v.a_ran, v.b_failed, v.b_ran, v.p);
 }
 
-void print(const Comparison& c, size_t a, size_t b) {
-  fmt::print("{} and {} runs, {} cases in both", a, b, c.in_both);
-  if (!c.only_a.empty() || !c.only_b.empty())
-    fmt::print(", {} only in the first, {} only in the second", c.only_a.size(), c.only_b.size());
+void print(const Comparison& comparison, size_t run_count_a, size_t run_count_b) {
+  fmt::print("{} and {} runs, {} cases in both", run_count_a, run_count_b, comparison.in_both);
+  if (!comparison.only_a.empty() || !comparison.only_b.empty())
+    fmt::print(", {} cases only in the first set of runs, {} only in the second", comparison.only_a.size(),
+               comparison.only_b.size());
   fmt::print("\n");
-  for (const OverallChange& o : c.overall) fmt::print("{}: {}\n", o.name, o.text());
-  print_verdicts("new failures", c.new_failures);
-  print_verdicts("fixed", c.mended);
-  if (const std::string text = c.together(); !text.empty()) fmt::print("{}\n", text);
+  for (const OverallChange& o : comparison.overall) fmt::print("{}: {}\n", o.name, o.text());
+  print_verdicts("new failures", comparison.new_failures);
+  print_verdicts("fixed", comparison.mended);
+  if (const std::string text = comparison.together(); !text.empty()) fmt::print("{}\n", text);
   enum class Significance { after_correction, before_correction, none };
   const auto significance_of = [](const ComparedInterval& i) {
     return i.holds             ? Significance::after_correction
@@ -117,9 +118,9 @@ void print(const Comparison& c, size_t a, size_t b) {
   for (const Significance group :
        {Significance::after_correction, Significance::before_correction, Significance::none}) {
     std::string test;
-    for (const ComparedInterval& i : c.intervals) {
+    for (const ComparedInterval& i : comparison.intervals) {
       if (significance_of(i) != group) continue;
-      if (group == Significance::none && c.in_both > 5) {
+      if (group == Significance::none && comparison.in_both > 5) {
         ++(i.shift.known ? same : unknown);
         continue;
       }
@@ -131,8 +132,9 @@ void print(const Comparison& c, size_t a, size_t b) {
     }
   }
   if (same + unknown > 0)
-    fmt::print("no difference shown in {} further intervals, too few measurements for a comparison in {}\n",
-               same, unknown);
+    fmt::print(
+        "not listed: {} measured intervals without a significant change of duration, and {} with too few measurements to compare\n",
+        same, unknown);
 }
 
 }  // namespace
@@ -166,8 +168,9 @@ static int run_compare(const CompareOptions& options) {
 
 int compare_command(Args& args) {
   CompareOptions options;
-  args.add("RUNS", options.runs,
-           "The two sides; each is a run directory, the ID of a stored run or an ID pattern")
+  args.add(
+          "RUNS", options.runs,
+          "The two sets of runs to compare, baseline first; each is a run directory, the ID of a stored run or an ID pattern")
       .required()
       .takes(2, 2);
   args.add("--case", options.patterns, "Compare only cases with this name; the wildcards * and ? are allowed")

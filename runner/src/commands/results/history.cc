@@ -31,9 +31,9 @@ struct HistoryOptions {
 
 using nlohmann::ordered_json;
 
-FailureRate rate_of(const std::vector<const StoredCase*>& all) {
+FailureRate rate_of(const std::vector<const StoredCase*>& results) {
   FailureRate out;
-  for (const StoredCase* one : all) {
+  for (const StoredCase* one : results) {
     if (!one->has_verdict()) continue;
     ++out.ran;
     if (one->failed()) ++out.failed;
@@ -47,9 +47,9 @@ struct IntervalHistory {
   int64_t violations = 0;  ///< measurements that were out of bounds or missing
 };
 
-std::map<std::string, IntervalHistory> intervals_of(const std::vector<const StoredCase*>& all) {
+std::map<std::string, IntervalHistory> intervals_of(const std::vector<const StoredCase*>& results) {
   std::map<std::string, IntervalHistory> out;
-  for (const StoredCase* one : all)
+  for (const StoredCase* one : results)
     for (const Interval& i : one->intervals) {
       IntervalHistory& m = out[i.name];
       m.last = &i;
@@ -59,8 +59,8 @@ std::map<std::string, IntervalHistory> intervals_of(const std::vector<const Stor
   return out;
 }
 
-ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& all) {
-  const FailureRate rate = rate_of(all);
+ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& results) {
+  const FailureRate rate = rate_of(results);
   const Range range = wilson(rate.failed, rate.ran);
   ordered_json out{
       {"name", key.name},
@@ -72,7 +72,7 @@ ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& a
       {"failure_rate_95", {range.low, range.high}},
       {"runs", ordered_json::array()},
       {"intervals", ordered_json::array()}};
-  for (const StoredCase* one : all)
+  for (const StoredCase* one : results)
     out["runs"].push_back({{"run", one->run},
                            {"started", one->started},
                            {"kernel", one->kernel},
@@ -80,7 +80,7 @@ ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& a
                            {"verdict", one->verdict},
                            {"reason", one->reason},
                            {"seconds", to_seconds(one->duration)}});
-  for (const auto& [interval, m] : intervals_of(all))
+  for (const auto& [interval, m] : intervals_of(results))
     out["intervals"].push_back(
         {{"name", interval},
          {"seconds", m.seconds},
@@ -89,16 +89,16 @@ ordered_json json_of(const CaseKey& key, const std::vector<const StoredCase*>& a
   return out;
 }
 
-void print_case_history(const CaseKey& key, const std::vector<const StoredCase*>& all) {
+void print_case_history(const CaseKey& key, const std::vector<const StoredCase*>& results) {
   constexpr size_t kMaxShown = 40;
-  fmt::print("{}: {}\n", label_of(key), text_of(rate_of(all)));
-  if (all.size() > kMaxShown)
-    fmt::print("  {} older results are shown only with --json\n", all.size() - kMaxShown);
-  for (size_t i = all.size() - std::min(all.size(), kMaxShown); i < all.size(); ++i)
-    fmt::print("  {}  {:<5} {:>8}  {}  {}{}\n", all[i]->started.substr(0, 16), all[i]->verdict,
-               human(all[i]->duration), all[i]->run, all[i]->kernel,
-               all[i]->failed() || all[i]->verdict == "skip" ? "  " + all[i]->reason : "");
-  const auto intervals = intervals_of(all);
+  fmt::print("{}: {}\n", label_of(key), text_of(rate_of(results)));
+  if (results.size() > kMaxShown)
+    fmt::print("  {} older results are shown only with --json\n", results.size() - kMaxShown);
+  for (size_t i = results.size() - std::min(results.size(), kMaxShown); i < results.size(); ++i)
+    fmt::print("  {}  {:<5} {:>8}  {}  {}{}\n", results[i]->started.substr(0, 16), results[i]->verdict,
+               human(results[i]->duration), results[i]->run, results[i]->kernel,
+               results[i]->failed() || results[i]->verdict == "skip" ? "  " + results[i]->reason : "");
+  const auto intervals = intervals_of(results);
   if (!intervals.empty()) fmt::print("intervals\n");
   for (const auto& [interval, m] : intervals) {
     if (m.seconds.empty()) {
@@ -106,7 +106,7 @@ void print_case_history(const CaseKey& key, const std::vector<const StoredCase*>
       continue;
     }
     fmt::print(
-        "  {}: median {:.2f} s, middle half {:.2f} to {:.2f} s, all {:.2f} to {:.2f} s of {}; allowed {}{}\n",
+        "  {}: median {:.2f} s, quartiles {:.2f} to {:.2f} s, range {:.2f} to {:.2f} s in {} measurements; allowed duration: {}{}\n",
         interval, median(m.seconds), quantile(m.seconds, 0.25), quantile(m.seconds, 0.75),
         quantile(m.seconds, 0), quantile(m.seconds, 1), m.seconds.size(), bounds_of(*m.last),
         m.violations > 0 ? fmt::format("; {} out of bounds", m.violations) : "");
@@ -158,7 +158,7 @@ static int run_history(const HistoryOptions& options) {
   if (by_key.empty()) {
     fmt::print(
         stderr,
-        "o2lab: no stored run has such a case: `{} history --import results/*` imports runs that are not in the history yet\n",
+        "o2lab: the history has no results for a case with this name: `{} history --import results/*` imports runs that are not in the history yet\n",
         typed_program());
     return 4;
   }
@@ -175,7 +175,7 @@ static int run_history(const HistoryOptions& options) {
 int history_command(Args& args) {
   HistoryOptions options;
   args.add("CASE", options.patterns,
-           "Case names, with the wildcards * and ?; default: one line for each case");
+           "Case names, with the wildcards * and ?; default: print a one-line summary of every case");
   args.add(
           "--import", options.runs,
           "Import these run directories first; new runs are stored automatically, and no run is stored twice")
