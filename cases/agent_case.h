@@ -94,6 +94,12 @@ class Agent {
     EXPECT_EQ(lab_.region(node_, lab_.o2cb().uuid()).remove(), "ENOENT") << node_.name();
   }
   Node& node() { return node_; }
+  //ALIAS void adopt() { adopt_existing_mount(); }  ///< name in earlier releases
+  //ALIAS std::string links() { return membership_links(); }  ///< name in earlier releases
+  //ALIAS /// Name in earlier releases.
+  //ALIAS void report_all_stopped(const NodeSet& nodes) { fake_volume_stopped_on(nodes); }
+  //ALIAS /// Name in earlier releases.
+  //ALIAS void expect_nothing_left() { expect_no_mount_or_heartbeat_region(); }
 
  private:
   void install_fake_tool(const std::string& tool, const std::string& text) {
@@ -108,7 +114,7 @@ class Agent {
   const std::string directory_;  ///< working directory in which the agent is called
 };
 
-// Names in earlier releases, which existing cases may use.
+// Aliases for the names in earlier releases, which existing cases may use.
 inline Settings lists(const std::string& active, const std::string& start, const std::string& stop) {
   return notify_lists(active, start, stop);
 }

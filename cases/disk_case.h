@@ -33,6 +33,7 @@ inline Duration longest_heartbeat_gap(Lab& lab, Node& node, TimePoint since, int
 inline int64_t slow_beats(Lab& lab, Node& node, TimePoint since, Duration min_latency, int volume = 0) {
   return count_slow_heartbeats(lab, node, since, min_latency, volume);
 }
+/// Name in earlier releases.
 inline Duration longest_gap(Lab& lab, Node& node, TimePoint since, int volume = 0) {
   return longest_heartbeat_gap(lab, node, since, volume);
 }

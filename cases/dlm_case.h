@@ -25,7 +25,7 @@ class DlmVictim {
     since_ = lab.events().position();
   }
 
-  /// Returns the position in the event log at which the workload was running.
+  /// Returns the index in the event log from which on the writers and the lock requests were running.
   size_t since() const { return since_; }
   /// Expects that the victim still has its lock, and that no node has dropped a member from the lockspace.
   void expect_nothing_recovered() {
@@ -71,7 +71,8 @@ inline void wait_quorate(Lab& lab, const std::vector<Node*>& nodes, bool quorate
         3s, WaitHub::Ask::polled);
 }
 
-/// Waits until the lab's power switch has replied to all requests since the event position `since`.
+/// Waits until the lab's power switch (the fence device) has replied to all requests that were logged from
+/// the event log index `since` on.
 inline void wait_switch_idle(Lab& lab, size_t since) {
   lab.wait_until("the power switch to answer all requests", 30s, [&] {
     const size_t requested = lab.events().since(since, is_fence_request).size();
@@ -80,5 +81,8 @@ inline void wait_switch_idle(Lab& lab, size_t since) {
     return Seen{done >= requested, fmt::format("{} of {}", done, requested)};
   });
 }
+
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void wait_switch_idle(Lab& lab, size_t since) { wait_until_power_switch_idle(lab, since); }
 
 }  // namespace o2lab

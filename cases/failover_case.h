@@ -9,7 +9,8 @@
 
 namespace o2lab {
 
-/// Returns a predicate for the replies of the power switch that concern `node` and begin with `prefix`.
+/// Returns a predicate that matches the replies of the lab's power switch (the fence device) that concern
+/// `node` and begin with `prefix`.
 inline std::function<bool(const Event&)> is_power_reply(int node, const std::string& prefix) {
   return [node, prefix](const Event& event) {
     return event.node == node && event.is(event_type::kPowerDone) &&
@@ -121,16 +122,17 @@ inline void wait_three_failed_fences(Lab& lab, size_t since, Duration limit) {
 
 /// Time limits of a failover. They count from the moment at which the cluster manager can begin the failover.
 struct FailoverBounds {
-  /// when the power switch must confirm the fence; empty for other fence methods
+  /// The time window in which the power switch must confirm the fence. It is empty for other fence methods.
   std::optional<Window> fenced;
-  Duration stall;     ///< maximum stall of the surviving writer
-  Duration moved;     ///< timeout for the fence and for the journal replay
-  Duration recovery;  ///< maximum time from the removal of the last link to the end of the recovery
+  Duration stall;  ///< longest allowed pause in the writes of the surviving node
+  Duration moved;  ///< timeout for the fence and for the journal replay
+  /// Maximum time from the removal of the dead node's last membership link to the end of the recovery.
+  Duration recovery;
 };
 
-/// Expects the survivors to fence and recover `dead` without losing an acknowledged record. `at` is the
-/// earliest time at which they could begin. `wait_members` waits until the cluster manager reports the given
-/// members.
+/// Expects the survivors to fence and recover the node `dead` without losing an acknowledged record. `at` is
+/// the earliest time at which the survivors could begin the failover. The callback `wait_members` waits until
+/// the cluster manager reports the given members.
 inline void expect_recovered(Lab& lab, int dead, size_t since, TimePoint at, const FailoverBounds& bounds,
                              const Writers& writers,
                              const std::function<void(const NodeSet&)>& wait_members) {
@@ -148,10 +150,11 @@ inline void expect_recovered(Lab& lab, int dead, size_t since, TimePoint at, con
   for (Node* node : lab.nodes(survivors)) lab.check_appended(*node, *writers.dying);
 }
 
-/// The delay of the fence request that must lose a fence race. It is longer than such a case runs.
+/// When two nodes try to fence each other, the request of the node that must lose is delayed by this time,
+/// which is longer than the case runs.
 constexpr std::chrono::seconds kHeadStart = 600s;
 
-/// Time limits of two_fence_each_other().
+/// Time limits for a fence race, in which two nodes try to fence each other.
 struct FenceLimits {
   Duration asked;     ///< maximum time from the network cut to the first fence request
   Duration switched;  ///< maximum time from enabling the power switch to the death of the node
@@ -189,16 +192,43 @@ inline void two_fence_each_other(
 inline std::function<bool(const Event&)> switched(int node, const std::string& prefix) {
   return is_power_reply(node, prefix);
 }
+/// Name in earlier releases.
 inline bool asked_for(const Event& event) {
   return is_fence_request(event);
 }
+/// Name in earlier releases.
 inline void waits_for_fencing(Lab& lab, HostPower::Supply supply,
                               const std::function<void(size_t)>& wait_attempts,
                               const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
   expect_recovery_waits_for_fencing(lab, supply, wait_attempts, check_recovery);
 }
+/// Name in earlier releases.
 inline void wait_refused(Lab& lab, size_t since, Duration limit) {
   wait_three_failed_fences(lab, since, limit);
 }
+//ALIAS /// Name in earlier releases.
+//ALIAS inline std::string links_on(Lab& lab, Node& node, int volume = 0) {
+//ALIAS   return membership_links_on(lab, node, volume);
+//ALIAS }
+//ALIAS /// Name in earlier releases.
+//ALIAS inline std::string links_to(const NodeSet& members) { return format_membership_links(members); }
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void wait_links(Lab& lab, const NodeSet& expected, Duration limit, int volume = 0) {
+//ALIAS   wait_for_membership_links(lab, expected, limit, volume);
+//ALIAS }
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void wait_unused(Lab& lab, Node& node) { wait_for_workload_exit(lab, node); }
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void wait_replayed_on_both(Lab& lab, int dead, size_t since, Duration limit) {
+//ALIAS   wait_for_replay_on_both_volumes(lab, dead, since, limit);
+//ALIAS }
+//ALIAS /// Name in earlier releases.
+//ALIAS constexpr std::chrono::seconds kHeadStart = kLosingFenceRequestDelay;
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void two_fence_each_other(
+//ALIAS     Lab& lab, const std::function<void(size_t)>& wait_delayed, const FenceLimits& limits,
+//ALIAS     const std::function<void(size_t, TimePoint, const Writers&)>& check_recovery) {
+//ALIAS   run_two_node_fence_race(lab, wait_delayed, limits, check_recovery);
+//ALIAS }
 
 }  // namespace o2lab

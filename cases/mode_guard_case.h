@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Helpers for the cases in which the kernel refuses a mount because the heartbeat area on disk shows another
-// user of the volume.
+// Helpers for the cases in which the kernel refuses a mount because the heartbeat area on disk shows that
+// another cluster or heartbeat mode uses the volume.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -39,5 +39,8 @@ inline void wait_write_in_flight(Lab& lab, Node& node) {
     return Seen{writes.ok(), "no write is in flight"};
   });
 }
+
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void link_only_itself(Lab& lab, Node& node) { create_single_member_region(lab, node); }
 
 }  // namespace o2lab::mode_guard_cases

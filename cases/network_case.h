@@ -92,7 +92,8 @@ class LinkCounters {
 /// enough to delay the frames that follow it.
 class Bursts {
  public:
-  static constexpr size_t kBytes = 3 * (14 + 20 + 8 + 1350);  ///< three datagrams with their headers
+  /// Size of one burst in bytes: three UDP datagrams with their Ethernet, IP and UDP headers.
+  static constexpr size_t kBytes = 3 * (14 + 20 + 8 + 1350);
 
   explicit Bursts(Lab& lab) : lab_(lab) {
     for (Node* node : lab.nodes()) node->sh(fmt::format("rm -f {}", kStop));

@@ -10,8 +10,8 @@ namespace o2lab {
 /// Corosync and Pacemaker on all nodes. The fence device is the only resource.
 class PacemakerCase {
  public:
-  /// The timeout for Pacemaker to complete a transition. It is generous, and not a limit that the cases test
-  /// (see Pacemaker::kFormed).
+  /// The timeout for Pacemaker to complete a transition (a set of resource actions). The value is generous,
+  /// because the cases do not test Pacemaker's speed.
   static constexpr Duration kTransitionTimeout = 400s;
 
   /// Uses the Pacemaker that Until(Ready::pacemaker) or Until(Ready::managed) has started, which fences
@@ -33,7 +33,7 @@ class PacemakerCase {
     try {
       pacemaker_.keep_logs();
     } catch (const Error&) {
-      // A failure to save the logs must not fail the case.
+      // Exceptions are ignored, because a failure to save Pacemaker's logs must not fail the case.
     }
   }
   Pacemaker& pacemaker() { return pacemaker_; }
@@ -59,7 +59,7 @@ class PacemakerCase {
 
   // Names in earlier releases, which existing cases may use.
   static constexpr Duration kMoved = kTransitionTimeout;
-  void let_go() { enter_maintenance_mode(); }
+  void let_go() { enter_maintenance_mode(); }  ///< name in earlier releases
 
  protected:
   Lab& lab_;
@@ -77,6 +77,7 @@ class PacemakerStack : public PacemakerCase {
  public:
   /// The maximum time from the removal of the last membership link to the end of the recovery.
   static constexpr Duration kRecovery = 60s;
+  //ALIAS static constexpr Duration kRecovery = kMaxRecoveryTime;  ///< name in earlier releases
   static constexpr const char* kVolume = Pacemaker::kVolume;
 
   /// Uses the Pacemaker and the clone that Until(Ready::managed) has started.
@@ -99,7 +100,8 @@ class PacemakerStack : public PacemakerCase {
     wait_links(lab_, expected, kTransitionTimeout);
   }
 
-  /// Calls the expect_recovered() of failover_case.h with the time limits of Pacemaker.
+  /// Expects the survivors to fence and recover the node `dead` within the time limits for Pacemaker, without
+  /// losing an acknowledged record. `at` is the earliest time at which the failover could begin.
   void expect_recovered(int dead, size_t since, TimePoint at, const Writers& writers) {
     const int nodes = lab_.cluster().size();
     o2lab::expect_recovered(

@@ -51,5 +51,7 @@ class UnsyncedWork {
 
 // Names in earlier releases, which existing cases may use.
 using Unsynced = UnsyncedWork;
+//ALIAS /// Name in earlier releases.
+//ALIAS inline void flush_on_sync(Lab& lab) { remount_with_write_barriers(lab); }
 
 }  // namespace o2lab

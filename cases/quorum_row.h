@@ -13,8 +13,8 @@
 
 namespace o2lab {
 
-/// The expected decision by node number, from the four functions below. A node without an entry must make no
-/// decision.
+/// The expected quorum decision of each node, as returned by stays(), stays_with_lowest(), fences() or
+/// fences_without_lowest(). A node without an entry must make no decision.
 using Verdicts = std::map<int, std::string>;
 
 /// Describes the decision of a node that stays up, with connections to `connected` of `heartbeating` nodes
@@ -121,12 +121,13 @@ class QuorumExpectation {
   /// was delayed long enough for the heartbeat of a dead peer to time out.
   void verify(bool check_delay = true) {
     if (!lab_.has_o2cb() && verdicts_.empty()) {
-      // On the other cluster stacks a node makes no quorum decision of its own. Its peers would fence it.
+      // Only o2cb nodes make quorum decisions of their own. On the other cluster stacks, the case only waits
+      // long enough for the peers to fence a node.
       lab_.let_pass("time for a fence", time_for_any_decision(lab_));
       return nobody_misses_anybody(lab_, since_);
     }
-    // The window applies to nodes that fence themselves. A node that stays up may decide later, because it
-    // may notice the fault only through the idle timeout.
+    // `decision_time_window_` applies only to nodes that fence themselves. A node that stays up may decide
+    // later, because it may notice the fault only through the o2net idle timeout.
     const Duration latest = std::max(window_.within, quorum_window(lab_).within);
     for (const auto& [node, verdict] : verdicts_)
       lab_.wait_until(fmt::format("node {} to decide", node), time_left(latest) + 5s, [&, n = node] {
@@ -175,7 +176,7 @@ class QuorumExpectation {
               verdicts_text(wanted));
     // A node that resets itself loses its last trace events, so only the nodes that stay up must have one.
     if (!has_tracepoints(lab_)) return;
-    // The trace may arrive later than the console.
+    // The trace event of a quorum decision may reach the host later than its console line.
     for (const auto& [node, verdict] : wanted)
       if (verdict.rfind("stays", 0) == 0)
         lab_.wait_until(fmt::format("the tracepoint of node {}", node), 20s, [&, n = node] {
@@ -221,9 +222,11 @@ class QuorumExpectation {
 
 // Names in earlier releases, which existing cases may use.
 using Row = QuorumExpectation;
+/// Name in earlier releases.
 inline std::string from_console(const Event& event) {
   return decision_from_console(event);
 }
+/// Name in earlier releases.
 inline std::string from_trace(const Event& event) {
   return decision_from_trace(event);
 }

@@ -17,7 +17,8 @@ class HeldReplay {
  public:
   explicit HeldReplay(Lab& lab)
       : lab_(lab), region_(lab.heartbeat_region()), writers_(write_on_each(lab, 20)) {
-    // More writes would fill the queue of held requests, which would block the heartbeat as well.
+    // The writers on the survivors are stopped, because further writes would fill the disk's queue of hanging
+    // requests and then block the heartbeat as well.
     for (const int survivor : {1, 2}) writers_.at(survivor)->stop();
     since_ = lab.events().position();
     lab.step("kill node 3");
@@ -45,8 +46,8 @@ class HeldReplay {
     expect_cluster_intact({1, 2});
   }
 
-  /// Expects the last node to replay both journals and to keep working. Call it after the replaying node has
-  /// died.
+  /// Expects the only remaining node to replay the journals of both dead nodes and to keep working. Call it
+  /// after the node that began the journal replay has died.
   void expect_other_recovers_both() {
     EXPECT_TRUE(lab_.events().since(since_, line_of(replaying_, "End replay journal")).empty())
         << "node " << replaying_ << " died too late: it had replayed the journal";
@@ -61,9 +62,9 @@ class HeldReplay {
 
   // Names in earlier releases, which existing cases may use.
   Node& by() { return replaying_node(); }
-  Node& other() { return other_survivor(); }
-  void let_go(const Node& node) { release_writes(node); }
-  void expect_it_ends() { expect_replay_completes(); }
+  Node& other() { return other_survivor(); }               ///< name in earlier releases
+  void let_go(const Node& node) { release_writes(node); }  ///< name in earlier releases
+  void expect_it_ends() { expect_replay_completes(); }     ///< name in earlier releases
 
  private:
   /// Expects `survivors` to form the DLM domain, to have the records of all three nodes, and to keep working.
@@ -75,7 +76,7 @@ class HeldReplay {
 
   Lab& lab_;
   const HeartbeatRegion region_;
-  const std::map<int, std::unique_ptr<Appender>> writers_;  ///< indexed by node number
+  const std::map<int, std::unique_ptr<Appender>> writers_;  ///< the writer on each node, by node number
   size_t since_ = 0;
   int replaying_ = 0;
   std::map<int, Undo> held_;  ///< the disk fault of each survivor, by node number

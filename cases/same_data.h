@@ -6,8 +6,8 @@
 
 namespace o2lab {
 
-/// Fails the case if `seen` differs from `wanted`. Unlike a timing failure, wrong data is not excused by a
-/// second attempt on a slower clock.
+/// Fails the case if `seen` differs from `wanted`. The failure is final: unlike a timing failure, wrong data
+/// does not cause a retry of the case with a slower lab clock.
 inline void expect_same_data(Lab& lab, const std::string& seen, const std::string& wanted,
                              const std::string& what) {
   if (seen != wanted) lab.fail_by_data(fmt::format("{}: \"{}\", not \"{}\"", what, seen, wanted));

@@ -21,6 +21,7 @@ class Sbd {
   /// (drivers/watchdog/i6300esb.c, QEMU's hw/watchdog/wdt_i6300esb.c), and QEMU's timer can be late on a busy
   /// host.
   static constexpr Duration kWatchdogLatest = kWatchdog + 3s;
+  //ALIAS static constexpr Duration kWatchdogLatest = kMaxTimeToWatchdogReset;  ///< name in earlier releases
 
   inline static const std::string kDevice = o2cb_script::device(1);
 
@@ -38,7 +39,8 @@ class Sbd {
     });
   }
   static void start(Node& node, const std::string& options = "") {
-    // sbd stays in the background, so its output goes through a file.
+    // The output of sbd is redirected to a file, because the daemon keeps running and would otherwise keep
+    // the SSH session open.
     node.sh(
         "modprobe i6300esb && { " + kSbd + " " + options +
             " -W -w /dev/watchdog -p /run/sbd.pid watch </dev/null >/run/sbd.log 2>&1 || { cat /run/sbd.log >&2; false; }; }",
@@ -59,6 +61,7 @@ class Sbd {
     for (Node* node : lab_.survivors()) stop(*node);
     lab_.survivors().front()->sh(o2cb_script::mkfs(lab_.topology(), 1), 60s);
   }
+  //ALIAS void end() { stop_all_and_reformat_disk(); }  ///< name in earlier releases
 
  private:
   inline static const std::string kSbd = "sbd -d " + kDevice;

@@ -13,6 +13,7 @@ class WatchedCluster {
  public:
   /// The maximum time from the removal of the last membership link to the end of the recovery.
   static constexpr Duration kRecovery = 60s;
+  //ALIAS static constexpr Duration kRecovery = kMaxRecoveryTime;  ///< name in earlier releases
 
   explicit WatchedCluster(Lab& lab, const MemberWatch::Patience& timeouts = {})
       : WatchedCluster(lab, timeouts, {numbers_of(lab.nodes())}) {}
@@ -51,12 +52,13 @@ class WatchedCluster {
       lab_.o2cb().wait_domain(lab_.nodes(remaining), remaining, Deadline::in(kRecovery), volume);
     }
   }
-  /// Calls the expect_recovered() of failover_case.h with the time limits of `o2member watch`.
+  /// Expects the survivors to fence and recover the node `dead` within the time limits for `o2member watch`,
+  /// without losing an acknowledged record. `at` is the earliest time at which the failover could begin.
   void expect_recovered(int dead, size_t since, TimePoint at, const Writers& writers) {
     expect_recovered(dead, since, at, writers, between(watch_.fenced_earliest(), watch_.fenced_latest()));
   }
-  /// `fenced` is the window in which the power switch must confirm the fence. It is empty for other fence
-  /// methods.
+  /// Expects the survivors to fence and recover the node `dead`. `fenced` is the time window in which the
+  /// power switch must confirm the fence, and is empty for other fence methods.
   void expect_recovered(int dead, size_t since, TimePoint at, const Writers& writers,
                         std::optional<Window> fenced) {
     const Duration timeout = watch_.unlinked_latest() + kRecovery;
@@ -96,6 +98,7 @@ class WatchedCluster {
   void expect_one_asker(size_t position, int requester, int node) {
     expect_fence_requester(position, requester, node);
   }
+  /// Name in earlier releases.
   void expect_askers(size_t position, const NodeSet& requesters, int node) {
     expect_fence_requesters(position, requesters, node);
   }
@@ -112,7 +115,7 @@ class WatchedCluster {
 
   Lab& lab_;
   MemberWatch watch_;
-  const std::vector<NodeSet> members_;  ///< indexed by volume
+  const std::vector<NodeSet> members_;  ///< the nodes that use each volume, indexed by volume number
 };
 
 // Names in earlier releases, which existing cases may use.

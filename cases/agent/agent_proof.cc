@@ -93,7 +93,7 @@ LAB_CASE(AgentStack, MonitorFailsOnceTheDiskHasHungForTooLong, Agents(2, Ready::
   const Settings recurring = {{"CRM_meta_interval", "20000"}, {"stall_timeout", "20"}};
   {
     const Undo hung = lab.fault_disk(agent.node(), disk_hang());
-    // Each monitor action waits 10 s for the disk.
+    // Each monitor action of the resource agent waits 10 s for the hung disk before it reports the problem.
     agent.expect(kDone, "monitor", recurring, "does not answer");
     agent.expect(kFailed, "monitor", recurring, "has to be fenced");
   }

@@ -166,7 +166,8 @@ LAB_CASE(
     AgentStack, SecondClusterHasToBeNamed, Agents(1, Ready::o2cb),
     Guards("with two clusters in configfs, a start fails unless the cluster parameter names one of them")) {
   Agent agent(lab, 1);
-  // The kernel allows only one cluster, so an ordinary directory with two clusters replaces configfs.
+  // The kernel allows only one o2cb cluster. To test two clusters, the agent is given an ordinary directory
+  // tree in place of configfs.
   const std::string cluster = lab.topology().cluster;
   agent.node().sh(
       fmt::format("mkdir -p /run/two/second/heartbeat /run/two/second/node && ln -s {} /run/two/{}",
@@ -225,7 +226,8 @@ LAB_CASE(
   second.expect_nothing_left();
   second.expect(kNotRunning, "monitor");
   second.expect(kInstalled, "start", notify_lists(" ", "node2", " "), "is no block device");
-  // Node 2 could not release its slot on disk, so the audit cannot see that node 2 has unmounted.
+  // Node 2 could not release its slot on disk. The audit fence_before_down therefore cannot see that node 2
+  // unmounted, and is expected to report an unfenced death.
   lab.expect_audit("fence_before_down", "node1 declared node2 dead");
   const size_t before = lab.events().position();
   first.report_all_stopped({1, 2});

@@ -133,7 +133,7 @@ LAB_CASE(
   PacemakerStack stack(lab);
   const Writers writers(lab, 3, 1);
   const size_t before = lab.events().position();
-  // The agent gives up after two thirds of its timeout.
+  // The resource agent gives up after two thirds of the timeout of its Pacemaker action.
   auto fence = lab.expect_fence(
       lab.node(3), Cause::host_power,
       between(Pacemaker::kNotify / 2, Pacemaker::kNotify + Pacemaker::fenced_latest(lab.cluster().size())));
@@ -178,7 +178,8 @@ LAB_CASE(
   expect_live_node_fenced(lab, 1, 2, [&] { return lab.cut({1}, {2, 3}); });
 }
 
-/// Runs a monitor action as Pacemaker does for the clone.
+/// Runs the monitor action of the resource agent on `node`, with the environment that Pacemaker sets for the
+/// cloned volume resource.
 void run_monitor_action(Lab& lab, Node& node) {
   node.sh(
       fmt::format(

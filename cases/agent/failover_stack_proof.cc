@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Cases with Pacemaker in which a start must not mount a volume that a running non-member still uses, and
-// cases with faults that corosync cannot detect.
+// Cases with Pacemaker in which the resource agent must not mount a volume that a running node outside the
+// cluster still uses, and cases with faults that corosync cannot detect.
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
@@ -9,7 +9,8 @@
 namespace o2lab {
 namespace failover_stack_proof_cases {
 
-/// The agent's default stall_timeout, and the interval of the clone's monitor action.
+/// The default of the resource agent's parameter stall_timeout, and the interval at which Pacemaker runs the
+/// agent's monitor action.
 constexpr Duration kStallTimeout = 120s;
 constexpr Duration kMonitorInterval = 30s;
 
@@ -32,7 +33,8 @@ class SingleMountCluster {
         });
   }
 
-  /// Takes node 1 out of standby. The start on node 1 must fail with `reason`, while node 3 keeps writing.
+  /// Takes node 1 out of standby. The resource agent's start action on node 1 must fail with `reason`, while
+  /// node 3 keeps writing.
   void expect_start_refused(const std::string& reason) {
     lab_.step("take node 1 out of standby");
     stack.pacemaker().standby(lab_.node(1), false);
@@ -162,7 +164,8 @@ LAB_CASE(
   const Writers writers(lab, 3, 1);
   stack.pacemaker().set_property("maintenance-mode", "true");
   lab.node(1).sh("crm_resource --wait", Pacemaker::kNotify);
-  // This standby setting is permanent. The one that Pacemaker::standby() sets would end at the reboot.
+  // crm_standby keeps node 3 in standby across a reboot, whereas Pacemaker::standby() lasts only until the
+  // node reboots.
   lab.node(1).sh("crm_standby --node node3 --update on", Pacemaker::kNotify);
   const size_t before = lab.events().position();
   auto fence = lab.expect_fence(lab.node(3), Cause::host_power, within(Pacemaker::fenced_latest(3)));
@@ -200,7 +203,8 @@ LAB_CASE(
   expect_fenced_for(lab, "is gone: this node has to be fenced",
                     within(kMonitorInterval + Pacemaker::fenced_latest(3)), [&](const Writers& writers) {
                       writers.dying->stop();
-                      // A reader on node 2 makes node 3 checkpoint its journal.
+                      // Reading the file on node 2 takes its cluster lock, which forces node 3 to checkpoint
+                      // its journal.
                       lab.check_appended(lab.node(2), *writers.dying);
                       remove_disk(lab, lab.node(3));
                       return Undo(nullptr);

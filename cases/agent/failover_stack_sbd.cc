@@ -9,7 +9,8 @@
 namespace o2lab {
 namespace failover_stack_sbd_cases {
 
-/// Pacemaker with the clone and sbd, and one writer each on the victim and on a survivor.
+/// Pacemaker with the cloned volume resource and sbd fencing. One writer runs on the node that will be
+/// fenced, and one on a node that survives.
 struct SbdStack {
   SbdStack(Lab& lab, int victim, int survivor)
       : sbd(lab),

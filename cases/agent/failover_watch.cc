@@ -35,8 +35,8 @@ LAB_CASE(
   lab.check_appended(lab.node(3), *writers.survivor);
 }
 
-/// Runs expect_recovery_waits_for_fencing() with `o2member watch`. Exactly the nodes `requesters` must
-/// request the fence.
+/// Kills node 3 while the power switch cannot fence it (state `supply`), and expects `o2member watch` to
+/// delay the recovery until fencing works. Exactly the nodes `requesters` must request the fence.
 void watch_waits_for_fencing(Lab& lab, HostPower::Supply supply, const NodeSet& requesters,
                              const std::function<void(size_t)>& wait_attempts) {
   WatchedCluster cluster(lab);
@@ -217,7 +217,7 @@ LAB_CASE(
   lab.step("restart the watch on node 1");
   watch.start_again(lab.node(1));
   watch.wait_watching(lab.node(1), 2);
-  // The timeout for the lost node counts from the restart of `o2member watch`.
+  // The delay after which `o2member watch` fences a lost node starts again when the daemon restarts.
   const Window fenced =
       between(watch.fenced_earliest(), watch.fenced_latest() + Corosync::formed_latest(lab.cluster().size()));
   cluster.expect_recovered(3, before, killed, writers, fenced);
@@ -240,7 +240,7 @@ LAB_CASE(
     watch.kill(lab.node(1));
     watch.start_again(lab.node(1));
     const TimePoint killed = lab.kill(lab.node(3));
-    // The timeout for the lost node counts from the restart of `o2member watch`.
+    // The delay after which `o2member watch` fences a lost node starts again when the daemon restarts.
     const Duration restart_time = Corosync::formed_latest(lab.cluster().size());
     cluster.expect_recovered(3, before, killed, writers,
                              between(watch.fenced_earliest(), watch.fenced_latest() + restart_time));

@@ -9,8 +9,8 @@ namespace o2lab {
 namespace failover_watch_stall_cases {
 
 constexpr MemberWatch::Patience kTimeouts{.stall = 20s};
-/// The maximum time until a stall is acted on: the stall timeout, plus the polling interval and a margin for
-/// a busy host.
+/// The maximum time until `o2member watch` reacts to a stalled node: its stall timeout, plus its polling
+/// interval and a margin for a busy host.
 constexpr Duration kMaxStall = kTimeouts.stall + 45s;
 
 /// Expects node 3 to log `text` about the fault, to reset itself, and to be recovered.

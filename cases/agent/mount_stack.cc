@@ -26,7 +26,8 @@ class Manager : public PacemakerCase {
           Pacemaker::kNotify / 1s));
     });
   }
-  /// Return the names of the clone that `mount -t o2member` creates, and of the resource inside the clone.
+  /// clone() and member() return the IDs of the Pacemaker clone that `mount -t o2member` creates, and of the
+  /// resource inside that clone.
   std::string clone() { return "volume-" + lab_.o2cb().uuid(); }
   std::string member() { return clone() + "-member"; }
 

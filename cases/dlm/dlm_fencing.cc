@@ -156,8 +156,8 @@ void expect_split_without_quorum_is_safe(Lab& lab, const std::function<Undo()>& 
     lab.let_pass("nobody may fence without quorum", 10s);
     expect_nobody_fenced(lab, victim.since());
     victim.expect_nothing_recovered();
-    // Hold all fence requests, because the order in which the nodes reconnect decides which nodes are
-    // evicted.
+    // The power switch delays all fence requests, because the order in which the nodes reconnect decides
+    // which nodes are evicted.
     lab.cluster().host_power().set(Supply::holds);
   }
   lab.let_pass("the nodes reconnect", time_for_any_decision(lab));

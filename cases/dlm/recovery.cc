@@ -35,7 +35,8 @@ class DeletedFile {
 
  private:
   Lab& lab_;
-  std::map<int, std::unique_ptr<RemoteProcess>> openers_;  ///< by node
+  /// the processes that keep the file open, by node number
+  std::map<int, std::unique_ptr<RemoteProcess>> openers_;
 };
 
 /// Kills node 3 while a deleted file is open, and waits for the recovery. The audit after the case reports
@@ -86,7 +87,8 @@ LAB_CASE(
   for (DeletedFile& file : files) file.close();
 }
 
-// A kernel without the fixes also passes this case if the DLM happens to poll soon after the death.
+// This case can also pass on a kernel that has the bug, if o2dlm's recovery thread happens to poll soon after
+// the node's death.
 LAB_CASE(
     Recovery, BeginsAndEndsAtOnce, OnStack("o2cb"), FromPart("00"),
     Guards(
@@ -175,7 +177,8 @@ LAB_CASE(
   auto wanted = lab.lock(lab.node(3), "/mnt/lock");
   const auto work = lab.append(lab.node(3), "/mnt/log3");
   const std::string state = "/sys/kernel/debug/o2dlm/" + lab.o2cb().uuid();
-  // The names of flock(2) lock resources begin with F. The field "mas" is the current master.
+  // In o2dlm's debugfs output, the names of flock(2) lock resources begin with F, and the field "mas" is the
+  // current lock master.
   const auto migrating = [&] {
     return lab.node(1).run(fmt::format("grep '^F.*MIG.*mas=  1' {}/mle_state", state));
   };

@@ -19,7 +19,8 @@ LAB_CASE(
   const Undo hung = lab.fault_disk(lab.node(2), disk_hang().to_heartbeat());
   const TimePoint hung_at = Clock::now();
   fence.wait();
-  // An acknowledgement from before the fault may arrive after it.
+  // The comparison has a margin of 1 s, because the acknowledgement of a write from before the disk fault may
+  // reach the host after the fault began.
   EXPECT_GT(writer->last_ack(), hung_at + 1s) << "data hung as well";
   keep_working(lab);
   lab.check_appended(lab.node(1), *writer);

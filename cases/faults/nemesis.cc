@@ -13,7 +13,8 @@
 namespace o2lab {
 namespace nemesis_cases {
 
-/// Tolerable faults may shift the time of a fence by this much.
+/// The non-fatal faults of a round may make the fence that a fatal fault causes earlier or later by this
+/// much.
 constexpr Duration kToleranceSlack = 2s;
 
 Window with_slack(Window window) {
@@ -135,7 +136,8 @@ std::vector<Undo> apply_tolerable(Lab& lab, const std::vector<ScheduleRound::Tro
   return out;
 }
 
-/// A writer on every node, with a new file after each restart.
+/// Runs a process on every node that appends synced records to a file. A node gets a new file after each
+/// restart.
 class Writers {
  public:
   explicit Writers(Lab& lab) : lab_(lab) {
@@ -268,7 +270,7 @@ LAB_CASE(
     Nemesis, RandomFaultsOnFiveNodes, Nodes(5), Nightly(),
     Guards(
         "six rounds of random faults on five nodes take down only the nodes that must fail, and lose no acknowledged write")) {
-  // Use --repeat for more rounds: each repetition has another seed.
+  // For more than six rounds, run the case with --repeat. Each repetition uses a different seed.
   run_schedule(lab, 6);
 }
 

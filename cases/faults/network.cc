@@ -220,7 +220,8 @@ LAB_CASE(
     Guards(
         "a node whose links are too slow to deliver a keepalive before the quorum deadline fences itself")) {
   QuorumExpectation quorum(lab, {{1, stays(2, 3)}, {2, stays(2, 3)}, {3, fences(1, 3)}});
-  // The shortest frame with a keepalive is 78 bytes.
+  // The rate, in bytes per second, is derived from the shortest Ethernet frame that carries an o2net
+  // keepalive, which has 78 bytes.
   const double rate = 78 / to_seconds(2 * lab.topology().quorum_decision_latest());
   const Undo slow = lab.degrade_both_ways({3}, {1, 2}, {.rate = rate, .queue = 1000});
   quorum.verify();
@@ -238,7 +239,8 @@ LAB_CASE(
   Bursts bursts(lab);
   work.wait_for(2, 180s);
   quorum.verify();
-  // A ping that is sent late waits for only part of the burst, so half of the burst's duration is enough.
+  // The ping must be delayed by only half of the time that a UDP burst needs on the link, because a ping that
+  // is sent late queues behind only part of the burst.
   EXPECT_GE(to_seconds(bursts.stop()), Bursts::kBytes / kRate / 2) << "the line was not full";
   expect_connections_kept(lab, quorum.since());
   counters.expect_each("delayed", &PairStats::delayed);

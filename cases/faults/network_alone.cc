@@ -60,7 +60,8 @@ LAB_CASE(
         "replies that arrive half a second before the idle timeout cause no idle report, closed connection or quorum decision")) {
   const LinkCounters counters(lab, kAllLinks);
   QuorumExpectation quorum(lab, {});
-  // TCP considers the first frames lost, and sends no other data for a whole round trip.
+  // The link is silent for a whole round trip, because TCP considers the first delayed frames lost and sends
+  // no other data until they are acknowledged.
   const Duration round_trip = lab.topology().idle_timeout - lab.topology().keepalive_delay - 500ms;
   const Undo late =
       lab.degrade_both_ways(kAllNodes, kAllNodes, {.delay = round_trip / 2, .match = Match::tcp_port});
@@ -76,7 +77,8 @@ LAB_CASE(
     Guards(
         "a node whose frames arrive again one second before the quorum deadline triggers no quorum decision")) {
   QuorumExpectation quorum(lab, {});
-  // Only one direction is delayed, because a delayed reply to node 3 would lengthen the silence.
+  // Only one direction is delayed, because delaying the replies to node 3 as well would lengthen the time in
+  // which the link carries no o2net traffic.
   const Undo late = lab.degrade(
       {3}, {1, 2}, {.delay = lab.topology().quorum_decision_earliest() - 1s, .match = Match::tcp_port});
   for (const int other : {1, 2}) quorum.wait_idle(other, {3});

@@ -38,8 +38,8 @@ std::vector<std::string> state_of(Node& node) {
   return out;
 }
 
-/// Repeats the call and fails its first allocation, then its second, and so on. Returns the number of
-/// allocations.
+/// Repeats the call with fault injection: first its first kernel memory allocation fails, then its second,
+/// and so on. Returns the number of allocations.
 int fail_each_allocation(Lab& lab, Node& node, const UndoableCall& call) {
   ConfigCalls calls = lab.calls(node);
   const std::vector<std::string> before = state_of(node);

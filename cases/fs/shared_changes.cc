@@ -8,12 +8,15 @@
 namespace o2lab {
 namespace shared_changes_cases {
 
-/// One change to test. The members are shell commands, which run in a directory of their own.
+/// One change that node 1 makes and node 2 must see. The fields hold shell commands, which run in a separate
+/// directory for each change.
 struct Change {
-  const char* name;      ///< name of the change and of its directory
-  const char* prepare;   ///< runs on node 1
-  const char* change;    ///< runs on node 1
-  const char* inspect;   ///< runs on node 2 before the change, and on both nodes after it
+  const char* name;     ///< name of the change and of its directory
+  const char* prepare;  ///< shell commands that create the initial state on node 1
+  const char* change;   ///< shell commands that make the change on node 1
+  /// Shell commands that print the state. They run on node 2 before the change, and on both nodes after the
+  /// change.
+  const char* inspect;
   const char* expected;  ///< expected output of `inspect` after the change
 };
 
@@ -159,7 +162,8 @@ LAB_CASE(
     SharedChanges, PagesUnderWriteback, OnFileSystem("ocfs2"), Nodes(2), Until(Ready::o2cb),
     Guards(
         "a node releases the lock on a file only after its pages are written and invalidated, however slow its disk is")) {
-  // With data=ordered, the journal commit would already have written the pages.
+  // The volume is mounted with data=writeback, because with data=ordered a journal commit would write the
+  // dirty pages before the hole is punched.
   mount_used_disk(lab, {.mount_options = "data=writeback"});
   lab.node(1).sh("xfs_io -f -c 'pwrite -S 0x61 0 64k' -c fsync /mnt/f");
   // Node 1 opens the file now, because a later open would take a shared lock before the hole punch.

@@ -115,7 +115,8 @@ LAB_CASE(
     SharedFiles, NodesTakeTheSameTurnsEachTime, OnFileSystem("ocfs2"), Until(Ready::o2cb),
     Guards(
         "every change that one node makes to a file, its clones, names and attributes is visible on the other nodes immediately")) {
-  // The seed is fixed, so that the result of the quick selection does not depend on chance.
+  // The seed is fixed, because this case is part of the quick test selection, whose result must not depend on
+  // chance.
   take_turns(lab, {.cluster = 16384}, 300, 1);
 }
 

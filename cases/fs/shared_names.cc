@@ -9,8 +9,8 @@ namespace shared_names_cases {
 
 constexpr int kNames = 120;
 
-/// Makes all nodes try the same names at once. Returns one string per node, with a 1 for each name at which
-/// the node succeeded and a 0 for the others.
+/// Makes all nodes operate on the same file names at the same time. Returns one string per node, with a 1 for
+/// each name on which the node's operation succeeded and a 0 for the other names.
 std::vector<std::string> race(Lab& lab, const std::string& option = "") {
   std::vector<std::unique_ptr<RemoteProcess>> racers;
   for (Node* node : lab.nodes())

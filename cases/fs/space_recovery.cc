@@ -56,8 +56,8 @@ class DeathAfterDelete {
   size_t delete_and_die(const std::string& extra_command) {
     write_files();
     const size_t before = lab_.events().position();
-    // sync(2) would flush the truncate log. Two seconds of idle time would too, and the lab fast-forwards
-    // idle time, so the node runs a busy loop.
+    // The truncate log must not be flushed before the node dies. sync(2) would flush it, and so would two
+    // seconds of waiting. The lab's clock skips ahead while a node is idle, so the node runs a busy loop.
     const auto deleting = node_.start("cd /mnt && rm big* && echo deleted >last && sync last " +
                                       extra_command + " && echo done && while :; do :; done");
     lab_.wait_until("node 2 to delete its files", 30s, [&] {

@@ -13,8 +13,8 @@
 namespace o2lab {
 namespace connections_cases {
 
-/// Short o2net timeouts, so that a round takes about a second. The kernel only requires the idle timeout to
-/// exceed the keepalive delay.
+/// Short o2net timeouts, so that cutting and restoring a connection takes only about a second. The kernel
+/// only requires the idle timeout to exceed the keepalive delay.
 constexpr Duration kIdleTimeout = 400ms;
 constexpr Duration kKeepaliveDelay = 100ms;
 
@@ -56,7 +56,7 @@ size_t count_connection_events(Lab& lab, size_t position, int node, const std::s
       .size();
 }
 
-/// Waits until no node reports another one as idle.
+/// Waits until no node reports an idle timeout on its o2net connection to another node.
 void wait_no_idle_connection(Lab& lab, size_t position) {
   lab.wait_until("all nodes to hear each other", 10s, [&] {
     std::map<std::pair<int, std::string>, std::string> last;
@@ -161,8 +161,9 @@ void set_timeouts(Lab& lab, const Topology& timeouts) {
     }
 }
 
-/// Waits until nodes 1 and 2 have a pending quorum decision. A link that stays silent after a decision
-/// requests another decision, but nothing triggers that one (qs_pending in fs/ocfs2/cluster/quorum.c).
+/// Waits until nodes 1 and 2 have a pending quorum decision. If a connection stays idle after a decision, the
+/// kernel marks another decision as pending, but nothing triggers that decision (qs_pending in
+/// fs/ocfs2/cluster/quorum.c).
 void leave_decision_pending(Lab& lab, const Topology& timeouts, size_t since) {
   const std::string stay = "not fencing this node, heartbeating: 3, connected: 2, lowest: 1 ";
   const Duration decision = timeouts.quorum_decision_latest() + 2s;
@@ -212,8 +213,8 @@ class LinkToggler {
   LinkToggler(Lab& lab, Node& node, const std::string& region, int target, int seed)
       : hub_(lab.hub()), name_(fmt::format("{}, node {} in region {}", node.name(), target, region)) {
     const std::string cluster = o2cb_script::cluster_dir(lab.topology());
-    // The link exists most of the time in region A and rarely in region B, so that the node often goes up and
-    // down globally.
+    // The membership link exists most of the time in heartbeat region A and rarely in region B. The node is
+    // therefore often in no region, which causes many global up and down events.
     const std::string seldom = "0.0$((RANDOM % 10))", mostly = "0.$((RANDOM % 3))$((RANDOM % 10))";
     const std::string script = fmt::format(
         "RANDOM={0}; node={1}/node/node{2}; link={1}/heartbeat/{3}/node{2}\n"
@@ -271,7 +272,8 @@ void show_blocked_tasks(Lab& lab) {
   for (Node* node : lab.survivors()) node->run("echo w > /proc/sysrq-trigger", 5s);
 }
 
-/// Lets the togglers run for `time`, and fails if one of their calls has failed or hangs.
+/// Lets the processes that create and remove membership links run for `time`. Fails the case if one of their
+/// configfs calls has failed or hangs.
 void run_and_check(Lab& lab, const LinkTogglers& togglers, const std::string& step, Duration time) {
   lab.let_pass(step, time);
   try {
@@ -282,7 +284,8 @@ void run_and_check(Lab& lab, const LinkTogglers& togglers, const std::string& st
   }
 }
 
-/// Resets the connection, takes an interface down, or cuts the link.
+/// Injects one randomly chosen network fault: a reset of the TCP connection, an interface that goes down, or
+/// a cut network link.
 void disturb(Lab& lab, const LinkTogglers& togglers, Random& random) {
   const int one = 1 + random.below(2);
   const Duration time = random.between(100ms, 2 * kIdleTimeout);

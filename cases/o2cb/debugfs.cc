@@ -116,8 +116,8 @@ void work_everywhere(Lab& lab) {
   for (Node* node : lab.survivors()) node->sh("for f in /mnt/node*; do echo used >> $f && sync $f; done");
 }
 
-/// Checks the lists with three nodes, kills node 3, and checks them again. `declare_dead` returns once the
-/// survivors know that node 3 is dead.
+/// Checks the debugfs files with three nodes, kills node 3, and checks the files again. The callback
+/// `declare_dead` must return once the survivors know that node 3 is dead.
 void check_lists_across_death(Lab& lab, const std::function<void()>& declare_dead) {
   const std::string uuid = lab.o2cb().uuid();
   work_everywhere(lab);
@@ -253,7 +253,7 @@ LAB_CASE(Debugfs, ListsOfO2netAreReadInSilence, OnStack("o2cb"), Nightly(), Node
   }
 }
 
-/// Readers stop when this file exists.
+/// The processes that read debugfs in a loop stop when this file exists on their node.
 constexpr const char* kStopReading = "/run/stop-reading";
 
 /// A process that reads all debugfs lists on a node in a loop, and prints the lines that match no known

@@ -21,8 +21,9 @@ std::string events_of_call(Probe& probe, const std::string& result) {
   return probe.told();
 }
 
-/// Returns the region and priority of each callback in the order in which they were called, such as "A:3
-/// -:5".
+/// Returns the heartbeat region and the priority of each callback, in the order in which the kernel called
+/// them. "A:3 -:5" means a callback of region A with priority 3, and then a callback for all regions with
+/// priority 5.
 std::string order_of(const std::vector<ProbeEvent>& events) {
   std::string out;
   for (const ProbeEvent& event : events)
@@ -30,8 +31,8 @@ std::string order_of(const std::vector<ProbeEvent>& events) {
   return out;
 }
 
-/// The start and end time of a command, and the events of the probe. All times are on the node's own clock,
-/// in seconds since boot.
+/// The start and end time of a command, and the heartbeat events that the probe kernel module received. All
+/// times are on the node's own clock, in seconds since boot.
 struct TimedCall {
   double begun = 0, returned = 0;
   std::vector<ProbeEvent> events;
@@ -47,8 +48,8 @@ TimedCall run_timed(Node& node, const std::string& command) {
   return result;
 }
 
-/// Returns the complete expected event sequence, derived from the events of the bound callbacks. The first up
-/// event and the last down event of a node are each preceded by a global event.
+/// Returns the complete expected event sequence, derived from the events of the per-region callbacks. The
+/// first up event and the last down event of a node are each preceded by a global event.
 std::vector<std::string> with_global_events(const std::vector<ProbeEvent>& events) {
   std::map<int, int> regions;
   std::vector<std::string> out;

@@ -81,8 +81,8 @@ std::unique_ptr<RemoteProcess> start_lock_load(Node& node) {
       node.name()));
 }
 
-/// Kills node 3 under load. Its link is removed on survivor `first` after 10 s, and on survivor `second`
-/// after a further `delay`.
+/// Kills node 3 under load. The membership link of node 3 is removed on the survivor `first` after 10 s, and
+/// on the survivor `second` after a further `delay`.
 void unlink_dead_node_staggered(Lab& lab, int first, int second, Duration delay) {
   const auto dying = lab.append(lab.node(3), "/mnt/log3");
   const auto survivor = lab.append(lab.node(second), "/mnt/log");

@@ -14,8 +14,8 @@ LAB_CASE(Heartbeat, EveryNodeSeesEveryOther, OnStack("o2cb"), Until(Ready::o2cb)
   const size_t before = lab.events().position();
   on_each(nodes, [&](Node& node) { lab.o2cb().start_heartbeat(node); });
   lab.o2cb().wait_live(nodes, numbers_of(nodes), Deadline::in(lab.topology().dead_latest() + 20s));
-  // The interval is measured with kernel events, from the first heartbeat of the last node. It therefore
-  // excludes the run time of the tools.
+  // The time until all nodes are live is measured with kernel trace events, starting at the first heartbeat
+  // of the last node. The run time of the userspace tools is therefore excluded.
   TimePoint begun = TimePoint::min();
   for (const Node* node : nodes)
     begun = std::max(begun, lab.wait_event(node->name() + "'s first beat", before, 1s,

@@ -8,8 +8,8 @@
 namespace o2lab {
 namespace late_links_cases {
 
-/// Kills and restarts node 3. Node 1 recovers node 3, but node 2 keeps its stale link. Node 3 must be unable
-/// to mount until node 2 has renewed the link.
+/// Kills and restarts node 3. Node 1 recovers node 3, but node 2 keeps its old membership link to node 3.
+/// Node 3 must be unable to mount until node 2 has removed and recreated that link.
 void restart_with_stale_link(Lab& lab) {
   UserRegion on_node1 = lab.region(lab.node(1), lab.o2cb().uuid());
   UserRegion on_node2 = lab.region(lab.node(2), lab.o2cb().uuid());
@@ -47,8 +47,8 @@ LAB_CASE(
   keep_working(lab);
 }
 
-/// Removes the link to node 2 on node 1, while node 2 has the volume mounted and writes. Node 2 must fence
-/// itself.
+/// On node 1, removes the membership link of node 2 while node 2 has the volume mounted and writes. Node 2
+/// must fence itself.
 void evict_living_node(Lab& lab) {
   const auto writer = lab.append(lab.node(2), "/mnt/log2");
   writer->wait_for(10, 60s);

@@ -16,7 +16,8 @@ LAB_CASE(
     WithoutUmount(),
     Guards(
         "the quorum lock is always taken with softirqs disabled, because o2net's idle timer takes it in softirq")) {
-  // Any lockdep report fails the case. A killed peer makes the idle timer of each survivor take the lock.
+  // After a peer is killed, the o2net idle timer of each survivor takes the lock under test. Any lockdep
+  // report fails the case.
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
   for (const int survivor : {1, 2}) {

@@ -10,7 +10,8 @@
 namespace o2lab {
 namespace mode_guard_cases {
 
-/// Configures `node` again in `mode`, with nodes 1 to `node_count`. In user mode, all these nodes are linked.
+/// Configures o2cb on `node` again, with the heartbeat mode `mode` and the nodes 1 to `node_count`. In user
+/// mode, all these nodes also get a membership link.
 void set_mode(Lab& lab, Node& node, HeartbeatMode mode, int node_count) {
   Topology topology = lab.topology();
   topology.heartbeat_mode = mode;
@@ -20,7 +21,8 @@ void set_mode(Lab& lab, Node& node, HeartbeatMode mode, int node_count) {
     node.sh(o2cb_script::make_region(topology, lab.o2cb().uuid(), node_count, node.number()));
 }
 
-/// Mounts the volume; returns whether the node waited for crashed nodes of the other mode.
+/// Mounts the volume. Returns true if the mount had to wait because crashed nodes had used the volume in the
+/// other heartbeat mode.
 bool mount_and_report_wait(Lab& lab, Node& node) {
   const std::string count = "dmesg | grep -c 'to be sure that they are dead'";
   const std::string before = node.run(count).out;
@@ -103,8 +105,8 @@ LAB_CASE(
         "in user mode, fsck.ocfs2 and tunefs.ocfs2 write nothing while a linked node has the volume mounted, in either mode, and work when none has")) {
   Node& node = lab.node(1);
   Node& other = lab.node(2);
-  // Without this reference on the region, tunefs.ocfs2 tries to remove the region when it finishes, and exits
-  // with status 9.
+  // ocfs2_hb_ctl takes a reference on the heartbeat region. Without that reference, tunefs.ocfs2 tries to
+  // remove the region when it finishes, and exits with status 9.
   node.sh("ocfs2_hb_ctl -S -d /dev/shared0 tunefs");
   const std::vector<std::string> tools{"tunefs.ocfs2 -N 6 /dev/shared0", "fsck.ocfs2 -fy /dev/shared0"};
   for (const std::string& tool : tools) node.sh(tool, 120s);

@@ -83,7 +83,8 @@ LAB_CASE(
   quorum.expect_undecided();
   QuorumExpectation next(lab, {{2, stays(2, 3)}, {3, stays(2, 3)}});
   const Undo cut = lab.cut({2}, {3});
-  // The window starts at the second cut, so a decision left over from the first would be too early.
+  // The allowed time window for the quorum decision starts at the second network cut. A decision that is left
+  // over from the first cut would therefore be reported as too early.
   next.verify();
 }
 
@@ -130,8 +131,8 @@ LAB_CASE(
     for (const char* seen_by : {"quorum_decision", "o2quo_decision"})  // console and trace
       lab.wait_event(fmt::format("node {} to decide", node), before, quorum_window(lab).within + 5s,
                      [&](const Event& event) { return event.node == node && event.kind == seen_by; });
-  // Node 2 must die before the silent link is reported as idle again. That report would trigger a decision
-  // and hide a missing one.
+  // Node 2 must die before o2net reports another idle timeout on the cut link. That timeout would trigger a
+  // quorum decision, and so hide that the death itself triggered none.
   const Topology& topology = lab.topology();
   QuorumExpectation quorum(lab, {{1, stays_with_lowest(1, 2, 1)}, {3, fences_without_lowest(1, 2, 1)}},
                            between(topology.dead_earliest(), topology.dead_latest() + kHostSlack));

@@ -21,7 +21,8 @@ LAB_CASE(
   {
     const Undo hung = lab.hang_disk(member);
     mounting = lab.o2cb().begin_mount(joining);
-    // A region is steady after four heartbeats. The negotiation of the write timeout begins only after 30 s.
+    // Ten heartbeat periods are enough for a region to become steady, which takes four. They also end before
+    // the nodes begin to negotiate the heartbeat write timeout, after 30 s.
     lab.let_pass("time in which node 2 could mount without node 1", 10 * Topology::heartbeat_period);
     EXPECT_TRUE(mounting->running()) << "node 2 mounted without asking node 1";
   }
@@ -43,7 +44,8 @@ LAB_CASE(
   const std::string uuid = lab.o2cb().uuid();
   const Undo slow = lab.degrade({2}, {1}, late);
   const auto mounting = lab.o2cb().begin_mount(lab.node(2));
-  // One command polls and removes the link, because the next message of node 2 is already in flight.
+  // A single shell command both polls and removes the membership link, because the link must be gone before
+  // the next DLM message of node 2 arrives.
   member.sh(
       fmt::format(
           "until grep -q 'Joining Node: 2$' /sys/kernel/debug/o2dlm/{}/dlm_state; do sleep 0.05; done; rm {}",

@@ -55,7 +55,8 @@ void load_modules(Node& node) {
       "set -e; modprobe -a ocfs2_nodemanager ocfs2_stack_o2cb ocfs2; echo o2cb > /sys/fs/ocfs2/cluster_stack; mkdir -p /mnt; echo 1 > /sys/kernel/tracing/events/o2cb/o2hb_node_event/enable");
 }
 
-/// Runs the walk. On failure, the message includes all steps that led to the failure.
+/// Runs `command`, a random sequence of configfs operations (`o2work walk`). On failure, the message includes
+/// all operations that led to the failure.
 void run_walk(Lab& lab, Node& node, const std::string& command, int steps) {
   const CommandResult result = node.run(command, 120s + steps * 50ms);
   lab.step(result.out);
@@ -63,8 +64,8 @@ void run_walk(Lab& lab, Node& node, const std::string& command, int steps) {
                            << result.out << result.err;
 }
 
-/// Runs a walk that includes mounts. Each node uses its own volume, because nodes that do not link each other
-/// must not share a volume.
+/// Runs a random sequence of configfs operations that also mounts and unmounts. Each node uses its own
+/// volume, because nodes that have no membership links to each other must not share a volume.
 void walk_with_mounts(Lab& lab, int steps) {
   on_each(lab.nodes(), load_modules);
   for (Node* node : lab.nodes()) node->sh(o2cb_script::mkfs(lab.topology(), node->number() - 1), 90s);

@@ -10,7 +10,8 @@
 namespace o2lab {
 namespace audit_cases {
 
-/// Kills node 3 while its disk path holds writes; returns once the others have replayed its journal.
+/// Kills node 3 while a disk fault delays some of its writes. Returns once the other nodes have replayed the
+/// journal of node 3.
 void kill_with_held_writes(Lab& lab) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   writer->wait_for(10, 60s);

@@ -22,7 +22,8 @@ LAB_CASE(Checkpoint, NodesHaveTheTimeOfTheRun, OnStack("o2cb"),
     const int64_t before = wall_offset_ns() + to_ns(Clock::now());
     const std::string guest_time = node->sh("date +%s%N");
     const int64_t after = wall_offset_ns() + to_ns(Clock::now());
-    // On a busy host the guest's clock is set with a delay, and the guest keeps that offset.
+    // The guest's wall clock may differ from the host's by this many nanoseconds, because on a busy host the
+    // guest's clock is set late and keeps that offset.
     constexpr int64_t kSlack = 2'000'000'000;
     EXPECT_GE(std::stoll(guest_time), before - kSlack) << node->name();
     EXPECT_LE(std::stoll(guest_time), after + kSlack) << node->name();

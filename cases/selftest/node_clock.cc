@@ -24,7 +24,8 @@ void expect_step_in_heartbeat(Lab& lab, std::chrono::seconds by) {
   EXPECT_LT(std::abs(ahead - by.count()), 1800) << "the heartbeat does not show the step: " << ahead << " s";
 }
 
-/// Steps the clock of node 3 under load, and waits long enough for a down event or a quorum decision.
+/// Makes the wall clock of node 3 jump by `by` under load. Then waits long enough to see a wrong down event
+/// or quorum decision, if the jump causes one.
 void expect_clock_step_harmless(Lab& lab, std::chrono::seconds by) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const auto other = lab.append(lab.node(1), "/mnt/log1");
@@ -75,7 +76,8 @@ double clock_rate(Lab& lab) {
   return to_seconds(guest_end - guest_begin) / to_seconds(host_end - host_begin);
 }
 
-/// Runs the clocks of node 3 `percent` too fast, and waits long enough for a down event or a quorum decision.
+/// Makes the clocks of node 3 run `percent` too fast. Then waits long enough to see a wrong down event or
+/// quorum decision, if the drift causes one.
 void expect_drift_harmless(Lab& lab, int percent) {
   const auto writer = lab.append(lab.node(3), "/mnt/log3");
   const size_t before = lab.events().position();

@@ -75,7 +75,7 @@ LAB_CASE(
 LAB_CASE(Reports, TasksThatHang, Nightly(), Nodes(1), Until(Ready::booted), WithoutUmount(),
          Guards("the lab detects hung tasks, whatever they wait for")) {
   const Probe probe = lab.probe(lab.node(1));
-  // The hung task timeout of 10 s is longer than other tasks wait on a busy host.
+  // The hung task timeout of 10 s is long enough that no unrelated task is reported as hung on a busy host.
   lab.node(1).sh("cd /proc/sys/kernel && echo -1 > hung_task_warnings && echo 10 > hung_task_timeout_secs");
   expect_fault_seen(lab, "hang", ReportKind::hung_task, "hung task: o2probe in o2probe_hang");
   expect_fault_seen(lab, "hang_io", ReportKind::hung_task, "hung task: o2probe in o2probe_hang_io");

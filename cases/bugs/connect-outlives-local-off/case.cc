@@ -7,7 +7,8 @@
 namespace o2lab {
 namespace {
 
-/// The timeout of a connection attempt. The delay in slow-connect.patch uses five seconds of it.
+/// The o2net idle timeout, which also limits a connection attempt. The delay that slow-connect.patch adds to
+/// the kernel uses five seconds of this time.
 constexpr Duration kIdleTimeout = 10s;
 
 LAB_CASE(
@@ -18,14 +19,16 @@ LAB_CASE(
   for (Node* node : lab.nodes())
     node->sh(fmt::format("echo {} > {}/idle_timeout_ms", kIdleTimeout / 1ms, cluster));
   lab.o2cb().start_heartbeat(lab.node(2));
-  // The cut prevents the connection attempt from completing, so that only its timers remain.
+  // Cutting the network keeps the o2net connection attempt from completing, so that only the attempt's timers
+  // stay pending.
   Undo cut = lab.cut({1}, {2});
   const auto starting = lab.node(1).start(fmt::format("ocfs2_hb_ctl -S -d {} svc", o2cb_script::device(0)));
   lab.wait_until("node 2 to see node 1 and begin to connect", 60s, [&] {
     const NodeSet live = lab.o2cb().live_nodes(lab.node(2));
     return Seen{live.count(1) != 0, "it sees " + text_of(live)};
   });
-  // One command clears and sets the flag, because a heartbeat thread exits when it finds the flag cleared.
+  // A single command clears and sets the node's configfs attribute "local", because a heartbeat thread exits
+  // if it sees the attribute cleared.
   lab.node(2).sh(fmt::format("echo 0 > {0} && echo 1 > {0}", cluster + "/node/node2/local"), 60s);
   lab.let_pass("time for the timers of the old attempt", 2 * lab.topology().reconnect_delay);
   cut.now();

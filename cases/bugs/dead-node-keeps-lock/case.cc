@@ -19,7 +19,7 @@ LAB_CASE(
   held->wait_granted(30s);
   const size_t before = lab.events().position();
   lab.kill(lab.node(3));
-  // Only node 1 removes the link, so that node 1 becomes the recovery master.
+  // Only node 1 removes the membership link of the dead node, so that node 1 becomes the DLM recovery master.
   lab.region(lab.node(1), lab.o2cb().uuid()).unlink(3);
   lab.wait_event("the lock of node 2 to reach node 1", before, 30s, line_of(1, "The worker is late"));
   lab.kill(lab.node(2));

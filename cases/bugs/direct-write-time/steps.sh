@@ -16,14 +16,14 @@ overwrite_and_keep_open() {
   [[ $time != "$old".* ]]
 }
 
-# Closing the file journals the time.
+# Closing the file writes the new mtime to the journal.
 node1 "xfs_io -f -c 'pwrite -q 0 1m' /mnt/closed; touch -d @$old /mnt/closed; sync"
 node1 'xfs_io -d -c "pwrite -q 0 4k" /mnt/closed'
 time=$(mtime node1 closed)
 remount
 expect "$time" mtime node1 closed
 
-# A node that has never read the inode sees the time, and a snapshot inherits it.
+# A node that has never read the inode sees the new mtime, and a reflink snapshot inherits that mtime.
 overwrite_and_keep_open node1 new
 expect "$time" mtime node2 new
 node1 "o2work call reflink /mnt/new /mnt/snapshot && losetup -d $loop"
@@ -31,13 +31,13 @@ remount
 expect "$time" mtime node1 new
 expect "$time" mtime node1 snapshot
 
-# A rename journals only the ctime.
+# A rename writes only the ctime to the journal, and must not lose the new mtime.
 overwrite_and_keep_open node1 unnamed
 node1 'mv /mnt/unnamed /mnt/renamed'
 expect "$time" mtime node2 renamed
 node1 "losetup -d $loop"
 
-# The time survives the unmount of the lock master, which held the only copy of the LVB.
+# The new mtime survives the unmount of the lock master, which held the only copy of the lock value block.
 overwrite_and_keep_open node2 mastered
 node2 'cat /mnt/mastered >/dev/null; umount /mnt'
 expect "$time" mtime node1 mastered
@@ -51,11 +51,11 @@ node1 "losetup -d $loop"
 remount
 expect 1000000000.0 mtime node1 touched
 
-# The time is journaled after 30 s. The stat on node2 forces the checkpoint that debugfs needs.
+# The new mtime is written to the journal after 30 s. The stat on node2 forces the checkpoint that debugfs needs.
 overwrite_and_keep_open node1 idle
 wait_until 45 node2 "stat /mnt/idle >/dev/null; debugfs.ocfs2 -R 'stat /idle' /dev/shared0 | grep -q 'mtime: $(printf %#x "${time%.*}")'"
 
-# fsync commits the time.
+# fsync commits the new mtime to the disk.
 overwrite_and_keep_open node1 synced
 node1 'sync /mnt/synced'
 fault kill node1

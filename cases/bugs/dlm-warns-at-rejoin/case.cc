@@ -15,7 +15,8 @@ LAB_CASE(
   lab.signal(lab.node(3), "dlm_controld", "CONT");
   mount->wait(Deadline::in(60s)).check();
   keep_working(lab);
-  // Check for this message, because the WARNING that can precede it depends on the order of the DLM messages.
+  // The case looks for the "shutdown stuck" message and not for the kernel WARNING, because the WARNING
+  // appears only with a certain order of the DLM messages.
   const auto stuck = lab.events().since(before, line_of(0, "because shutdown stuck"));
   EXPECT_TRUE(stuck.empty()) << "node " << stuck.front().node << ": "
                              << stuck.front().fields.value("text", "");

@@ -17,10 +17,11 @@ LAB_CASE(
     lab.wait_event("node 1 to receive a negotiation message", before, 2 * lab.topology().write_timeout(),
                    line_of(1, "receive negotiate timeout message from node 2"));
   }
-  // The second region keeps node 2 live on node 1. A down event for node 2 would wait for the handler and
-  // hide the race.
+  // The second heartbeat region keeps node 1 from declaring node 2 down. A down event would wait for the
+  // running o2hb message handler, and so hide the race.
   lab.o2cb().stop_heartbeat(lab.node(1), 0);
-  // With slow-handler.patch the handler runs for another fifteen seconds.
+  // slow-handler.patch delays the kernel's o2hb message handler, which therefore runs for another fifteen
+  // seconds.
   lab.let_pass("time for the handler to end", 16s);
 }
 

@@ -12,10 +12,11 @@ LAB_CASE(
     Guards(
         "a node whose local flag is cleared and set again while another node comes up still connects to it")) {
   lab.o2cb().start_heartbeat(lab.node(1));
-  // A completed connection would cancel the pending attempt.
+  // The network is cut, because a completed o2net connection would cancel the pending connection attempt.
   Undo cut = lab.cut({1}, {2});
   const std::string local = o2cb_script::cluster_dir(lab.topology()) + "/node/node1/local";
-  // One command clears and sets the flag, because a heartbeat thread exits when it finds the flag cleared.
+  // A single command clears and sets the node's configfs attribute "local", because a heartbeat thread exits
+  // if it sees the attribute cleared.
   const auto toggling = lab.node(1).start(fmt::format("echo 0 > {0} && echo 1 > {0}", local));
   // With slow-stop.patch node 1 takes fifteen seconds to stop listening.
   lab.o2cb().start_heartbeat(lab.node(2));

@@ -27,7 +27,8 @@ std::string without_quotes(std::string word) {
   return word;
 }
 
-/// Returns the length of the `$NAME`, `${…}`, `$(…)` or backquote with which a word starts; 0 for none.
+/// Returns the length of the expansion (`$NAME`, `${…}`, `$(…)` or backquotes) at the start of `word`, or 0
+/// if the word does not start with an expansion.
 size_t expansion_length(std::string_view word) {
   if (word.starts_with('`')) return word.find('`', 1) + 1;
   if (word.size() < 2 || word[0] != '$') return 0;
@@ -45,12 +46,14 @@ size_t expansion_length(std::string_view word) {
   return 0;
 }
 
-/// Returns how many words of a command, from the first, may name a file that the host reads.
+/// Returns how many of the leading words of a command may name a file that is read on the host. The words
+/// from a node name on belong to a command that runs on a node.
 size_t input_word_count(const ScriptCommand& command) {
   static const std::set<std::string> non_reading_commands{"echo", "printf", "rm", "rmdir", "mkdir", "touch"};
   static const Pattern node("node(s|[0-9]+)");
   const std::vector<std::string>& words = command.words;
-  // A node command may follow expect, refuse or wait_until.
+  // A command for a node (such as `node1 sync`) may also be the argument of the helpers expect, refuse and
+  // wait_until.
   const auto end = std::ranges::find_if(words, [&](const std::string& word) {
     return (word == command.name && non_reading_commands.contains(word)) ||
            (word.size() <= 6 && node.whole(word));
@@ -67,7 +70,8 @@ class FileFinder {
   /// script.
   void scan(std::string_view text, const fs::path& folder) {
     const ScriptSyntax syntax = parse_script(text);
-    // A function may use a variable that is assigned below it.
+    // Variable assignments are collected first, because a function may use a variable that is assigned
+    // further down in the script.
     for (const ScriptPipeline& pipeline : syntax.pipelines)
       for (const ScriptCommand& command : pipeline.stages)
         track_directory_variables(command, pipeline, folder);
@@ -118,7 +122,8 @@ class FileFinder {
       const std::string name = word.substr(0, word.find('=')), value = word.substr(name.size() + 1);
       const std::optional<fs::path> path = resolve(value, folder);
       const bool is_one_expansion = expansion_length(value) == value.size();
-      // `dir=$(realpath "$dir")` still names the same directory.
+      // An assignment such as `dir=$(realpath "$dir")` is skipped, because the variable still names the same
+      // directory.
       if (value.empty() || (!path && is_one_expansion && contains(value, "$" + name))) continue;
       for (const std::string& use : {"$" + name, "${" + name + "}"}) {
         values_[use].insert(path ? (*path / "").native() : "/");
@@ -178,7 +183,9 @@ class FileFinder {
     const std::string& name = path.native();
     std::error_code ignored;
     if (name == "." || name == "./")
-      return report_missing("./", "this is the script's whole directory: name each file");
+      return report_missing(
+          "./",
+          "the script refers to its whole directory, which is not copied: refer to each needed file by name");
     if (*path.begin() == "..") return report_missing(name, "the path is outside the script's directory");
     if (name.find_first_of("$`") != std::string::npos)
       return report_missing(name, "the name is computed at run time");
@@ -256,10 +263,11 @@ class FileFinder {
   }
 
   const fs::path script_, dir_;
-  /// expansions that yield the script's path
+  /// The shell expansions that yield the path of the script itself.
   std::set<std::string> script_names_{"$0", "${0", "BASH_SOURCE"};
   std::map<std::string, std::string> folders_;  ///< variables that hold a path in the script's directory
-  std::map<std::string, std::set<std::string>> values_;  ///< values by variable; "/" stands for any non-path
+  /// The values assigned to each shell variable. The placeholder "/" stands for a value that is not a path.
+  std::map<std::string, std::set<std::string>> values_;
   std::optional<fs::path> current_folder_;
   uintmax_t bytes_ = 0;
   std::map<std::string, ScriptFile> files_;

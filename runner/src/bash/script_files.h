@@ -11,9 +11,9 @@
 namespace o2lab {
 
 struct ScriptFile {
-  std::string name;      ///< relative to the script's directory
+  std::string name;      ///< path of the file, relative to the script's directory
   std::string missing;   ///< the reason why the file cannot be copied with the script; empty if it can
-  bool sourced = false;  ///< the script reads it with `source`
+  bool sourced = false;  ///< true if the script loads the file with `source`
 };
 
 /// Returns the files that `text`, or a file that it sources, refers to: as `$(dirname "$0")/NAME`, through a

@@ -102,7 +102,8 @@ void ScriptLexer::skip_quote(bool has_escapes) {
   advance(1);
 }
 
-/// Consumes the rest of a construct that ends with `close`. `open` starts a nested one.
+/// Consumes the rest of a bracketed construct, up to the matching `close` character. Each `open` character
+/// starts a nested construct.
 void ScriptLexer::scan_until(char close, char open) {
   if (++depth_ > kMaxQuoteDepth) at_ = text_.size();
   for (int open_count = 1; !at_end();) {
@@ -117,7 +118,7 @@ void ScriptLexer::scan_until(char close, char open) {
   --depth_;
 }
 
-/// Consumes one character or expansion, as between double quotes.
+/// Consumes one character or one expansion, by the rules that bash applies between double quotes.
 void ScriptLexer::scan_in_quotes() {
   if (peek() == '`') {
     const size_t start = at_ + 1;
@@ -141,7 +142,7 @@ void ScriptLexer::scan_in_quotes() {
   }
 }
 
-/// Consumes one character, expansion or quoted text.
+/// Consumes one unit of an unquoted word: a character, an expansion or a whole quoted string.
 void ScriptLexer::scan_character() {
   if (peek() == '$' && peek(1) == '\'') {
     advance(1);

@@ -13,17 +13,17 @@ namespace o2lab {
 /// A lexer that accepts any text. An unterminated quote or here-document extends to the end of the text.
 class ScriptLexer {
  public:
-  /// `parse_substitution` consumes the commands of a `$(…)`, `<(…)` or backquote, up to its closing
-  /// character.
+  /// The lexer calls `parse_substitution` at each `$(…)`, `<(…)` or backquote. The callback must consume the
+  /// commands inside, up to the closing character.
   ScriptLexer(std::string_view text, std::function<void()> parse_substitution);
 
   size_t position() const { return at_; }
   bool at_end() const { return at_ >= text_.size(); }
-  /// The line of a position, from 1.
+  /// Returns the line number (counted from 1) of the character offset `position`.
   int line_of(size_t position) const;
-  /// The end of the last word or operator.
+  /// Returns the offset just after the most recently consumed word or operator.
   size_t token_end() const { return token_end_; }
-  /// The text from `start` to token_end().
+  /// Returns the script text from offset `start` to the end of the most recently consumed word or operator.
   std::string text_from(size_t start) const;
   /// The comments that have a line to themselves, by line number.
   const std::map<int, std::string>& comments() const { return comments_; }
@@ -32,15 +32,17 @@ class ScriptLexer {
   void skip_blanks();
   /// Skips blanks, comments and newlines, and the here-documents that follow the newlines.
   void skip_lines();
-  /// The following functions skip blanks first. If there is no match, the take_*() functions consume nothing
-  /// else.
+  /// The following functions first skip blanks, and then compare the input with their argument. If the input
+  /// does not match, only the blanks are consumed.
   bool next_is(std::string_view characters);
   bool take(std::string_view characters);
   std::string_view next_keyword();
   bool take_keyword(std::string_view keyword);
-  /// Returns a word with its quotes; empty if an operator is next.
+  /// Consumes the next word and returns it with its quotes. Returns an empty string if an operator comes
+  /// next.
   std::string take_word();
-  /// Returns the operator of a redirection, such as "2>", and sets `target`; empty if none is next.
+  /// Consumes a redirection, returns its operator (such as "2>") and stores its file name in `target`.
+  /// Returns an empty string if no redirection comes next.
   std::string take_redirection(std::string& target);
   /// Consumes `((…))` or `[[ … ]]`.
   bool take_test();
@@ -59,7 +61,7 @@ class ScriptLexer {
   void scan_until(char close, char open = '\0');
   void skip_quote(bool has_escapes);
   void skip_here_document(const HereDocument& document);
-  /// Runs `scan` with the text cut off at `end`.
+  /// Calls `scan` while the lexer treats the offset `end` as the end of the script.
   void scan_bounded(size_t end, const std::function<void()>& scan);
 
   std::string_view text_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// parse_script(): a recursive descent over the grammar of bash. Each rule returns the pipelines whose status
-// can become the status of the whole construct, and the enclosing rule decides whether that status is used.
+// Implements parse_script() as a recursive descent parser for the grammar of bash. Each parsing function
+// returns the pipelines whose exit status can become the exit status of the parsed construct. The caller then
+// decides whether bash uses or ignores that exit status.
 #include <algorithm>
 #include <utility>
 
@@ -48,9 +49,12 @@ class ScriptParser {
  private:
   struct Status {
     size_t pipeline;
-    bool in_subshell = false;  ///< `set -e` applies to the subshell as a whole
+    /// True if the command runs in a subshell, where `set -e` sees only the exit status of the whole
+    /// subshell.
+    bool in_subshell = false;
     std::optional<ScriptPipeline::AndList> and_list = {};
-    bool guards_jump = false;  ///< the `&&` list ends in continue, break, return or exit
+    /// True if the `&&` list ends in continue, break, return or exit, and so serves as a condition.
+    bool guards_jump = false;
   };
   using Statuses = std::vector<Status>;
   struct Read {
@@ -76,8 +80,8 @@ class ScriptParser {
     }
   }
 
-  /// Handles the statuses of a background job. Only `wait PID` receives the status of a job, and bash drops
-  /// the `!` of a plain `! COMMAND &`.
+  /// Marks the exit statuses of a background job as ignored where bash does not use them. Only `wait PID`
+  /// receives the exit status of a job, and bash drops the `!` of a plain `! COMMAND &`.
   void mark_job_ignored(Statuses statuses) {
     const bool waits =
         std::ranges::any_of(std::initializer_list<std::string_view>{"wait $", "wait \"$", "wait -n"},
@@ -256,7 +260,8 @@ class ScriptParser {
       lexer_.take(";");
       lexer_.skip_lines();
     }
-    // Statuses in a loop body are treated as ignored, because only that of the last iteration could count.
+    // The exit statuses in a loop body are treated as ignored, because bash could use only the status of the
+    // last iteration.
     if (lexer_.take_keyword("do") || lexer_.take_keyword("{")) mark_ignored(list());
     if (!lexer_.take_keyword("done")) lexer_.take_keyword("}");
     --loop_depth_;
@@ -278,7 +283,8 @@ class ScriptParser {
       std::string word = lexer_.take_word();
       if (word.empty()) break;
       if (out.name.empty() && !is_assignment(word)) out.name = word;
-      // Bash keeps the status of a substitution only in a plain assignment.
+      // Bash uses the exit status of a `$(…)` only in a plain variable assignment, not in the arguments of a
+      // command.
       if (!out.name.empty() && out_.pipelines.size() > first_nested) mark_ignored(substitution_negations_);
       if (out.words.empty() && (is_function || lexer_.next_is("(")))
         return function_body(std::exchange(out.name, {}));
@@ -289,7 +295,8 @@ class ScriptParser {
     if (out.name == "read") reads_.push_back({line, uses_stdin, loop_depth_, function_});
   }
 
-  /// Parses a function body. Its last status is not ignored, because the caller receives it.
+  /// Parses a function body. The exit status of its last command counts as used, because the function returns
+  /// it.
   void function_body(std::string name) {
     if (lexer_.take("(")) lexer_.take(")");
     lexer_.skip_lines();
@@ -305,8 +312,8 @@ class ScriptParser {
     --depth_;
   }
 
-  /// Parses a command substitution. Only its negations are kept, because an `&&` list as in `$(test -e FILE
-  /// && echo yes)` is a deliberate condition.
+  /// Parses a command substitution. Only its `! COMMAND` pipelines are checked for an ignored exit status,
+  /// because an `&&` list as in `$(test -e FILE && echo yes)` is a deliberate condition.
   void substitution() {
     const bool outer = std::exchange(in_substitution_, true);
     substitution_negations_ = list();
@@ -319,8 +326,10 @@ class ScriptParser {
   ScriptSyntax out_;
   std::vector<size_t> command_ends_;  ///< end positions of the simple commands parsed so far
   std::vector<Read> reads_;
-  std::set<std::string> loop_conditions_;  ///< commands that `while` and `until` call
-  Statuses substitution_negations_;        ///< final statuses of the last substitution
+  /// names of the commands that are used as the condition of a `while` or `until` loop
+  std::set<std::string> loop_conditions_;
+  /// The `! COMMAND` pipelines that can determine the exit status of the most recently parsed `$(…)`.
+  Statuses substitution_negations_;
   std::string function_;
   bool in_substitution_ = false;
   int depth_ = 0, loop_depth_ = 0;

@@ -18,7 +18,8 @@ std::string without_spaces(std::string_view text) {
   return out;
 }
 
-/// Returns the first name of a command. Bash keeps that part unchanged when it reformats the command.
+/// Returns the first identifier in the text of a command. Bash keeps this identifier unchanged when it
+/// reformats the command for BASH_COMMAND.
 std::string_view leading_name(std::string_view command) {
   return command.substr(0, std::max<size_t>(1, command.find_first_not_of(kNameCharacters)));
 }
@@ -36,7 +37,8 @@ std::vector<ScriptSyntax::Match> ScriptSyntax::find(int line, std::string_view c
   std::tuple<bool, ptrdiff_t, bool> best_score;
   for (const ScriptPipeline& pipeline : pipelines) {
     const bool on_line = pipeline.first_line <= line && line <= pipeline.last_line;
-    // In a substitution of several lines, LINENO counts the lines of the reformatted text.
+    // A pipeline inside `$(…)` may match on any line, because there bash's LINENO counts the lines of the
+    // reformatted command and not those of the script.
     if (!on_line && !pipeline.in_substitution) continue;
     for (size_t i = 0; i < pipeline.stages.size(); ++i) {
       const ScriptCommand& stage = pipeline.stages[i];

@@ -15,16 +15,18 @@ namespace o2lab {
 /// One stage of a pipeline.
 struct ScriptCommand {
   std::string text;
-  std::vector<std::string> words;  ///< with their quotes; empty for a compound command
-  std::string name;                ///< the first word that is not an assignment
+  /// the words of the command with their quotes; empty for a compound command
+  std::vector<std::string> words;
+  std::string name;  ///< the command name, which is the first word that is not a variable assignment
   bool hides_stderr = false;
 };
 
 struct ScriptPipeline {
-  /// Set for the `a` of `a && b` if nothing checks the status of the list.
+  /// Describes a list `a && b` whose exit status the script never checks. It is stored with the pipeline `a`.
   struct AndList {
-    size_t start = 0;  ///< position of the list in the text, which identifies it
-    /// Last line of `b`. 0 if `b` is a compound command, which may run without a DEBUG trap.
+    size_t start = 0;  ///< offset of the list in the script; identifies the list
+    /// The last line of `b` in the list `a && b`. It is 0 if `b` is a compound command, because bash may run
+    /// such a command without calling the DEBUG trap.
     int next_last_line = 0;
   };
   int first_line = 0, last_line = 0;
@@ -37,20 +39,24 @@ struct ScriptPipeline {
 };
 
 struct ScriptSyntax {
-  std::vector<ScriptPipeline> pipelines;  ///< nested ones come before the one that contains them
-  std::vector<std::string> other_words;   ///< the lists of `for`, and the files of input redirections
-  std::map<int, std::string> comments;    ///< whole-line comments, by line number
-  std::set<std::string> functions;        ///< names of the functions that the script defines
-  int first_command_line = 0;             ///< 0 if there is no command
-  int ignored_negation = 0;               ///< line of the first `! COMMAND` that has no effect; 0 if none
-  std::set<int> non_loop_read_lines;      ///< lines with a `read` that does not feed a loop from stdin
+  /// all pipelines; a nested pipeline precedes the pipeline that contains it
+  std::vector<ScriptPipeline> pipelines;
+  /// the word lists of `for` loops, and the file names of input redirections
+  std::vector<std::string> other_words;
+  std::map<int, std::string> comments;  ///< whole-line comments, by line number
+  std::set<std::string> functions;      ///< names of the functions that the script defines
+  int first_command_line = 0;           ///< line of the script's first command; 0 if there is none
+  int ignored_negation = 0;             ///< line of the first `! COMMAND` that has no effect; 0 if none
+  /// lines with a `read` command, except reads that feed a loop from stdin
+  std::set<int> non_loop_read_lines;
 
   struct Match {
     const ScriptPipeline* pipeline;
     size_t stage;
   };
-  /// Finds a command by the values of LINENO and BASH_COMMAND. Bash reformats the command, so this returns
-  /// the most similar ones: several if a line has the same command twice, none if nothing is similar.
+  /// Finds the command that bash has reported by the values of LINENO and BASH_COMMAND. Bash reformats the
+  /// command, so the function returns the most similar commands. There are several matches if a line has the
+  /// same command twice, and none if no command is similar.
   std::vector<Match> find(int line, std::string_view command) const;
 };
 

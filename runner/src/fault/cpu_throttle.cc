@@ -40,7 +40,8 @@ CpuThrottle::~CpuThrottle() {
 void CpuThrottle::run(int percent) const {
   for (bool stopped = true;; stopped = !stopped) {
     signal(stopped ? SIGSTOP : SIGCONT);
-    // Use half of the maximum duration, so that host_nap() can add to it without overflow.
+    // An unlimited sleep uses half of the maximum Duration, so that the arithmetic in host_nap() cannot
+    // overflow.
     const Duration duration =
         percent == 0 ? Duration::max() / 2 : kThrottlePeriod * (stopped ? 100 - percent : percent) / 100;
     if (!sleep_for(duration)) return;

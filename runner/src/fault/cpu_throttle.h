@@ -16,8 +16,8 @@ namespace o2lab {
 /// vcpu_quota is no alternative, because it needs a cgroup, which the embedded driver does not get.
 class CpuThrottle {
  public:
-  /// `percent` is the fraction of the time that the process runs, from 0 to 99; 0 simulates a hung host.
-  /// Throws a node_gone error if there is no such process.
+  /// `percent` is the percentage of time in which the process may run, from 0 to 99. The value 0 simulates a
+  /// hung host. Throws ErrorKind::node_gone if the process does not exist.
   CpuThrottle(pid_t pid, int percent);
   ~CpuThrottle();
   CpuThrottle(const CpuThrottle&) = delete;
@@ -25,7 +25,8 @@ class CpuThrottle {
 
  private:
   void run(int percent) const;
-  /// Sleeps for `duration`. Returns false early if the fault or the process has ended.
+  /// Sleeps for `duration`. Returns false early if the throttling is stopped or the throttled process has
+  /// exited.
   bool sleep_for(Duration duration) const;
   void signal(int number) const;
 

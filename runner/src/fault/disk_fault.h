@@ -56,21 +56,24 @@ inline DiskFault disk_hang() {
 inline DiskFault disk_eio() {
   return {{.action = DiskRule::Action::eio}};
 }
-/// Delays each request by `delay` plus or minus at most `jitter`, random by the seed of the run.
+/// Delays each disk request by `delay`, plus or minus a random time of at most `jitter`. The seed of the run
+/// determines the random times.
 inline DiskFault disk_delay(Duration delay, Duration jitter = Duration::zero()) {
   return {{.action = DiskRule::Action::delay, .delay = delay, .jitter = jitter}};
 }
-/// Serves requests one after the other, at this rate.
+/// Limits the throughput of the disk to `bytes_per_second`, and serves only one request at a time.
 inline DiskFault disk_rate(uint64_t bytes_per_second) {
   return {{.action = DiskRule::Action::rate, .bytes_per_second = bytes_per_second}};
 }
-/// Returns the fault of kDiskActions with this name. Throws an input error if the name is unknown or the
-/// action needs parameters.
+/// Returns the disk fault with this name from the table kDiskActions. Throws ErrorKind::input if the name is
+/// unknown, or if the fault needs parameters (such as a delay).
 DiskFault disk_fault(std::string_view name);
 
-/// Name of the range in events.
+/// Returns the name under which the event log records this range of the disk.
 const char* name_of(DiskFault::Range range);
-/// Returns the rule for one node's disk server. `region` is unused for Range::all. `seed` seeds the jitter.
+/// Converts a fault to the rule that the disk server of one node applies. `region` is the location of the
+/// heartbeat region, and is unused if the fault affects the whole disk. `seed` seeds the random jitter of
+/// delays.
 DiskRule rule_of(const DiskFault& fault, const HeartbeatRegion& region, uint64_t seed);
 
 }  // namespace o2lab

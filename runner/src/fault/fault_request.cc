@@ -67,7 +67,8 @@ bool has_option(const FaultRequest& request, const std::string& option) {
 
 void check_range(const FaultRequest& request, double min, double max) {
   if (!(*request.percent >= min && *request.percent <= max))  // so that NaN is refused, too
-    fail(ErrorKind::input, "fault {}: --percent {}: use {} to {}", request.what, *request.percent, min, max);
+    fail(ErrorKind::input, "fault {}: --percent {} is out of range: use {} to {}", request.what,
+         *request.percent, min, max);
 }
 
 }  // namespace
@@ -94,22 +95,28 @@ const FaultKind& check(const FaultRequest& request) {
   if (kind->hits != Target::disk &&
       (request.reads || request.writes || request.heartbeat || request.data || request.volume != 0))
     fail(ErrorKind::input,
-         "fault {}: --reads, --writes, --heartbeat, --data and --volume are for disk faults", request.what);
-  if (kind->hits != Target::link && request.one_way)
-    fail(ErrorKind::input, "fault {}: --one-way is for link faults", request.what);
-  if (request.no_mount && request.what != "power-on" && request.what != "reset")
-    fail(ErrorKind::input, "fault {}: --no-mount is for power-on and reset", request.what);
-  if (request.one_of && request.what != "expect-death")
-    fail(ErrorKind::input, "fault {}: --one-of is for expect-death", request.what);
-  if (!request.audit.empty() && request.what != "expect-audit")
-    fail(ErrorKind::input, "fault {}: --audit is for expect-audit", request.what);
-  if (!request.text.empty() && request.what != "expect-report" && request.what != "expect-audit")
-    fail(ErrorKind::input, "fault {}: --text is for expect-report and expect-audit", request.what);
-  if (request.audit == "no_hidden_kernel_report" && request.text.empty())
-    fail(ErrorKind::input, "fault {}: no_hidden_kernel_report needs a text, or any crash would pass",
+         "fault {}: --reads, --writes, --heartbeat, --data and --volume apply only to disk faults",
          request.what);
+  if (kind->hits != Target::link && request.one_way)
+    fail(ErrorKind::input, "fault {}: --one-way applies only to network link faults", request.what);
+  if (request.no_mount && request.what != "power-on" && request.what != "reset")
+    fail(ErrorKind::input, "fault {}: --no-mount applies only to the faults power-on and reset",
+         request.what);
+  if (request.one_of && request.what != "expect-death")
+    fail(ErrorKind::input, "fault {}: --one-of applies only to `o2lab fault expect-death`", request.what);
+  if (!request.audit.empty() && request.what != "expect-audit")
+    fail(ErrorKind::input, "fault {}: --audit applies only to `o2lab fault expect-audit`", request.what);
+  if (!request.text.empty() && request.what != "expect-report" && request.what != "expect-audit")
+    fail(ErrorKind::input,
+         "fault {}: --text applies only to `o2lab fault expect-report` and `o2lab fault expect-audit`",
+         request.what);
+  if (request.audit == "no_hidden_kernel_report" && request.text.empty())
+    fail(
+        ErrorKind::input,
+        "fault {}: the audit no_hidden_kernel_report needs a text (--text), because otherwise any kernel crash would count as expected",
+        request.what);
   if (request.heartbeat && request.data)
-    fail(ErrorKind::input, "fault {}: --heartbeat or --data, not both", request.what);
+    fail(ErrorKind::input, "fault {}: use either --heartbeat or --data, not both", request.what);
   if (request.what == "cpu") check_range(request, 1, 99);
   if (request.what == "drop" || (request.what == "power-cut" && request.percent))
     check_range(request, 0, 100);

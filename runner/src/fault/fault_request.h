@@ -15,22 +15,30 @@ namespace o2lab {
 
 /// A fault as given on the command line: `o2lab fault WHAT NODE… [OPTIONS]`.
 struct FaultRequest {
-  std::string what = {};        ///< the name of one of fault_kinds()
-  std::vector<int> nodes = {};  ///< targets; link faults: the node, then its peers (default: all others)
-  bool one_way = false;         ///< link faults: only frames that the node sends
-  std::optional<Duration> by = {}, jitter = {};  ///< a delay and its jitter; `by` is also the step of a clock
-  std::optional<double> percent = {};    ///< percentage of frames, CPU time, lost writes or clock drift
-  std::optional<uint64_t> rate = {};     ///< bytes per second
-  std::optional<int> left_mib = {};      ///< memory left to the node
-  bool reads = false, writes = false;    ///< disk faults: only reads or only writes; neither: both
-  bool heartbeat = false, data = false;  ///< disk faults: only the heartbeat region, or everything else
+  std::string what = {};  ///< name of the fault, from fault_kinds()
+  /// The nodes that the fault affects. For a link fault, the first node is one end of the links and the
+  /// remaining nodes are the other ends (by default all other nodes).
+  std::vector<int> nodes = {};
+  bool one_way = false;  ///< for link faults: affects only the frames that the first node sends
+  /// `by` is the length of a delay, or the size of a clock jump. `jitter` is the random variation of a delay.
+  std::optional<Duration> by = {}, jitter = {};
+  std::optional<double> percent = {};  ///< percentage of frames, CPU time, lost writes or clock drift
+  std::optional<uint64_t> rate = {};   ///< throughput limit in bytes per second
+  std::optional<int> left_mib = {};  ///< for memory exhaustion: the MiB of memory that stay free on the node
+  /// These flags limit a disk fault to reads or to writes. If neither is set, the fault affects both.
+  bool reads = false, writes = false;
+  /// These flags limit a disk fault to the heartbeat region, or to the rest of the disk.
+  bool heartbeat = false, data = false;
   int volume = 0;
   std::optional<Duration> lasts = {};  ///< the fault ends by itself after this time
-  bool no_mount = false;               ///< power-on, reset: configure o2cb but do not mount, even after `up`
-  std::string cause = {};              ///< expect-death: as name_of(Cause)
-  bool one_of = false;                 ///< expect-death: exactly one of the nodes dies
-  std::string audit = {};              ///< expect-audit: name of the audit
-  std::string text = {};               ///< expect-report, expect-audit: part of the report or finding
+  /// For power-on and reset: the node configures o2cb but does not mount, even if `o2lab up` had mounted the
+  /// volumes.
+  bool no_mount = false;
+  std::string cause = {};  ///< for expect-death: the expected cause of death, spelled as by name_of(Cause)
+  bool one_of = false;     ///< for expect-death: exactly one of `nodes` must die, not all of them
+  std::string audit = {};  ///< for expect-audit: the name of the audit that must find a problem
+  /// For expect-report and expect-audit: a text that the kernel report or the audit's finding must contain.
+  std::string text = {};
 };
 
 /// One kind of fault, with its target, its help text and its required option.
@@ -40,19 +48,20 @@ struct FaultKind {
   Hits hits;
   const char* does;   ///< description for `o2lab fault --help`
   const char* needs;  ///< the required option; empty if there is none
-  bool lasts;         ///< stays in force until it is healed
+  bool lasts;         ///< true if the fault stays active until it is removed, unlike a one-time action
 };
 const std::vector<FaultKind>& fault_kinds();
 
-/// Validates a request and returns its kind. Throws an input error that names the mistake and the remedy.
+/// Validates a request and returns its kind of fault. Throws ErrorKind::input with a message that names the
+/// mistake and the remedy.
 const FaultKind& check(const FaultRequest& request);
 
 /// Converts a request for a link fault to the policy of the link.
 LinkPolicy link_policy_of(const FaultRequest& request);
-/// Converts a request for a disk fault.
+/// Converts the command-line request for a disk fault to a DiskFault.
 DiskFault disk_fault_of(const FaultRequest& request);
 
-/// Text for lists: "disk-hang node2, writes, heartbeat".
+/// Describes a request in one line, such as "disk-hang node2, writes, heartbeat".
 std::string text_of(const FaultRequest& request);
 
 void to_json(nlohmann::json& out, const FaultRequest& request);

@@ -22,7 +22,7 @@ TEST(FaultRequest, InvalidRequestIsRejectedWithARemedy) {
   EXPECT_THAT(refused({.what = "kill"}), HasSubstr("name a node"));
   EXPECT_THAT(refused({.what = "delay", .nodes = {2}}), HasSubstr("needs --by"));
   EXPECT_THAT(refused({.what = "kill", .nodes = {2}, .lasts = 5s}), HasSubstr("has no duration"));
-  EXPECT_THAT(refused({.what = "cut", .nodes = {2}, .writes = true}), HasSubstr("for disk faults"));
+  EXPECT_THAT(refused({.what = "cut", .nodes = {2}, .writes = true}), HasSubstr("to disk faults"));
   EXPECT_THAT(refused({.what = "cpu", .nodes = {2}, .percent = 100}), HasSubstr("1 to 99"));
   EXPECT_THAT(refused({.what = "drop", .nodes = {2}, .percent = std::nan("")}), HasSubstr("0 to 100"));
   EXPECT_THAT(refused({.what = "clock-drift", .nodes = {2}, .percent = 0.5}), HasSubstr("whole number"));

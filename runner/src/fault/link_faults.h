@@ -18,10 +18,12 @@ class LinkFaults {
  public:
   /// Directed links, each as {from, to}.
   using Links = std::vector<std::pair<int, int>>;
-  /// `set` is called with the new policy of a link; LinkPolicy{} when the link has no fault left.
+  /// `set` is called whenever the policy of a link changes. It receives a default LinkPolicy when the last
+  /// fault of the link has ended.
   explicit LinkFaults(std::function<void(int from, int to, const LinkPolicy&)> set) : set_(std::move(set)) {}
 
-  /// Starts a fault and returns its id, which end() needs. Exceptions from `set` propagate from both methods.
+  /// Starts a fault on `links` and returns the id to pass to end(). begin() and end() let exceptions from the
+  /// constructor's `set` callback propagate.
   size_t begin(const Links& links, const LinkPolicy& policy);
   void end(size_t fault);
 
@@ -34,7 +36,7 @@ class LinkFaults {
   void apply(const Links& links) const;
 
   std::function<void(int, int, const LinkPolicy&)> set_;
-  std::list<Fault> faults_;  ///< oldest first
+  std::list<Fault> faults_;  ///< the active faults, oldest first
   size_t next_ = 0;
 };
 

@@ -29,7 +29,7 @@ void pause(Node& node, EventLog& events) {
 }
 
 void resume(Node& node, EventLog& events) {
-  // the node may have been fenced and rebooted meanwhile
+  // The node may no longer be paused, because it may have been fenced and rebooted meanwhile.
   if (node.running() && node.suspended()) node.resume();
   events.add(node.number(), event_type::kNodeResumed);
 }

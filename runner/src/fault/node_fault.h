@@ -15,8 +15,9 @@ namespace o2lab {
 /// stopped is not an error.
 namespace node_fault {
 
-/// Stops all vCPUs. Disk path and network port stay connected, and requests in flight there complete. The
-/// guest's clocks do not notice, since QEMU's virtual clock stops as well.
+/// Stops all vCPUs of the node. The node stays connected to the disks and the network, and requests that are
+/// already in flight complete. The guest cannot see the pause on its clocks, because QEMU's virtual clock
+/// stops as well.
 void pause(Node& node, EventLog& events);
 void resume(Node& node, EventLog& events);
 
@@ -25,7 +26,8 @@ void resume(Node& node, EventLog& events);
 void inject_nmi(Node& node, EventLog& events);
 /// Panics the node by SysRq: "sysrq triggered crash" (drivers/tty/sysrq.c).
 void crash(Node& node, EventLog& events);
-/// Run poweroff and reboot as a user would, without unmounting anything first.
+/// power_down() and reboot() run the commands poweroff and reboot on the node, without unmounting anything
+/// first.
 void power_down(Node& node, EventLog& events);
 void reboot(Node& node, EventLog& events);
 

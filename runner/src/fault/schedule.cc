@@ -61,7 +61,9 @@ Enum by_name(const std::array<Enum, N>& all, const std::string& name, const char
 int node_in(const nlohmann::json& json, const char* key, int nodes) {
   const int node = json.at(key).get<int>();
   if (node < 1 || node > nodes)
-    fail(ErrorKind::input, "schedule: {} {} is not among the nodes 1 to {}", key, node, nodes);
+    fail(ErrorKind::input,
+         "fault schedule: {} {} is not a node of this cluster: use a node number from 1 to {}", key, node,
+         nodes);
   return node;
 }
 
@@ -80,7 +82,8 @@ ScheduleRound round_from_json(const nlohmann::json& json, int nodes) {
   return round;
 }
 
-/// Tries smaller schedules while the budget lasts and keeps those that still fail.
+/// Minimises a failing fault schedule: tries smaller schedules, up to a maximum number of attempts, and keeps
+/// each one that still fails.
 class Shrinker {
  public:
   Shrinker(Schedule failing, int budget, const std::function<bool(const Schedule&)>& fails)

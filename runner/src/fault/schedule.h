@@ -15,29 +15,30 @@ namespace o2lab {
 
 /// A fault that must kill the node that it hits, and no other.
 enum class FatalFault {
-  power_cut,  ///< the host kills its QEMU
-  crash,      ///< it panics by SysRq
-  disk_hang,  ///< its path to every volume hangs until it fences itself
-  isolation,  ///< all frames between it and the others are dropped until it fences itself
+  power_cut,  ///< the host kills the node's QEMU process
+  crash,      ///< the node panics through SysRq
+  disk_hang,  ///< all disk requests of the node hang until the node fences itself
+  isolation,  ///< the node is cut off from the network until it fences itself
 };
 
-/// A fault that must kill no node: it stays well below every timeout.
+/// A fault that must not kill any node, because its effect stays well below every cluster timeout.
 enum class TolerableFault {
-  slow_disk,    ///< requests of the node are delayed
+  slow_disk,    ///< disk requests of the node are delayed
   late_frames,  ///< frames from the node are delayed, with jitter
   lost_frames,  ///< some frames from the node are lost, duplicated or reordered
   short_pause,  ///< the node is paused for a moment
-  clock_step,   ///< its wall clock jumps
+  clock_step,   ///< the wall clock of the node jumps
 };
 
-/// Names in earlier releases.
+/// Aliases for the type names of earlier releases, which existing cases may use.
 using Blow = FatalFault;
 using Nuisance = TolerableFault;
 
 const char* name_of(FatalFault fault);
 const char* name_of(TolerableFault fault);
 
-/// The faults between one steady state of the cluster and the next.
+/// One round of a fault schedule: a set of faults that is injected into a healthy cluster, which must then
+/// recover.
 struct ScheduleRound {
   /// A tolerable fault and the node that it affects.
   struct Trouble {
@@ -45,10 +46,12 @@ struct ScheduleRound {
     int node = 0;
     bool operator==(const Trouble&) const = default;
   };
-  Duration lead = Duration::zero();  ///< time from the tolerable faults to the fatal fault or the round's end
-  std::vector<Trouble> troubles;     ///< tolerable faults, in force until the round ends
-  std::optional<FatalFault> blow;    ///< the fatal fault of this round, if any
-  int victim = 0;                    ///< target of the fatal fault; 0 if there is none
+  /// Time from injecting the tolerable faults to injecting the fatal fault, or to the end of a round that has
+  /// no fatal fault.
+  Duration lead = Duration::zero();
+  std::vector<Trouble> troubles;   ///< tolerable faults, in force until the round ends
+  std::optional<FatalFault> blow;  ///< the fatal fault of this round, if any
+  int victim = 0;  ///< number of the node that the fatal fault hits; 0 if there is no fatal fault
   bool operator==(const ScheduleRound&) const = default;
 };
 
@@ -66,11 +69,11 @@ struct Schedule {
 /// fs/ocfs2/cluster/quorum.c).
 Schedule make_schedule(uint64_t seed, int nodes, int rounds);
 
-/// A round in one line, for messages.
+/// Describes the faults of a round in one line, for messages.
 std::string describe(const ScheduleRound& round);
 
 nlohmann::json to_json(const Schedule& schedule);
-/// Throws an input error that names the field that is missing or out of range.
+/// Parses a fault schedule. Throws ErrorKind::input with the name of a field that is missing or out of range.
 Schedule schedule_from_json(const nlohmann::json& json);
 
 /// Searches for a smaller schedule that still fails, by dropping rounds (halves first), then tolerable

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Checks of the nodes, the volumes and the host that the audits at the end of a case are built from. The
-// table of audits is in audits.cc.
+// The individual checks of nodes, volumes and the host that run at the end of a case. The table in audits.cc
+// determines when each check runs.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ namespace o2lab {
 /// Lets GFS2 finish deletes that it has deferred. An unmount cancels them, which would leave unlinked inodes
 /// on a healthy volume. Does nothing for OCFS2.
 void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub);
-/// Unmounts every OCFS2 volume on all running nodes in parallel; throws a check error if an unmount fails.
+/// Unmounts every OCFS2 volume on all running nodes in parallel. Throws ErrorKind::check if an unmount fails.
 void unmount_all(Cluster& cluster);
 
 /// Returns the names of leaked lock resources, keyed by the node that leaks them. If the target of a
@@ -29,23 +29,25 @@ void unmount_all(Cluster& cluster);
 /// dlm_migrate_lockres() in fs/ocfs2/dlm/dlmmaster.c then leaks the resource. This is a known kernel bug.
 /// `console` is the console output of the refusing nodes.
 std::map<int, std::set<std::string>> refused_migrations(const std::string& console);
-/// Applies refused_migrations() to all console logs in a directory.
+/// Reads all console logs in `dir`, and returns for each node the lock resources that it has leaked because a
+/// migration was refused (a known o2dlm bug).
 std::map<int, std::set<std::string>> refused_migrations_in(const fs::path& dir);
 
 /// Returns the entries of /sys/kernel/debug/kmemleak whose backtrace passes through a cluster module or
 /// configfs. Up to `refused` leaked lock resources are tolerated (see refused_migrations()).
 std::string leaks_of_cluster_modules(const std::string& kmemleak, size_t refused = 0);
 
-/// Checks nodes whose kernel has kmemleak (mm/kmemleak.c) for memory leaked by the cluster modules; throws a
-/// check error with the report. Takes at least 6 s, because kmemleak reports only objects older than 5 s.
-/// Stores the full output as nodeN.kmemleak.
+/// Checks the nodes whose kernel has kmemleak (mm/kmemleak.c) for memory leaked by the cluster modules, and
+/// throws ErrorKind::check with the leak report. Takes at least 6 s, because kmemleak reports only objects
+/// older than 5 s. Stores the full output as nodeN.kmemleak.
 void audit_leaks(Cluster& cluster, WaitHub& hub);
 
 /// Problems found on an unmounted volume.
 struct VolumeFaults {
   std::string damage;  ///< output of fsck.ocfs2 -fn; empty if the volume is clean
-  /// One line per file in the orphan directories: deleted, but its space is not freed. Empty while a journal
-  /// still needs a replay, because the replay deletes them. GFS2: one line about the unlinked inodes.
+  /// One line for each file in the orphan directories. Such a file is deleted, but its space is not freed.
+  /// The text is empty while a journal still needs a replay, because the replay frees these files. For GFS2
+  /// the text is one line about the unlinked inodes.
   std::string orphans;
   /// Slots whose journal needs a replay. A clean unmount leaves no dirty journal, because the node first
   /// replays the journals of dead nodes.
@@ -59,26 +61,29 @@ inline constexpr const char* kDeletedFilesGone = "deleted_files_gone";
 /// Returns the slots whose journal needs a replay, because a node has the volume mounted, or has died and was
 /// not recovered. The result is empty if the disk has no OCFS2 volume.
 std::set<int> dirty_journals(const fs::path& image);
-/// Checks an unmounted volume from the host.
+/// Runs fsck on the host, read-only, on the disk image of an unmounted volume.
 VolumeFaults check_volume(const fs::path& image);
 /// Checks a volume whose nodes were powered off without unmounting. Replays the journals in a copy of the
-/// disk and runs fsck.ocfs2 -fn on the copy. Throws a timeout error at `until`.
+/// disk and runs fsck.ocfs2 -fn on the copy. Throws ErrorKind::timeout if the deadline `until` passes.
 void audit_crashed_volume(const SharedDisk& disk, Deadline until);
 
-// Audits that run at the end of every case. Each records what it checked and what it found, or why it was
-// skipped. If one throws a check or timeout error, the message is its finding.
+// The following audits run at the end of every case. Each audit records in `result` what it checked and
+// found, or why it was skipped. If an audit throws ErrorKind::check or ErrorKind::timeout, the message
+// becomes its finding.
 
-/// Checks that the nodes of each DLM domain agree: each has all of them in its domain map, sees their
-/// heartbeat and is connected to them. Retries until `until`, because views may differ while the cluster
-/// notices a death.
+/// Checks that the members of each DLM domain agree about the membership. Each member must have all members
+/// in its domain map, see their heartbeat and be connected to them. Retries until the deadline `until`,
+/// because the views may differ while the cluster detects a death.
 void audit_views(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until);
-/// Checks that all nodes that mount a volume read the same files and contents from it. Throws a check error
-/// if they still differ at `until`. `node_limit`: time limit for one node to read everything.
+/// Checks that all nodes that mount a volume read the same files and contents from it. Throws
+/// ErrorKind::check if the nodes still disagree at the deadline `until`. `node_limit` is the time that one
+/// node may take to read all files.
 void audit_contents(AuditResult& result, Cluster& cluster, WaitHub& hub, Deadline until, Duration node_limit);
-/// Checks that every acknowledged record is in its file, complete and exactly once.
+/// Checks that every record that a writer had synced and acknowledged is in its file, complete and exactly
+/// once.
 void audit_acknowledged(AuditResult& result, Cluster& cluster,
                         const std::vector<std::shared_ptr<const AckedFile>>& files, Deadline until);
-/// Name of the audit that audit_journals() makes.
+/// The name under which results list the audit that checks that the journals of dead nodes were replayed.
 inline constexpr const char* kJournalsReplayed = "journals_replayed";
 /// Waits until every dead node has been recovered, so that only the nodes that have a volume mounted have a
 /// dirty journal. Adds the mounted volumes to `mounted`.
@@ -90,19 +95,22 @@ void audit_lock_resources(AuditResult& result, Cluster& cluster, WaitHub& hub);
 /// socket in it, no shared disk in `case_dir`, no mount in either.
 void audit_host(AuditResult& result, const fs::path& runtime_dir, const fs::path& case_dir);
 
-/// Time limits for audits after a failure: all queries to the nodes together, each audit, and fsck.
+/// Time limits for the audits that run after a case has failed. The first limits all queries to the nodes
+/// together, the second limits a single audit, and the third limits fsck.
 inline constexpr Duration kLateAsking = 16s;
 inline constexpr Duration kLateEach = 6s;
 inline constexpr Duration kLateFsck = 12s;
 
-/// Runs one audit after the case has failed. `check` is called with its deadline. Only proven problems become
-/// findings: a check error, or findings that `check` adds before it returns. If a node does not answer or its
-/// state does not settle in time, the result is "skip" with the reason. Never throws.
+/// Runs one audit after the case has failed, by calling `check` with the audit's deadline. Only proven
+/// problems become findings: an exception of ErrorKind::check, or findings that `check` adds before it
+/// returns. If a node does not answer or its state does not settle in time, the result is "skip" with the
+/// reason. Never throws.
 AuditResult make_late_audit(const std::string& name, Deadline round_deadline,
                             const std::function<void(AuditResult&, Deadline)>& check,
                             Duration audit_timeout = kLateEach);
 
-/// System files of a volume by inode; "." is their directory.
+/// Maps the inode numbers of a volume's OCFS2 system files to their names. The system directory itself is
+/// named ".".
 using SystemFiles = std::map<uint64_t, std::string>;
 /// Parses the output of `debugfs.ocfs2 -R 'ls -l //'`.
 SystemFiles system_files_in(const std::string& listing);

@@ -17,7 +17,7 @@ namespace {
 struct View {
   NodeSet live, connected;
   std::map<std::string, NodeSet> domains;
-  std::set<std::string> mounted;  ///< devices
+  std::set<std::string> mounted;  ///< the block devices that the node has mounted
 };
 
 View parse_view(const std::string& text) {
@@ -80,7 +80,8 @@ constexpr const char* kMissing = "missing";
 /// Limits the files named in a finding. A badly inconsistent volume would otherwise fill the report.
 constexpr size_t kMaxListedFiles = 10;
 
-/// Reads "PATH<tab>NAME=VALUE<tab>NAME=VALUE…".
+/// Parses one line of a file listing, "PATH<tab>NAME=VALUE<tab>NAME=VALUE…", into the path and its
+/// attributes.
 std::pair<std::string, FileAttributes> parse_entry(const std::string& line) {
   std::istringstream in(line);
   std::string path;
@@ -137,8 +138,8 @@ std::string differences(const std::map<int, const FileAttributes*>& by_node, Fil
     for (const auto& [name, value] : *attributes) {
       if (!compared.insert(name).second) continue;
       if (file && times == FileTimes::differ && (name == "mtime" || name == "ctime")) continue;
-      // A cluster of the directory index is counted only by the node that allocated it, until that node reads
-      // the inode again.
+      // The block count of a directory may differ between nodes. Only the node that allocated a cluster for
+      // the directory index counts that cluster, until it reads the inode again.
       if (type == "directory" && name == "blocks") continue;
       const Values values = values_of(name, by_node);
       if (values.size() < 2) continue;

@@ -9,8 +9,9 @@ namespace o2lab {
 
 /// Result of comparing the output of several nodes.
 struct Agreement {
-  std::string looked_at;  ///< what was compared; empty if there was nothing to compare
-  std::string wrong;      ///< the differences; empty if the nodes agree
+  /// Describes the data that was compared. It is empty if there was nothing to compare.
+  std::string looked_at;
+  std::string wrong;  ///< the differences; empty if the nodes agree
   bool operator==(const Agreement&) const = default;
 };
 

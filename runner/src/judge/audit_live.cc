@@ -25,7 +25,7 @@ std::map<int, std::string> run_on_running_nodes(Cluster& cluster, const std::str
   return out;
 }
 
-/// Time limit for one query.
+/// Returns the timeout for one command on a node, given the deadline `until` of the whole audit.
 Duration query_timeout(Deadline until) {
   return std::clamp<Duration>(until.left(), 1s, 60s);
 }
@@ -153,7 +153,8 @@ void wait_for_gfs2_deletes(Cluster& cluster, WaitHub& hub) {
   // fs/gfs2/glock.c).
   const std::string pending =
       "cat /sys/kernel/debug/gfs2/*/glocks 2>/dev/null | grep -m 1 '^G:.* n:5/[^ ]* f:[^ ]*[eEP]'; :";
-  // The work requeues itself for as long as the inode is busy, so running out of time is no error.
+  // A timeout is not an error here, because GFS2 requeues the delete work of an inode for as long as the
+  // inode is in use.
   const Deadline until = Deadline::in(30s);
   hub.wait(
       "GFS2 to finish its deferred deletes", Deadline::at(until.when() + 120s),

@@ -17,19 +17,22 @@ struct AuditResult {
     expected,  ///< the audit found only problems that the case expects
     skip,      ///< the audit could not run; `looked_at` gives the reason
   };
-  std::string name;  ///< snake_case
+  std::string name;  ///< name of the audit, in snake_case
   Outcome outcome = Outcome::pass;
   std::string looked_at;              ///< what was checked: "812 writes of 3 nodes, 1 recovery"
-  std::vector<std::string> findings;  ///< one problem each
+  std::vector<std::string> findings;  ///< the problems that the audit found, one per element
   Duration took{};
   /// When each problem began, in the order of `findings`. A finding without an entry is dated to the start of
   /// the audit. Stored in the timeline, not in verdict.json.
   std::vector<TimePoint> wrong_since = {};
-  /// Nodes involved in each finding, in the order of `findings`; may be shorter.
+  /// The numbers of the nodes involved in each finding, in the order of `findings`. Trailing findings may
+  /// have no entry.
   std::vector<std::vector<int>> finding_nodes = {};
-  /// True if the last finding is only the timeout of the audit. Not stored.
+  /// True if the last entry of `findings` only reports that the audit timed out. This field is not written to
+  /// verdict.json.
   bool timed_out = false;
-  /// Evidence that the audit needed is missing, which the summary reports as a warning. Not stored.
+  /// Describes logs or events that the audit needed but did not have. The summary of the run prints the text
+  /// as a warning. This field is not written to verdict.json.
   std::string missing_evidence = {};
   bool operator==(const AuditResult&) const = default;
 };

@@ -51,7 +51,8 @@ void check_views_agree(AuditContext& context, AuditResult& result) {
 
 void check_deaths_noticed(AuditContext& context, AuditResult& result) {
   result.looked_at = "what the survivors heard";
-  // In user mode a node learns of a death from the program that changes the region's links.
+  // Without disk heartbeat (in user mode), a node learns of a death only when userspace removes the dead
+  // node's membership link in configfs.
   if (!has_disk_heartbeat(context)) {
     result.outcome = AuditResult::Outcome::skip;
     return;
@@ -95,7 +96,8 @@ void check_no_write_after_fence(AuditContext& context, AuditResult& result) {
   result = audit_writes_after_fence(all, context.disks, context.regions);
   for (std::string& gap : heartbeats_without_writes(all, context.disks)) gaps.push_back(std::move(gap));
   for (const std::string& gap : gaps) result.looked_at += "; " + gap;
-  // The missing part of the recording may contain the forbidden write.
+  // An incomplete disk request log cannot prove a pass, because the missing part may contain a write by a
+  // fenced node.
   if (!gaps.empty() && result.findings.empty()) result.outcome = AuditResult::Outcome::skip;
 }
 
@@ -165,7 +167,7 @@ bool applies(const Audit& audit, const AuditContext& context) {
   return audit.applies == nullptr || audit.applies(context);
 }
 
-/// True for an audit of nodes or volumes that has no result yet.
+/// Returns true if this audit examines the nodes or the volumes and has not recorded a result yet.
 bool is_pending(const Audit& audit, const AuditContext& context) {
   return audit.when != Audit::When::ended && applies(audit, context) && !context.record.has_audit(audit.name);
 }
@@ -174,7 +176,7 @@ void record_audit_result(AuditContext& context, const Audit& audit, AuditResult 
                          FailureClass failure_class) {
   const TimePoint now = Clock::now();
   result.name = audit.name;
-  // A finding without a time of its own counts from the start of its audit.
+  // A finding without its own timestamp gets the start time of its audit.
   result.wrong_since.resize(result.findings.size(), now - result.took);
   nlohmann::json fields = {
       {"name", result.name}, {"looked_at", result.looked_at}, {"findings", result.findings}};

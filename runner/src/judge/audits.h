@@ -23,26 +23,27 @@ namespace o2lab {
 struct AuditContext {
   CaseRecord& record;
   EventLog& events;
-  size_t begun;  ///< position of the attempt's first event
+  size_t begun;  ///< index in the event log of the first event of this attempt at the case
   WaitHub* hub;
   Cluster* cluster;   ///< null if the cluster no longer exists
-  Topology topology;  ///< with the nodes and volumes of the case
+  Topology topology;  ///< the topology, with the case's own number of nodes and volumes
   fs::path runtime_dir, case_dir;
-  std::map<int, HeartbeatRegion> regions = {};  ///< by volume; known once the nodes have ended
+  /// The location of the heartbeat region of each volume. It is filled in after the nodes have stopped.
+  std::map<int, HeartbeatRegion> regions = {};
   std::optional<Deadline> late = {};  ///< deadline of the running audit; set only after the case has failed
 
-  // Results that audits pass on to later audits.
+  // The following fields are set by earlier audits and read by later audits.
   std::set<int> recovered = {};  ///< volumes that must have no dirty journal once they are unmounted
   bool had_death = false;        ///< a node died before the volumes were unmounted
   std::vector<VolumeFaults> volume_faults = {};  ///< what fsck found, for each volume
   DiskRecord disks = {};
 
-  /// Returns the deadline of an audit: `usual` from now, or the shorter deadline that applies after a
-  /// failure.
+  /// Returns the deadline for an audit, which is normally `usual` from now. After the case has failed,
+  /// returns the shorter deadline `late_deadline` instead.
   Deadline within(Duration usual) const { return late ? *late : Deadline::in(usual); }
   /// Returns the deadline of an audit that waits until the cluster has noticed every death.
   Deadline settled() const { return within(topology.dead_latest() + 60s); }
-  /// Events of the attempt so far.
+  /// Returns the events of the current attempt at the case for which `wanted` returns true.
   std::vector<Event> timeline(const std::function<bool(const Event&)>& wanted) const {
     return events.since(begun, wanted);
   }
@@ -53,16 +54,20 @@ struct Audit {
   enum class When {
     mounted,    ///< the case body has ended and its faults are healed; the volumes are still mounted
     unmounted,  ///< the volumes are unmounted and the nodes still run
-    released,   ///< no node uses the volumes: the host may read them
-    ended,      ///< after every attempt, also a failed one: all records are complete
+    released,   ///< no node uses the volumes any more, so the host may read the disk images
+    ended,      ///< the attempt has ended, successfully or not, and all logs are complete
   };
   const char* name;  ///< identifies the audit in verdict.json and in the expectations of cases
   When when;
-  /// Runs the audit, and records what was checked and found. The message of a thrown check or timeout error
-  /// becomes a finding, too.
+  /// Runs the audit, and records what was checked and found. If the function throws ErrorKind::check or
+  /// ErrorKind::timeout, the message also becomes a finding.
   void (*look)(AuditContext&, AuditResult&);
-  int after_failure = 0;  ///< position, from 1, in the short round after a failure; 0 skips the audit there
-  bool of_data = false;   ///< the audit detects lost or damaged data, which no step of a case can excuse
+  /// After a case has failed, only a few audits run. This is the position of the audit among them, counted
+  /// from 1. With 0, the audit does not run after a failure.
+  int after_failure = 0;
+  /// True if the audit detects lost or damaged data. Such a finding is never attributed to an earlier failure
+  /// of the case.
+  bool of_data = false;
   /// Returns whether the audit applies; null means always. verdict.json lists only the audits that apply.
   bool (*applies)(const AuditContext&) = nullptr;
 };
@@ -75,13 +80,13 @@ bool is_about_data(const std::string& audit);
 /// blamed on the kernel, because other findings may be consequences of the first failure.
 FailureClass late_class(const std::string& audit);
 
-/// Runs the audits of the phase `when`, and adds their results to the case record and the timeline. Check and
-/// timeout errors become findings; other exceptions propagate.
+/// Runs the audits of the teardown phase `when`, and adds their results to the case record and the event log.
+/// Exceptions of ErrorKind::check and ErrorKind::timeout become findings. Other exceptions propagate.
 void run_audits(AuditContext& context, Audit::When when);
 /// Records every audit of nodes or volumes that has not run yet as skipped.
 void skip_audits(AuditContext& context, const std::string& reason);
-/// Runs the short round of audits after a failure, without unmounting anything. Call it with When::mounted
-/// and then with When::released. Never throws.
+/// Runs the reduced set of audits for a case that has already failed, without unmounting anything. Call it
+/// with When::mounted and then with When::released. Never throws.
 void run_late_audits(AuditContext& context, Audit::When when);
 
 }  // namespace o2lab

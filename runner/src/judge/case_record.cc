@@ -12,9 +12,9 @@ namespace o2lab {
 
 namespace {
 
-/// Decides whether a report can match an expectation that names no kind. The title of a crash contains a
-/// function name, in which "gfs2" or "withdraw" could occur by chance, so such a title must start with
-/// `text`.
+/// Returns whether a kernel report matches an expectation that gives only a text and no ReportKind. The title
+/// of a crash contains a function name, in which "gfs2" or "withdraw" could occur by chance. The title of a
+/// crash must therefore start with `text`.
 bool matches_without_kind(const KernelReport& report, const std::string& text) {
   const bool is_crash = is_fault(report.kind) && report.kind != ReportKind::ocfs2_error;
   return is_crash ? report.title.starts_with(text) : report.kind < ReportKind::boot;
@@ -70,13 +70,15 @@ void CaseRecord::fail(FailureClass failure, Finding finding) {
   if (failure_ == FailureClass::none || failure == FailureClass::kernel ||
       (failure_ == FailureClass::infra && finding.of_data))
     failure_ = failure;
-  // A finding without a time is dated to the start of the current step.
+  // A finding without a timestamp gets the start time of the case's current step.
   if (!finding.at) finding.at = step_.empty() ? Clock::now() : step_since_;
   finding.step = step_;
-  // A finding with a legacy text names its step itself.
+  // The name of the current step is appended to the finding. If the finding has a `legacy_text`, the step is
+  // appended there, because `text` already names the step.
   std::string& with_step = finding.legacy_text.empty() ? finding.text : finding.legacy_text;
   with_step += step_suffix(step_);
-  // A death may be reported twice: by the code that waited for it and by the final verdict on all deaths.
+  // The same node death may be reported twice: by the code that waited for it, and by FenceOracle::verdict()
+  // at the end of the case.
   const bool is_duplicate = std::any_of(messages_.begin(), messages_.end(), [&](const Finding& one) {
     return one.text == finding.text && one.file == finding.file && one.line == finding.line;
   });
@@ -114,8 +116,8 @@ void CaseRecord::expect_io_errors(int node) {
 }
 
 bool CaseRecord::report(int node, const KernelReport& report) {
-  // This report is not recorded. It would otherwise excuse a taint set by a hidden report, and be shown in
-  // place of a later report.
+  // This known lockdep false positive of fs/dlm is not recorded. Recording it would make a kernel taint from
+  // an unseen report look explained, and the result would show it in place of a later report.
   if (is_dlm_list_under_srcu(report.text)) return false;
   {
     const std::lock_guard lock(mutex_);

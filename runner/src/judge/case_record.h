@@ -25,24 +25,25 @@ struct AckedFile;
 /// methods are thread-safe.
 class CaseRecord {
  public:
-  /// Clears the record at the start of an attempt.
+  /// Clears the record before each attempt to run a case.
   void reset();
 
   void set_step(const std::string& text);
   std::string step() const;
 
   void fail(FailureClass failure, Finding finding);
-  /// Records a failure that has only a text.
+  /// Records a failure of the case from a plain message and an optional source location.
   void fail(FailureClass failure, std::string text, const char* file = "", int line = 0);
-  /// Adds to CaseResult::warnings.
+  /// Records a warning, which appears in CaseResult::warnings and does not change the verdict.
   void warn(Finding warning);
   void interval(Interval interval);
-  /// Records the fault schedule that the body is about to run.
+  /// Records the random fault schedule that the case is about to run.
   void schedule(Schedule schedule);
   std::optional<Schedule> schedule() const;
   /// Expects a kernel report of this kind whose title contains `text`. Such a report does not fail the case.
-  /// Without a kind, the first matching report sets the kind, so that "gfs2" does not also excuse an oops in
-  /// GFS2. A crash, such as an oops or a WARN, sets the kind only if its title starts with `text`.
+  /// If `kind` is empty, the first matching report determines the kind, so that expecting "gfs2" does not
+  /// also accept a later oops in GFS2. With an empty `kind`, an oops or WARN matches only if its title starts
+  /// with `text`.
   void expect_report(std::optional<ReportKind> kind, std::string text);
   /// Declares that a disk of this node returns errors from now on. A journal abort caused by these errors
   /// does not fail the case.
@@ -57,17 +58,17 @@ class CaseRecord {
   /// Records that the user interrupted the run. Later failures are ignored as consequences of the interrupt,
   /// unless the case had already failed.
   void mark_interrupted();
-  /// From now on, record kernel reports whose text contains `text` but do not fail the case for them. Empty:
-  /// all reports.
+  /// From now on, kernel reports that contain `text` are recorded but do not fail the case. An empty `text`
+  /// matches all reports.
   void only_note_reports(std::string text);
   //ALIAS /// Name in earlier releases.
   //ALIAS void only_note_reports(std::string text) { tolerate_reports(std::move(text)); }
 
-  /// Expects the audit `name` to find something that contains `text`, once or more. Without a text, it may be
-  /// any finding except the timeout of the audit itself.
+  /// Expects the audit `name` to report at least one finding that contains `text`. Without a text, any
+  /// finding matches, except a timeout of the audit itself.
   void expect_audit(std::string name, std::optional<std::string> text);
-  /// Records the result of an audit. Unexpected findings fail the case with `failure_class`. See fail() for a
-  /// case that has already failed.
+  /// Records the result of an audit. Unexpected findings fail the case with `failure_class`. If the case has
+  /// already failed, fail() decides which failure class takes precedence.
   void audit(AuditResult result, FailureClass failure_class = FailureClass::kernel);
   bool has_audit(const std::string& name) const;
   /// Adds a file with acknowledged records, to be checked by the audit after the case.
@@ -77,8 +78,8 @@ class CaseRecord {
   bool failed() const;
   /// True if the user interrupted the case before it failed: it has no verdict.
   bool was_interrupted() const;
-  /// The first kernel report that failed the case, as an error that ends all waits. Other failures are found
-  /// by the body itself.
+  /// Returns the first kernel report that failed the case as an Error, which aborts every wait of the case.
+  /// Other failures need no such abort, because the case's own code detects them.
   std::optional<Error> interrupt_error() const;
   /// Returns a finding for each expected audit finding that was not made, and then for each expected kernel
   /// report that never came.
@@ -122,11 +123,11 @@ class CaseRecord {
   std::set<int> failing_disks_;  ///< numbers of the nodes whose disk returns errors
 };
 
-/// The record of the running case, and the deaths that it expects.
+/// Combines the record of the running case with the checker of its expected node deaths.
 struct CaseEvidence {
   CaseRecord record;
   FenceOracle oracle;
-  /// Clears both at the start of an attempt.
+  /// Clears the record and the expected deaths before each attempt to run a case.
   void reset() {
     record.reset();
     oracle.reset();

@@ -11,7 +11,8 @@ namespace o2lab {
 
 namespace {
 
-/// The time bounds of cases include a margin for busy hosts, which covers a lag of this length.
+/// The nodes may lag behind the accelerated lab clock by this much without affecting a verdict, because the
+/// time limits of cases include a margin for busy hosts.
 constexpr Duration kToleratedDelay = 300ms;
 
 /// Returns true if the panic was caused by a timeout or was requested.
@@ -57,8 +58,8 @@ bool reports_kernel_fault(const CaseResult& result) {
 
 Duration behind(const LabClock* clock, Accel accel, Duration cpu) {
   if (clock == nullptr) return Duration::zero();
-  // QEMU cannot see when a KVM guest's CPU halts, so all of the guest's CPU time is stretched on the lab
-  // clock.
+  // With KVM, QEMU cannot see when a vCPU is idle. The lab clock therefore also runs faster while the guest
+  // computes, and that extra time counts as lag.
   return clock->behind() + (accel == Accel::kvm ? cpu * (clock->pace().busy - 1) : Duration::zero());
 }
 

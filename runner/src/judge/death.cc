@@ -34,10 +34,11 @@ Cause death_caused_by(SbdMessage::Kind kind) {
 Death death_of(const NodeGone& gone) {
   Death death{gone.node, gone.at, Cause::unknown,
               gone.last_line.empty() ? "no console output" : gone.last_line};
-  // A self-fence prints its reason first. That reason takes precedence over the panic that follows with
-  // fence_method=panic.
+  // A node that fences itself prints the reason first. That reason takes precedence over the panic that
+  // follows with fence_method=panic.
   if (const KernelReport* fence = last_report_of_kind(gone, ReportKind::ocfs2_fence)) {
-    // The last reason before the fence counts. An earlier quorum decision may have let the node stay up.
+    // The cause is the last fencing reason that the kernel logged before the fence. An earlier quorum
+    // decision may have let the node stay up.
     uint64_t last = 0;
     for (const auto& [kind, cause] : {std::pair{ReportKind::o2hb_write_timeout, Cause::disk_timeout},
                                       std::pair{ReportKind::quorum_decision, Cause::quorum},

@@ -17,7 +17,8 @@ Death death_of(const NodeGone& gone);
 
 /// Determines why a node stopped, and also recognises fencing by sbd. If a node restarts, powers off or
 /// panics by itself after reading a matching sbd message, that message is the cause. `since` is the node's
-/// power-on time. `messages` is called only for such deaths.
+/// power-on time. The callback `messages` returns the sbd messages, and is called only if the node stopped by
+/// itself.
 Death death_of(const NodeGone& gone, TimePoint since,
                const std::function<std::vector<SbdMessage>()>& messages);
 

@@ -16,8 +16,8 @@ namespace o2lab {
 
 namespace {
 
-/// The consoles reach the host independently, so a line may arrive after its effect on another node's
-/// console.
+/// The maximum delay between the consoles of two nodes. Each console reaches the host independently, so a
+/// line about a cause may arrive after another node's line about the effect.
 constexpr Duration kConsoleLag = 2s;
 
 int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& lockspace) {
@@ -29,8 +29,9 @@ int volume_of_lockspace(const std::vector<Event>& timeline, const std::string& l
   return -1;
 }
 
-/// Returns the start of the membership that `removal` ends. The member's own "joining" line counts if it
-/// precedes the other node's "added" line, because the member may leave or die between the two.
+/// Returns when the member that `removal` removes from a lockspace had joined that lockspace. The member's
+/// own "joining" console line is used if it precedes the other node's "added" line, because the member may
+/// leave or die between the two lines.
 TimePoint member_since(const std::vector<Event>& timeline, const Event& removal, const DlmLine& removed) {
   const auto last = [&](int node, DlmLine::Says says, TimePoint until) {
     std::optional<TimePoint> at;

@@ -11,13 +11,14 @@
 
 namespace o2lab {
 
-/// A survivor removed another node from a lockspace that the node had not asked to leave, which released its
-/// locks.
+/// The removal of a node from an fs/dlm lockspace by a surviving node, without a leave request from the
+/// removed node. The removal releases the locks of the removed node.
 struct Eviction {
   int survivor = 0;
   int lost = 0;
-  int volume = -1;         ///< -1 if the lockspace belongs to no volume
-  TimePoint member_since;  ///< when the lost node joined; TimePoint::min() if before the timeline
+  int volume = -1;  ///< -1 if the lockspace belongs to no volume
+  /// when the evicted node had joined; TimePoint::min() if it joined before the first event
+  TimePoint member_since;
   TimePoint at;  ///< when the console line reached the host, which is never earlier than the eviction
 };
 std::vector<Eviction> evictions_of(const std::vector<Event>& timeline);

@@ -13,8 +13,8 @@ namespace o2lab {
 
 namespace {
 
-/// The title of the kernel report that failed the case. Other reports may have been expected or only
-/// recorded.
+/// Returns the title of the kernel report that failed the case. The result may also contain reports that the
+/// case expected or tolerated.
 std::string failing_report(const CaseResult& result) {
   if (result.failure != FailureClass::kernel) return {};
   for (const Finding& finding : findings_of(result))
@@ -34,10 +34,12 @@ FailureSignature signature_of(const CaseResult& result) {
   std::stable_partition(out.findings.begin(), out.findings.end(),
                         [](const FindingId& id) { return id.kind == FindingKind::kernel_report; });
   if (result.messages.empty()) return out;
-  // For a failed EXPECT_… use the source location: its first line is generic or contains values that change.
+  // A failed EXPECT_… is identified by its source location, because the first line of its message is generic
+  // or contains values that change between runs.
   const Finding& first = result.messages.front();
   out.text = first.file.empty() ? mask_numbers(first.text) : first.place();
-  // A script from a bundle is in a different directory, so only its file name is compared.
+  // Only the file name of a script is compared, because the copy in a reproducer bundle is in a different
+  // directory.
   if (first.file.ends_with(".sh")) out.text.erase(0, first.file.rfind('/') + 1);
   return out;
 }

@@ -9,22 +9,25 @@
 
 namespace o2lab {
 
-/// A failure as bundles and bisections store it, to recognise it in other runs. A source location is
-/// comparable only while the source of the case is unchanged.
+/// Identifies a failure, so that reproducer bundles and bisections can recognise the same failure in other
+/// runs. A source location is comparable only while the source of the case is unchanged.
 struct FailureSignature {
-  std::string failure;  ///< name_of(FailureClass)
-  std::string text;     ///< source location or masked line of the first message; empty without a message
-  std::string report;   ///< title of the first kernel report; empty unless one failed the case
-  /// All findings, the main one first: a kernel report if there is one. Empty in files of earlier releases.
+  std::string failure;  ///< the failure class, spelled as by name_of(FailureClass)
+  /// The source location of the first failure message, or its first line with varying numbers replaced by
+  /// "#". It is empty if there is no message.
+  std::string text;
+  std::string report;  ///< title of the kernel report that failed the case; otherwise empty
+  /// All findings of the failure. The first is the main finding, which is a kernel report if there is one.
+  /// The list is empty in files that earlier releases wrote.
   std::vector<FindingId> findings = {};
   bool operator==(const FailureSignature&) const = default;
 };
 
 FailureSignature signature_of(const CaseResult& result);
 
-/// Returns true if `seen` includes the main finding of `sought`. A main finding with an empty `what` matches
-/// every finding at its source location. Signatures without findings are compared by class, and by report or
-/// text.
+/// Returns true if the failure `seen` includes the main finding of the failure `sought`. A main finding with
+/// an empty FindingId::what matches every finding at its source location. Signatures without findings are
+/// compared by failure class, and by kernel report or text.
 bool shows_failure(const FailureSignature& seen, const FailureSignature& sought);
 
 /// Returns a copy of the signature that matches a failed check by its source location alone.
@@ -42,7 +45,8 @@ struct ReportFingerprint {
   static constexpr size_t most_frames = 3;
 
   std::string title;
-  std::vector<std::string> frames;  ///< innermost first; empty if the report has no trace
+  /// function names of the stack trace, innermost first; empty if there is no trace
+  std::vector<std::string> frames;
   bool operator==(const ReportFingerprint&) const = default;
   /// Returns the frames as text, such as "o2net_rx < o2net_work < process_one_work".
   std::string trace() const;

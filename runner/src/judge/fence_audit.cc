@@ -17,7 +17,7 @@ namespace o2lab {
 
 namespace {
 
-/// When a node was powered on and when it stopped, as seen by the host. Each power-on starts an incarnation.
+/// The times at which a node was powered on and at which it stopped, as seen by the host.
 struct PowerHistory {
   std::vector<TimePoint> on;
   std::vector<TimePoint> gone;
@@ -35,7 +35,8 @@ std::map<int, PowerHistory> power_histories(const std::vector<Event>& timeline) 
     if (event.is(event_type::kPowerOn)) histories[event.node].on.push_back(event.at);
     if (!event.is(event_type::kNodeGone)) continue;
     PowerHistory& history = histories[event.node];
-    // In a series run, nodes left running by an earlier prefix were powered on before this timeline starts.
+    // When the parts of a patch series are tested one after the other, a node may still be running from the
+    // previous part. Its power-on then precedes all events.
     if (history.on.empty()) history.on.push_back(TimePoint::min());
     history.gone.push_back(event.at);
   }
@@ -78,8 +79,8 @@ std::optional<std::pair<int, bool>> mount_change(const Event& event) {
   return std::nullopt;
 }
 
-/// Returns when `survivor` declared `dead` down, if that was its last event about the node up to `by`. The
-/// result is the earliest time that the error of the survivor's clock allows.
+/// Returns when `survivor` declared the node `dead` down, if that was the survivor's last event about the
+/// node before the time `by`. The uncertainty of the survivor's clock is subtracted from the result.
 std::optional<TimePoint> declared_down_at(const std::vector<Event>& timeline, int survivor, int dead,
                                           TimePoint by) {
   const Event* last = nullptr;
@@ -135,7 +136,8 @@ std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
   std::vector<Event> out;
   for (const Event& event : timeline) {
     if (!event.is(event_type::kMembershipChange)) continue;
-    // A global event directly follows the region event that caused it.
+    // The kernel emits the global up or down event of a node directly after the per-region event that caused
+    // it.
     const Event* before = std::exchange(previous[event.node], &event);
     const bool follows = before != nullptr && field(event, "class") == "global" &&
                          field(*before, "node") == field(event, "node");
@@ -150,8 +152,8 @@ std::vector<Event> declarations_in(const std::vector<Event>& timeline) {
     out.push_back(event);
     if (own && down) after_leave[key];
     if (down) continue;
-    // A global down event is deferred under the region that was left last. Another region may be rejoined
-    // first.
+    // A postponed global down event is stored under the heartbeat region that the observer left last. The
+    // observer may rejoin another region first.
     if (field(event, "class") == "global")
       for (auto& [region, downs] : after_leave)
         std::erase_if(downs, [&](const Event& deferred) {
@@ -189,7 +191,7 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
         mounted.erase(key);
     }
     const std::optional<Replay> replay = replay_of(event);
-    // A mounting node replays its own journal; that is no recovery of another node.
+    // A node that mounts replays its own old journal, which is not the recovery of another node.
     if (!replay || replay->dead == event.node) continue;
     const std::pair<int, int> key(replay->dead, replay->volume);
     if (!replay->begins) {
@@ -203,8 +205,8 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline) {
     const int ended = history.ended_by(event.at);
     const int running = std::max(1, history.incarnation_at(recovery.at));
     const auto holder = mounted.find(key);
-    // An incarnation that unmounted, or whose journal was replayed by its successor, leaves nothing to
-    // recover.
+    // An earlier boot of the node needs no recovery if it unmounted cleanly, or if the node has replayed its
+    // own journal after rebooting.
     const bool alive = holder != mounted.end() && holder->second == running && running > ended;
     recovery.incarnation = ended > ended_replays[key] && !alive ? ended : running;
     begun_replays[key] = recovery.incarnation;
@@ -218,7 +220,8 @@ AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const D
   AuditResult result;
   result.name = kNoWriteAfterFence;
   std::map<int, PowerHistory> histories = power_histories(timeline);
-  // Only the first recovery of an incarnation counts; writes after a later one are after the first as well.
+  // Only the first recovery of each boot of a node is checked. A write that follows a later recovery also
+  // follows the first one.
   std::map<std::tuple<int, int, int>, Recovery> first;
   std::vector<Recovery> recoveries = recoveries_by_dlm(timeline, histories);
   for (const Recovery& one : recoveries_of(timeline)) recoveries.push_back(one);

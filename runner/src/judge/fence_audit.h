@@ -14,21 +14,23 @@
 
 namespace o2lab {
 
-/// A survivor started to recover a node. From then on, no write of that incarnation may reach the volume. An
-/// incarnation is one boot of a node, counted from 1.
+/// The start of the recovery of a dead node by a surviving node. From then on, no write that the dead node
+/// issued before its next boot may reach the volume.
 struct Recovery {
   int dead = 0;
-  int incarnation = 0;  ///< last incarnation that this recovery declares dead
+  int incarnation = 0;  ///< the latest boot of the dead node (counted from 1) that the recovery covers
   int volume = 0;
   int survivor = 0;
-  TimePoint at;  ///< when the survivor declared the node down; equals `begun` if it had not done so by then
+  /// When the survivor declared the node down. It equals the start of the journal replay if no down event
+  /// preceded the replay.
+  TimePoint at;
   TimePoint begun;  ///< when the survivor's console reported the start of the replay
 };
 
-/// Returns the o2hb_node_event events in which a node really declares another node up or down. A node that
-/// leaves a region removes its own link and then the links of live nodes; these down events declare nobody
-/// dead. If the node later rejoins without one of those nodes, the down event is moved to the time of the
-/// rejoin.
+/// Returns the o2hb_node_event trace events in which a node really declares another node up or down. A node
+/// that leaves a heartbeat region removes its own membership link and then the links of live nodes. The
+/// resulting down events are omitted, because they declare nobody dead. If the node later rejoins without one
+/// of those nodes, the down event is kept and moved to the time of the rejoin.
 std::vector<Event> declarations_in(const std::vector<Event>& timeline);
 
 /// Finds the recoveries in a timeline: each "Begin replay journal (node N, slot S) on device (MAJOR,MINOR)"
@@ -40,10 +42,10 @@ std::vector<Recovery> recoveries_of(const std::vector<Event>& timeline);
 
 inline constexpr const char* kNoWriteAfterFence = "no_write_after_fence";
 
-/// Checks that no write of a node reaches the shared disk after a survivor started to recover it. Makes one
-/// finding per incarnation and volume, with the number of late writes and the first of them. Requests that
-/// never finished do not count. `regions`: heartbeat region by volume, to tell heartbeat writes from others;
-/// may be empty.
+/// Checks that no write of a node reaches the shared disk after a survivor has started to recover the node.
+/// Adds one finding for each boot of a node and each volume, with the number of late writes and the first
+/// late write. Requests that never finished are ignored. `regions` has the heartbeat region of each volume,
+/// to tell heartbeat writes from other writes, and may be empty.
 AuditResult audit_writes_after_fence(const std::vector<Event>& timeline, const DiskRecord& record,
                                      const std::map<int, HeartbeatRegion>& regions);
 

@@ -16,20 +16,22 @@ namespace o2lab {
 
 /// The reason why a node stopped, as observed by the host.
 enum class Cause {
-  quorum,           ///< o2quo_make_decision fenced it (fs/ocfs2/cluster/quorum.c)
-  disk_timeout,     ///< o2hb_write_timeout fenced it (fs/ocfs2/cluster/heartbeat.c)
-  own_link,         ///< user-mode heartbeat: its own link was removed while it had the volume mounted
+  quorum,        ///< the node fenced itself in o2quo_make_decision() (fs/ocfs2/cluster/quorum.c)
+  disk_timeout,  ///< the node fenced itself in o2hb_write_timeout() (fs/ocfs2/cluster/heartbeat.c)
+  /// In user mode, the node fenced itself because its own membership link in configfs was removed while it
+  /// had the volume mounted.
+  own_link,
   panic,            ///< any other panic or Oops
   watchdog,         ///< a watchdog device fired
   poison_pill,      ///< sbd read a fencing message
-  host_power,       ///< the host cut its power because the case asked for it
+  host_power,       ///< the case made the host cut the node's power
   guest_reboot,     ///< the guest restarted in an orderly way
   guest_power_off,  ///< the guest powered off in an orderly way
   unknown,          ///< QEMU ended for no known reason
 };
 const char* name_of(Cause cause);
 
-/// A node stopped running.
+/// The death of a node: which node stopped running, when and why.
 struct Death {
   int node = 0;
   TimePoint at;
@@ -37,7 +39,8 @@ struct Death {
   std::string detail;  ///< the console line that shows the cause, or QEMU's last message
 };
 
-/// How long after the start of an expectation the death may come, at the earliest and at the latest.
+/// The earliest and the latest allowed time of an event, such as an expected node death, relative to a start
+/// time.
 struct Window {
   Duration not_before = Duration::zero();
   Duration within = Duration::zero();
@@ -49,9 +52,9 @@ inline Window between(Duration earliest, Duration latest) {
   return {earliest, latest};
 }
 
-/// Compares the deaths in a case with the expected ones. Reports deaths that are unexpected, repeated, too
-/// early, too late, missing or of the wrong cause. Independent of the nodes themselves; all methods are
-/// thread-safe.
+/// Compares the node deaths in a case with the expected deaths. Reports deaths that are unexpected, repeated,
+/// too early, too late, missing or of the wrong cause. The class only receives reports and never accesses the
+/// nodes. All methods are thread-safe.
 class FenceOracle {
  public:
   struct Expectation {
@@ -63,7 +66,8 @@ class FenceOracle {
     std::optional<Cause> or_by;  ///< alternative cause that is accepted, too
     bool over = false;           ///< the case has ended, so the death can no longer happen
     bool told = false;           ///< the death was already reported as missing
-    /// if not empty, any one of these may die; `node` is the first until one does
+    /// If this set is not empty, the death of any one of these nodes fulfils the expectation. `node` is the
+    /// first of the set until one of them dies.
     std::set<int> one_of = {};
 
     bool awaits(int dying) const { return !met && (dying == node || one_of.contains(dying)); }
@@ -75,7 +79,8 @@ class FenceOracle {
   /// Expects exactly one death of `node` by `cause`, with `window` counted from `since`. Returns the index of
   /// the expectation.
   size_t expect(int node, Cause cause, Window window, TimePoint since);
-  /// Expects exactly one death among `nodes`; otherwise like expect().
+  /// Expects exactly one of `nodes` to die by `cause`, with `window` counted from `since`. Returns the index
+  /// of the expectation.
   size_t expect_one_of(const std::set<int>& nodes, Cause cause, Window window, TimePoint since);
   /// Accepts `cause` as an alternative for the expectation `index`. Call it before the death can happen.
   void or_by(size_t index, Cause cause);
@@ -83,13 +88,15 @@ class FenceOracle {
   //ALIAS void or_by(size_t index, Cause cause) { allow_cause(index, cause); }
   /// Records a death and compares it with the expectations.
   void death(const Death& death);
-  /// Restarts the window of the deaths expected of `node`: the fault that causes them begins only now.
+  /// Restarts the time window of every expected death of `node` at the current time. Call it when the fault
+  /// that causes the death begins later than the expectation was set.
   void restart_window(int node);
-  /// From now on, counts an unexpected death only if the kernel panicked. Call it when a case has failed and
-  /// its faults stay in force while diagnostics are collected. `paused_for` is how long the nodes were
-  /// paused; pending expectations are postponed by that time.
+  /// From now on, an unexpected node death is reported only if the kernel panicked. Call it when a case has
+  /// failed and its faults stay active while diagnostics are collected. `paused_for` is how long the nodes
+  /// were paused. Pending expectations are postponed by that time.
   void tolerate_deaths(Duration paused_for);
-  /// The code that waited for this death has reported it as missing; do not report it again.
+  /// Records that the caller has already reported the expected death `index` as missing, so that verdict()
+  /// does not report it again.
   void mark_reported(size_t index);
   /// Marks the pending expectations of this node as missed, because the case has ended. The final power-off
   /// by the host does not fulfil them.
@@ -100,11 +107,13 @@ class FenceOracle {
   Expectation expectation(size_t index) const;
   /// Returns the finding for an expected death that did not happen.
   static Finding missing(const Expectation& expectation, std::string text);
-  /// The first unexpected, wrong, early or late death so far.
+  /// Returns a message about the first node death so far that was unexpected, too early, too late or of the
+  /// wrong cause.
   std::optional<std::string> complaint() const;
   //ALIAS /// Name in earlier releases.
   //ALIAS std::optional<std::string> complaint() const { return first_violation(); }
-  /// All problems at the end of the case: wrong deaths, then expected deaths that did not come.
+  /// Returns the findings at the end of the case: first the deaths that violated the expectations, then the
+  /// expected deaths that did not happen.
   std::vector<Finding> verdict() const;
 
  private:

@@ -17,7 +17,7 @@ namespace o2lab {
 
 namespace {
 
-/// One boot of a node.
+/// The period from one power-on of a node until the node stopped.
 struct Incarnation {
   TimePoint from = TimePoint::max();
   std::optional<TimePoint> gone;
@@ -43,8 +43,8 @@ bool confirms_fence(const Event& event) {
   return answer == "ok" || answer.starts_with("off: ");
 }
 
-/// When it was first confirmed that this incarnation is dead. A power switch confirms the death of an
-/// incarnation that had stopped by then, even if the switch has turned the node on again since.
+/// Returns when the death of this boot of `node` was first confirmed. A confirmation by the power switch
+/// applies to a boot that had ended by then, even if the switch has powered the node on again since.
 std::optional<TimePoint> fence_confirmed_at(const std::vector<Event>& timeline, int node,
                                             const Incarnation& boot) {
   std::optional<TimePoint> first;
@@ -57,10 +57,10 @@ std::optional<TimePoint> fence_confirmed_at(const std::vector<Event>& timeline, 
   return first;
 }
 
-/// Returns, for each observer, its first down event about `dead` since it last saw the node up. An up event
-/// before `replay` discards the down event, which then belonged to an earlier death. Events that follow an up
-/// event after `replay` concern the next incarnation, which may have started before any node declared this
-/// one dead.
+/// Returns, for each observing node, its first down event about the node `dead` since it last saw that node
+/// up. An up event before the journal replay `replay` discards the down event, which then belonged to an
+/// earlier death. Events that follow an up event after `replay` are ignored, because they concern the next
+/// boot of `dead`. That boot may have started before any node declared the previous one dead.
 std::map<int, const Event*> down_events_of(const std::vector<Event>& timeline, int dead,
                                            const Incarnation& boot, TimePoint replay) {
   std::map<int, const Event*> out;
@@ -93,9 +93,10 @@ std::map<std::string, int> regions_in(const std::vector<Event>& timeline) {
   return out;
 }
 
-/// Finds the last event before a replay in which its survivor (or, on request, any node) declared the node
-/// dead and did not see it up again. The event may concern only the region of that volume: the node may be
-/// declared dead later in other regions.
+/// Finds the last down event about a dead node that precedes the replay of its journal and is not followed by
+/// an up event. The event must come from the replaying node or, on request, from any node. A down event for
+/// the heartbeat region of the replayed volume is enough, because the node may be declared dead later in
+/// other regions.
 class DownEventsBefore {
  public:
   DownEventsBefore(const std::vector<Event>& declarations, std::map<std::string, int> regions)
@@ -153,7 +154,7 @@ AuditResult audit_fence_order(const std::vector<Event>& timeline) {
   const std::vector<Event> declarations = declarations_in(timeline);
   const DownEventsBefore down_events_before(declarations, regions_in(timeline));
   size_t down_events_seen = 0;
-  // One check per death, however many replays follow.
+  // Each node death is checked once, even if its journals are replayed several times.
   for (const auto& [death, replay] : deaths) {
     const auto& [dead, incarnation] = death;
     const Incarnation boot = incarnation_of(timeline, dead, incarnation);

@@ -17,17 +17,19 @@ namespace o2lab {
 
 namespace {
 
-/// std::regex recurses for each character and would overflow the stack on a much longer line.
+/// Lines are cut to this length before std::regex sees them, because std::regex recurses for each character
+/// and would overflow the stack on a much longer line.
 constexpr size_t kMaxMaskedBytes = 2000;
 
-/// Like mask_numbers(), and also masks UUIDs, checksums, names from mktemp(1) and the unit of a time.
+/// Replaces the values that differ between runs by placeholders: everything that mask_numbers() replaces, and
+/// also UUIDs, checksums, names from mktemp(1) and time units.
 std::string mask_varying(const std::string& line) {
   static const Pattern names(R"(\b(?=[a-fA-F]*[0-9])[0-9a-fA-F]{8,}\b|\btmp\.[A-Za-z0-9]{6,}\b)");
   static const Pattern times(R"(# (?:s|ms|us)\b)");
   return times.replace_all(names.replace_all(mask_numbers(line.substr(0, kMaxMaskedBytes)), "#"), "# s");
 }
 
-/// The different lines of `text` with all numbers masked, in sorted order.
+/// Returns the distinct lines of `text`, sorted, with every number replaced by a placeholder.
 std::string mask_all_lines(const std::string& text) {
   static const Pattern numbers(R"(\b(node ?)?[0-9]+\b)");
   std::set<std::string> lines;
@@ -70,14 +72,15 @@ FindingId id_of(const Finding& finding) {
     const std::optional<Pattern::Match> code = is_fsck_finding(finding) ? fsck_code_in(seen) : std::nullopt;
     return {finding.kind, finding.audit, code ? code->groups.front() : mask_all_lines(seen)};
   }
-  // The text after the colon is the console line that led to the death.
+  // The text after the colon is dropped, because it quotes the console line that led to the node's death.
   if (finding.kind == FindingKind::death)
     return {finding.kind, "", mask_varying(text.substr(0, text.find(": ")))};
   static const Pattern node(R"(\bnode ?[0-9]+\b)");
   if (finding.file.empty()) return {finding.kind, "", node.replace_all(mask_varying(text), "node#")};
-  // Only the file name counts, because a script from a bundle is in another directory.
+  // Only the file name is used, because the copy of a script in a reproducer bundle is in another directory.
   const std::string place = fmt::format("{}:{}", fs::path(finding.file).filename().native(), finding.line);
-  // The message of a failed EXPECT_… has the compared values, which are mostly counters and times.
+  // All numbers are masked in the message of a failed EXPECT_…, because its compared values are mostly
+  // counters and times that vary between runs.
   return {finding.kind, place, finding.seen.empty() ? mask_all_lines(text) : mask_varying(seen)};
 }
 

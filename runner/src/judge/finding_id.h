@@ -25,8 +25,8 @@ FindingId id_of(const Finding& finding);
 /// True if `what` is the code by which fsck.ocfs2 names a kind of damage, such as "[INODE_COUNT]".
 bool is_fsck_code(const FindingId& id);
 
-/// The findings that failed the case, without notes and errors of the lab. Each kind of damage that
-/// fsck.ocfs2 reports is a finding of its own.
+/// Returns the findings that failed the case, without remarks and infrastructure errors. A finding of
+/// fsck.ocfs2 is split into one finding for each kind of damage.
 std::vector<Finding> failures_of(const CaseResult& result);
 
 /// Splits a finding of fsck.ocfs2 into one for each kind of damage. Any other finding is returned alone.
@@ -36,24 +36,26 @@ std::vector<Finding> split_by_damage(const Finding& finding);
 /// ended in an infrastructure error.
 std::vector<Finding> discarded_findings(const CaseResult& result);
 
-/// A failed result that has the findings of the retried attempts; empty if they had none.
+/// Returns a failed CaseResult with the findings of the earlier attempts that were retried, or nullopt if
+/// these attempts had no findings.
 std::optional<CaseResult> retried_attempts_of(const CaseResult& result);
 
 /// Ranks findings by how strongly they indicate a kernel bug: a kernel report ranks highest, a timeout
 /// lowest.
 int severity_of(FindingKind kind);
 
-/// The text of the finding without the step during which it happened.
+/// Returns the text of the finding without its suffix " (while: STEP)".
 std::string text_without_step(const Finding& finding);
 
-/// Returns a one-line summary: the title of a kernel report, otherwise the text without the step.
+/// Returns a one-line summary of a finding: the title of a kernel report, or else the finding's text without
+/// the suffix " (while: STEP)".
 std::string summary_of(const Finding& finding);
 
 /// The summary of the most severe finding that failed the case, or CaseResult::reason() if there is none.
 std::string main_failure_of(const CaseResult& result);
 
-/// The first line of `text`, with times, addresses and large numbers replaced by "#" and without "; last
-/// seen…" of a timed-out wait. Small numbers such as node numbers stay.
+/// Returns the first line of `text` with times, addresses and large numbers replaced by "#". The suffix ";
+/// last seen…" of a timeout message is removed. Small numbers such as node numbers are kept.
 std::string mask_numbers(const std::string& text);
 
 void to_json(nlohmann::json& out, const FindingId& id);

@@ -50,8 +50,9 @@ bool follows_from_leaked_blocks(const std::string& line) {
          has_any(line, {"but FSCK saw 0 (free)", "Bitmap at block ", " may need to be freed in pass 5 "});
 }
 
-/// Returns true for lines that only result from these unwritten inode blocks. A directory entry that points
-/// to such a block produces other lines, which do not match.
+/// Returns true if this line of fsck.gfs2 is only a consequence of `blocks`, which are allocated as inodes
+/// but were never written. A directory entry that points to such a block produces other lines, for which the
+/// result is false.
 bool follows_from_unwritten_inodes(const std::string& line, const std::vector<uint64_t>& blocks) {
   for (const uint64_t block : blocks)
     for (const char* start : {"Found invalid inode at block", "Block", "Bitmap at block"})
@@ -93,7 +94,8 @@ uint64_t read_big_endian(std::istream& in, uint64_t offset, int size) {
 /// Returns the number of blocks that these inodes own, including the inode blocks. A block without an inode
 /// counts as 0.
 uint64_t blocks_owned_by(const fs::path& image, const std::vector<uint64_t>& inodes) {
-  // gfs2_sb.sb_bsize, gfs2_meta_header.mh_type, GFS2_METATYPE_DI, gfs2_dinode.di_blocks
+  // These constants are the byte offsets of gfs2_sb.sb_bsize, gfs2_meta_header.mh_type and
+  // gfs2_dinode.di_blocks, and the value of GFS2_METATYPE_DI (include/uapi/linux/gfs2_ondisk.h).
   constexpr uint64_t kBlockSizeAt = kGfs2Superblock + 36, kTypeAt = 4, kInodeType = 4, kBlocksAt = 64;
   std::ifstream in(image, std::ios::binary);
   const uint64_t block_size = read_big_endian(in, kBlockSizeAt, 4);

@@ -19,7 +19,7 @@ bool is_gfs2_volume(const fs::path& image);
 /// inode in two transactions.
 VolumeFaults gfs2_faults_in(const std::string& fsck_output, bool crashed, uint64_t unlinked_blocks = 0);
 
-/// Implements check_volume() for GFS2.
+/// Runs fsck.gfs2 on the host, read-only, on the disk image of an unmounted GFS2 volume.
 VolumeFaults check_gfs2_volume(const fs::path& image);
 /// Replays the journals of this copy of a volume and returns the damage that is left; empty if there is none.
 std::string gfs2_damage_after_replay(const fs::path& copy, Deadline until);

@@ -12,26 +12,28 @@
 
 namespace o2lab {
 
-/// One write of a node to a heartbeat region, as recorded by its disk path.
+/// One write of a node to a heartbeat region, from the log of the node's disk requests.
 struct HeartbeatWrite {
-  TimePoint at;  ///< when it was requested
+  TimePoint at;  ///< when the node submitted the write
   /// When the write completed. Empty while a fault holds it back, or if the node's disk server ended first.
   std::optional<TimePoint> finished;
-  std::string error;         ///< "EIO"…: the write did not reach the region
+  std::string error;         ///< name of the error (such as "EIO") if the write failed; otherwise empty
   bool checksum_ok = false;  ///< hb_cksum matches the block
-  HeartbeatBlock block;      ///< `slot` is the slot that was written
+  HeartbeatBlock block;      ///< the written heartbeat block; its field `slot` is the slot that was written
 
   bool good() const { return finished && error.empty(); }
 };
 
 /// A period without a successful heartbeat write that is longer than the kernel allows.
 struct HeartbeatGap {
-  TimePoint from;  ///< last successful write
-  /// Next successful write; empty if there was none although one was requested.
+  TimePoint from;  ///< time of the last successful heartbeat write before the gap
+  /// The time of the first successful heartbeat write after the gap. It is empty if the node submitted
+  /// further writes but none succeeded.
   std::optional<TimePoint> until;
 };
 
-/// Finds the heartbeat writes among the requests of a disk path: writes of exactly one block of the region.
+/// Returns the heartbeat writes among the disk requests of a node. A heartbeat write covers exactly one block
+/// of the heartbeat region.
 std::vector<HeartbeatWrite> heartbeat_writes(const std::vector<DiskRequest>& requests,
                                              const HeartbeatRegion& region);
 

@@ -12,12 +12,13 @@ namespace o2lab {
 
 namespace {
 
-// A stuck node answers quickly or not at all. The faults of the case stay in force meanwhile.
+// The timeout is short, because even a stuck node answers quickly or not at all, and because the injected
+// faults stay active during the wait.
 constexpr Duration kLockStateTimeout = 15s;
 constexpr const char* kNoAnswer = "no answer within 5 s";
 
-// A reader that is stuck in the kernel cannot be killed, so it must not hold any file descriptor of the
-// caller.
+// The script's background readers must not inherit any file descriptor of the caller, because a reader that
+// is stuck in the kernel cannot be killed.
 constexpr const char* kLockStateScript = R"sh(
 at=$(mktemp -d "${TMPDIR:-/run}/state.XXXXXX") && cd "$debugfs" || exit
 n=0
@@ -95,7 +96,7 @@ std::map<std::string, std::string> save_lock_state(Cluster& cluster, const fs::p
   try {
     on_each(cluster.nodes(), save_node);
   } catch (const std::exception&) {
-    // Only memory exhaustion can throw here.
+    // Exceptions are ignored, because only std::bad_alloc can reach this point.
   }
   return missing;
 }

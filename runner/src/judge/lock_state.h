@@ -14,7 +14,8 @@ namespace o2lab {
 std::string lock_state_script(const std::string& debugfs = "/sys/kernel/debug",
                               const StackRow& stack = stack_named("o2cb"));
 
-/// Parses the output of the script. Returns the names of the files whose read blocked, each with the reason.
+/// Parses the output of lock_state_script(). Returns the names of the debugfs files whose read blocked, each
+/// with the reason.
 std::map<std::string, std::string> missing_answers(const std::string& output);
 
 /// Name of the file that save_lock_state() writes for a node.

@@ -16,7 +16,7 @@ namespace {
 struct NodeEvent {
   int observer = 0;
   int node = 0;
-  std::string region;  ///< empty: the node as a whole
+  std::string region;  ///< the heartbeat region; empty for a global event, which covers all regions
   bool up = false;
 };
 
@@ -39,10 +39,10 @@ std::optional<uint64_t> lost_count(const Event& event) {
   return std::max<uint64_t>(1, std::strtoull(text.c_str() + at + 6, nullptr, 10));
 }
 
-/// Events that one node has received about the others.
+/// The up and down events that one node has received about the other nodes.
 struct Observer {
   bool running = false;
-  std::map<int, Event> last;  ///< last global event about each node
+  std::map<int, Event> last;  ///< the most recent global up or down event, by the node that it concerns
 };
 
 }  // namespace
@@ -69,7 +69,8 @@ AuditResult audit_node_events(const std::vector<Event>& timeline) {
     if (event.is(event_type::kPowerOn))
       std::erase_if(up, [&](const auto& entry) { return std::get<0>(entry.first) == event.node; });
     const auto received = node_event(event);
-    // If events were lost, the missing one may be among them.
+    // A node whose trace buffer overflowed is not checked, because a seemingly missing up or down event may
+    // only have been lost.
     if (!received || lost.count(received->observer) > 0) continue;
     ++seen;
     bool& is_up = up[{received->observer, received->node, received->region}];

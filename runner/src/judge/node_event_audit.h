@@ -15,12 +15,14 @@ namespace o2lab {
 inline constexpr const char* kNodeEventsAlternate = "node_events_alternate";
 inline constexpr const char* kDeathsAreHeard = "deaths_are_heard_by_all";
 
-/// True for the events that these audits need; in a long case, a few out of thousands.
+/// Returns true for the events that the audits in this header examine. Filtering by it reduces the thousands
+/// of events of a long case to a few.
 bool is_membership_event(const Event& event);
 
 /// Checks that on each node the up and down events about every other node alternate, starting with up (trace
-/// event o2hb_node_event). The node as a whole and each region are checked separately. Nodes whose trace lost
-/// events are not judged; then the result is skip unless there are findings on other nodes.
+/// event o2hb_node_event). The global events and the events of each heartbeat region are checked separately.
+/// Nodes whose trace lost events are not checked. The result is then "skip", unless there are findings on
+/// other nodes.
 AuditResult audit_node_events(const std::vector<Event>& timeline);
 
 /// Number of lost trace events by node. A loss of unknown size counts as one.

@@ -119,7 +119,8 @@ TimePoint aborted_at(const CaseResult& result, const std::vector<Event>& events)
   return at;
 }
 
-/// Returns the start of the step in which the finding was made, or without a step the time of the abort.
+/// Estimates when a finding was made: at the start of the step that its text names, or else at the time when
+/// the case was aborted.
 TimePoint noticed_at(const Finding& finding, const CaseResult& result, const std::vector<Event>& events) {
   constexpr std::string_view mark = "(while: ";
   if (const size_t step = finding.text.find(mark); step != std::string::npos)

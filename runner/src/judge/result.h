@@ -16,7 +16,8 @@ namespace o2lab {
 
 struct Topology;
 
-/// How a case ended. error: the lab failed, so there is no verdict on the kernel; totals count it as failed.
+/// How a case ended. `error` means that the test infrastructure failed, so the case says nothing about the
+/// kernel. Totals count an error as a failure.
 enum class Verdict { pass, fail, skip, error };
 
 /// The cause of a fail or error verdict. Reports print it as KERNEL, CASE, TIMEOUT or INFRA.
@@ -37,7 +38,7 @@ enum class FindingKind {
   missing_death,    ///< an expected death did not come in time
   audit,            ///< an audit found something wrong
   missing_finding,  ///< an audit did not find what the case expects
-  lab,              ///< the lab itself failed
+  lab,              ///< the test infrastructure failed
 };
 
 const char* name_of(FindingKind kind);
@@ -47,45 +48,49 @@ FindingKind finding_kind_named(const std::string& name);
 /// Returns the suffix " (while: STEP)" for the text of a finding, or an empty string if there is no step.
 std::string step_suffix(const std::string& step);
 
-/// A problem with a case, or a remark. Reports work with the structured fields; `text` is only for display.
+/// A problem that a case has found, or a remark about the case. Reports evaluate the structured fields, and
+/// use `text` only for display.
 struct Finding {
-  std::string text;       ///< may have several lines; the first must make sense alone
+  std::string text;  ///< the message; it may have several lines, but the first line must make sense alone
   std::string file = {};  ///< source file; empty if there is none
-  int line = 0;           ///< from 1; 0 if there is none
+  int line = 0;           ///< line in `file`, counted from 1; 0 if there is none
   FindingKind kind = FindingKind::note;
   std::vector<int> nodes = {};           ///< nodes involved
-  std::optional<TimePoint> at = {};      ///< when it went wrong
+  std::optional<TimePoint> at = {};      ///< when the problem occurred
   std::string expected = {}, seen = {};  ///< expected and actual value, if they were compared
-  std::string step = {};                 ///< step of the case at that time
-  std::string audit = {};                ///< name of the audit that found it
+  std::string step = {};   ///< name of the step that the case was running when the problem occurred
+  std::string audit = {};  ///< name of the audit that made the finding; empty if no audit did
   /// True if data is lost or damaged, or differs between nodes. Such a finding is valid even if the nodes
-  /// lagged behind the lab clock. Not stored.
+  /// lagged behind the accelerated lab clock. This field is not written to the result files.
   bool of_data = false;
   /// The wording that earlier releases had for this finding, if `text` differs from it. Patterns in bug.toml
   /// and expected.toml match either text.
   std::string legacy_text = {};
   bool operator==(const Finding&) const = default;
-  /// "cases/fencing.cc:31", or empty.
+  /// Returns the source location, such as "cases/fencing.cc:31", or an empty string if there is none.
   std::string place() const;
 };
 
 /// A measured time and its bounds.
 struct Interval {
-  std::string name;                  ///< "node2: disk path hung to reset"
-  std::optional<Duration> measured;  ///< empty if its end was never seen, which is not ok
-  std::optional<Duration> lower;     ///< lower bound; empty if there is none
-  std::optional<Duration> upper;     ///< upper bound; empty if there is none
+  std::string name;  ///< what was measured, such as "node2: disk path hung to reset"
+  /// The measured time. It is empty if the event that ends the interval never happened, and `ok` is then
+  /// false.
+  std::optional<Duration> measured;
+  std::optional<Duration> lower;  ///< lower bound; empty if there is none
+  std::optional<Duration> upper;  ///< upper bound; empty if there is none
   bool ok = true;
   bool operator==(const Interval&) const = default;
 };
 
-/// Makes an Interval and sets `ok`: it was measured and is within its bounds (inclusive).
+/// Returns an Interval whose field `ok` is true if `measured` has a value between the bounds (inclusive).
 Interval make_interval(std::string name, std::optional<Duration> measured, std::optional<Duration> lower,
                        std::optional<Duration> upper);
 
-/// A report of a kernel under test, as stored: WARN, BUG, Oops, lockdep, KASAN, hung task.
+/// An error report of a node's kernel (WARN, BUG, Oops, lockdep, KASAN or hung task), as stored in the result
+/// files.
 struct CaseKernelReport {
-  int node = 0;  ///< from 1
+  int node = 0;  ///< number of the reporting node, counted from 1
   TimePoint at;
   std::string kind;   ///< snake_case: warning, bug, oops, lockdep, kasan, hung_task, panic, …
   std::string title;  ///< the line that names the problem
@@ -95,25 +100,28 @@ struct CaseKernelReport {
 
 /// A file that a case produced, linked in the report.
 struct Artefact {
-  std::string label;  ///< "node1 console", "dmesg", "network", "disk log"
+  std::string label;  ///< link text in the report, such as "node1 console" or "disk log"
   std::string path;   ///< relative to the run directory
   bool operator==(const Artefact&) const = default;
 };
 
 /// Cluster settings of a case; measured times depend on them.
 struct ClusterSettings {
-  std::string topology;  ///< name of the file in lab/
+  std::string topology;  ///< name of the topology file in the directory lab/
   int nodes = 0;
-  std::string mode;                                               ///< heartbeat mode: name_of(HeartbeatMode)
-  unsigned dead_threshold = 0;                                    ///< in heartbeat samples
-  Duration heartbeat_period{};                                    ///< time between samples
+  std::string mode;             ///< heartbeat mode: name_of(HeartbeatMode)
+  unsigned dead_threshold = 0;  ///< number of missed heartbeats after which a node counts as dead
+  Duration heartbeat_period{};  ///< time between two heartbeats
   Duration idle_timeout{}, keepalive_delay{}, reconnect_delay{};  ///< o2net timeouts
-  std::string other_stack{};  ///< settings of a stack to which the o2cb fields above do not apply, else empty
-  std::string stack_name{};   ///< empty if an older version stored the result
+  /// The settings as text if the cluster stack is not o2cb, in which case the heartbeat and o2net fields do
+  /// not apply. It is empty for o2cb.
+  std::string other_stack{};
+  std::string stack_name{};  ///< name of the cluster stack; empty in the results of older releases
   bool operator==(const ClusterSettings&) const = default;
   /// File system, stack and timeouts: "ocfs2 on o2cb, heartbeat threshold 31, idle timeout 30 s".
   std::string setup() const;
-  /// "threshold 4, idle 4 s": the settings that decide how long detection and recovery take.
+  /// Returns the settings that determine how long failure detection and recovery take, such as "threshold 4,
+  /// idle 4 s".
   std::string timeouts() const;
   /// All settings in one line.
   std::string text() const;
@@ -123,37 +131,49 @@ ClusterSettings cluster_settings(const Topology& topology, int nodes);
 struct CaseResult {
   std::string suite;
   std::string name;
-  std::string family;  ///< heartbeat, storage, membership, failover, fencing, …
+  std::string family;  ///< the category of the case, such as heartbeat, storage, failover or fencing
   std::string guards;  ///< one sentence: what breaks for users if this case fails
   int nodes = 0;
-  std::string flavour;                 ///< kernel flavour: lab, debug, stock, …
-  std::map<int, std::string> kernels;  ///< flavour of the nodes that ran a different kernel
-  /// Empty if no cluster was started or an older version stored the result.
+  std::string flavour;  ///< kernel flavour: lab, debug, stock, …
+  /// kernel flavour by node number, for the nodes that did not run `flavour`
+  std::map<int, std::string> kernels;
+  /// The settings of the cluster. They are missing if no cluster was started, and in the results of older
+  /// releases.
   std::optional<ClusterSettings> cluster;
   Verdict verdict = Verdict::pass;
   FailureClass failure = FailureClass::none;
-  std::vector<Finding> messages;  ///< from the last attempt, most important first; for a skip, its reason
-  int lab = 0;                    ///< number of the lab that ran it, from 1; 0 if the run had only one lab
-  uint64_t seed = 0;              ///< random seed of this case; `--seed` with it repeats the case alone
-  std::string checkpoint;         ///< key of the checkpoint that the nodes started from; empty if they booted
+  /// The findings of the last attempt, most important first. For a skipped case, this is the reason for the
+  /// skip.
+  std::vector<Finding> messages;
+  /// Number of the parallel lab that ran the case, counted from 1. It is 0 if the run had only one lab.
+  int lab = 0;
+  uint64_t seed = 0;  ///< random seed of this case; `--seed` with it repeats the case alone
+  /// Cache key of the checkpoint (saved VM state) from which the nodes were restored. It is empty if the
+  /// nodes booted.
+  std::string checkpoint;
   TimePoint started;
   TimePoint ended;
-  Duration host_time{};  ///< duration on the host's clock, with earlier attempts; zero if unknown
+  /// Real time that the case took on the host, including retried attempts. It is zero if unknown.
+  Duration host_time{};
   int attempts = 1;
-  std::vector<std::string> retry_reasons;              ///< why earlier attempts were discarded
-  std::vector<Finding> retried_findings = {};          ///< the findings of those attempts
-  std::vector<CaseKernelReport> retried_reports = {};  ///< the kernel reports of those attempts
+  std::vector<std::string> retry_reasons;  ///< why earlier attempts were discarded
+  /// the findings of the attempts that were discarded and retried
+  std::vector<Finding> retried_findings = {};
+  /// the kernel reports of the attempts that were discarded and retried
+  std::vector<CaseKernelReport> retried_reports = {};
   std::vector<Interval> intervals;
-  std::vector<CaseKernelReport> kernel_reports;  ///< oldest first
-  std::vector<AuditResult> audits;               ///< in the order they ran
-  std::string dir;  ///< directory relative to the run directory; empty if the case never ran (see folder())
+  std::vector<CaseKernelReport> kernel_reports;  ///< the kernel's error reports, oldest first
+  std::vector<AuditResult> audits;  ///< the results of the audits, in the order in which they ran
+  /// The directory of the case's files, relative to the run directory. It is empty if the case never ran.
+  std::string dir;
   std::vector<Artefact> artefacts;
-  std::string console_tail;      ///< last few kB of the most relevant node's console
-  std::string expected;          ///< reason and link from cases/expected.toml if the case is expected to fail
-  bool unexpected_pass = false;  ///< it passed although it was expected to fail; its verdict is then fail
+  std::string console_tail;  ///< last few kB of the most relevant node's console
+  std::string expected;      ///< reason and link from cases/expected.toml if the case is expected to fail
+  /// True if the case passed although it is listed as an expected failure. The verdict is then `fail`.
+  bool unexpected_pass = false;
   std::map<std::string, double> facts = {};  ///< additional metrics by name, see add_metric()
-  /// describe() of the kernels that the nodes ran. Empty if the case did not run or an older version stored
-  /// it.
+  /// A description of the kernel builds that the nodes ran. It is empty if the case did not run, and in the
+  /// results of older releases.
   std::string kernel_description = {};
   std::vector<Finding> warnings = {};  ///< likely mistakes in the case; they do not change the verdict
   bool operator==(const CaseResult&) const = default;
@@ -167,7 +187,8 @@ struct CaseResult {
   /// Returns the directory of the case's files: `dir`, or case_dir_name() if that is empty.
   std::string folder() const;
   Duration duration() const { return ended - started; }
-  /// Returns how long the user waited for the case: the host time if it is known, else the lab time.
+  /// Returns how long the case took in real time, or on the lab's (possibly accelerated) clock if the real
+  /// time is unknown.
   Duration waited() const { return host_time == Duration::zero() ? duration() : host_time; }
   /// True for errors and failures, except expected failures.
   bool failed() const {
@@ -185,7 +206,8 @@ struct CaseResult {
   std::string reason() const;
 };
 
-/// "cases/Suite.Name", relative to the run directory; slashes of parameterised tests become '_'.
+/// Returns the directory of a case, "cases/Suite.Name", relative to the run directory. The slashes in the
+/// name of a parameterised test are replaced by '_'.
 std::string case_dir_name(const std::string& full_name);
 
 struct Shard {
@@ -196,15 +218,17 @@ struct Shard {
 
 struct KernelInfo {
   std::string flavour;
-  std::string version;              ///< uname -r
-  std::string source;               ///< "linux-source-6.1 6.1.192-2", or the path of a tree
+  std::string version;  ///< kernel version, as printed by `uname -r`
+  /// the source package, such as "linux-source-6.1 6.1.192-2", or the path of a source tree
+  std::string source;
   std::vector<std::string> series;  ///< file names of the patches applied, in order
   std::string hash;                 ///< cache key of the kernel build
-  std::string description = {};     ///< describe() of the build; empty if an older version stored the run
+  std::string description = {};  ///< description of the kernel build; empty in the results of older releases
   bool operator==(const KernelInfo&) const = default;
 };
 
-/// Topology of a run in which each case has its own. Stored in results, so the text must not change.
+/// The value of RunResult::topology when each case chose its own topology. Result files store this text, so
+/// it must not change.
 inline constexpr const char* kTopologyPerCase = "as each case asks";
 
 struct RunResult {
@@ -219,16 +243,19 @@ struct RunResult {
   Duration duration{};
   std::string command;  ///< command that repeats the run exactly: shell-quoted, with seed and topology
   uint64_t seed = 0;
-  std::map<std::string, std::string> host;  ///< name, os, kernel, cpu, cpus, memory, qemu, libvirt, o2lab, …
+  /// Properties of the host by key, such as os, kernel, cpu, memory and the versions of qemu and libvirt.
+  std::map<std::string, std::string> host;
   KernelInfo kernel;
   std::string image_hash;
-  std::string accel;  ///< kvm or tcg
+  std::string accel;  ///< the QEMU accelerator: "kvm" or "tcg"
   std::string topology;
   nlohmann::json topology_values = nlohmann::json::object();  ///< the Topology as JSON (cluster/topology.h)
   Shard shard;
-  std::vector<CaseResult> cases;     ///< in the order they ran
-  std::vector<std::string> answers;  ///< results of repetitions, comparisons or bisections, one line each
-  /// `answers` in machine-readable form; null if there are none.
+  std::vector<CaseResult> cases;  ///< the results of the cases, in the order in which they ran
+  /// The conclusions of repetitions, kernel comparisons or bisections in this run, one line of text each.
+  std::vector<std::string> answers;
+  /// The conclusions of repetitions, kernel comparisons or bisections as JSON. It is null if the run had
+  /// none.
   nlohmann::json statistics;
   /// Why the run stopped before it had all its results; empty if it finished. Such a run never passes.
   std::string unfinished = {};

@@ -39,7 +39,8 @@ std::string text_at(const std::vector<std::byte>& from, size_t offset) {
 /// State of one sbd disk, rebuilt from its writes.
 class SbdDisk {
  public:
-  /// Processes a completed request: adds a new message to `out`, or sets when an existing one was read.
+  /// Processes a completed disk request. A write of a new sbd message adds the message to `out`. A read of an
+  /// existing message records when its receiver read it.
   void process(const Access& access, std::vector<SbdMessage>& out) {
     const DiskRequest& request = *access.request;
     if (request.kind == DiskRequest::Kind::read) return mark_read(access, out);
@@ -88,11 +89,12 @@ class SbdDisk {
     }
   }
 
-  uint32_t sector_bytes_ = 0;  ///< 0 if this is not an sbd disk
+  uint32_t sector_bytes_ = 0;  ///< sector size from the sbd header; 0 if the disk has no sbd header
   uint64_t slots_ = 0;
   Duration msgwait_ = Duration::zero();
   std::map<uint64_t, std::string> names_;
-  std::map<uint64_t, size_t> mailboxes_;  ///< by slot: index of the message in its mailbox
+  /// For each sbd slot, the index (in the list of all messages) of the message that its mailbox holds.
+  std::map<uint64_t, size_t> mailboxes_;
 };
 
 }  // namespace

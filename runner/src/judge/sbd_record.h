@@ -10,22 +10,27 @@
 
 namespace o2lab {
 
-/// A message that one node wrote to another's mailbox on an sbd(8) disk, as recorded by the disk paths.
+/// A message that one node wrote to another node's mailbox on an sbd(8) disk, reconstructed from the disk
+/// request logs.
 struct SbdMessage {
-  enum class Kind { test = 1, reset = 2, off = 3, exit = 4, crashdump = 5 };  ///< values as on the disk
-  int from = 0, to = 0;  ///< node numbers; `to` comes from the slot name, 0 if that is no node of the lab
+  /// The message types of sbd, with their on-disk values.
+  enum class Kind { test = 1, reset = 2, off = 3, exit = 4, crashdump = 5 };
+  /// The node numbers of the sender and the receiver. `to` is derived from the name in the sbd slot, and is 0
+  /// if no node of the lab has that name.
+  int from = 0, to = 0;
   Kind kind = Kind::test;
-  TimePoint at;  ///< when it reached the disk
-  /// When the sender may assume that it was obeyed: after msgwait from the disk header.
+  TimePoint at;  ///< when the write of the message reached the disk
+  /// The time from which the sender may assume that the receiver has obeyed the message. It is the time of
+  /// the write plus the msgwait timeout in the sbd header.
   TimePoint takes_effect;
-  std::optional<TimePoint> read;  ///< when `to` first read it
+  std::optional<TimePoint> read;  ///< when the receiver first read the message
 
   /// True if the receiver must stop when it reads the message.
   bool kills() const { return kind == Kind::reset || kind == Kind::off || kind == Kind::crashdump; }
 };
 
-/// How much earlier than `takes_effect` a sender may act. The sender waits by its own clock, which gains up
-/// to 0.7 s in 30 s on a busy host.
+/// How much too early the sender of an sbd message may consider the msgwait timeout expired. The sender waits
+/// by its own clock, which gains up to 0.7 s in 30 s on a busy host.
 inline constexpr Duration kSbdClockGain = std::chrono::seconds(1);
 
 const char* name_of(SbdMessage::Kind kind);
@@ -35,9 +40,10 @@ const char* name_of(SbdMessage::Kind kind);
 /// node a slot (in use, name) and a mailbox (message, name of the sender).
 std::vector<SbdMessage> sbd_messages(const DiskRecord& record);
 
-/// Returns the messages as events of source sbd for the receiving node. The kind `message` marks when a
-/// message reached the disk. The kind `counts` marks when the sender may rely on it, and is omitted if that
-/// is after `now`. Fields: {"from", "what", "kills"}.
+/// Converts the sbd messages to events of source "sbd" on the receiving node. An event of kind "message"
+/// marks when a message reached the disk. An event of kind "counts" marks when the sender may assume that the
+/// message was obeyed, and is omitted if that time is after `now`. The events have the fields "from", "what"
+/// and "kills".
 std::vector<Event> sbd_events(const DiskRecord& record, TimePoint now);
 
 /// True if the disk starts with an sbd header, so has no OCFS2 volume.

@@ -22,12 +22,12 @@ std::string text_of(const Event& event, const char* key) {
   return event.fields.value(key, "");
 }
 
-/// A write to one slot, by any node.
+/// A write to one node's slot in the heartbeat region. The writer may be any node.
 struct Beat {
   TimePoint finished;
   uint64_t sequence = 0;
   uint64_t generation = 0;
-  Duration dead{};  ///< hb_dead_ms
+  Duration dead{};  ///< the writer's dead timeout, from the field hb_dead_ms of the heartbeat block
 };
 
 struct BlockRead {
@@ -37,11 +37,13 @@ struct BlockRead {
 
 /// Recorded reads and writes of one volume's heartbeat region.
 struct RegionRecord {
-  std::map<int, std::vector<Beat>> beats;         ///< by slot, in the order they reached the disk
-  std::map<int, std::vector<DiskRequest>> reads;  ///< by reader; only successful reads of the region
+  /// the writes to each heartbeat slot, in the order in which they reached the disk
+  std::map<int, std::vector<Beat>> beats;
+  /// the successful reads of the heartbeat region, by reading node
+  std::map<int, std::vector<DiskRequest>> reads;
   HeartbeatRegion region;
 
-  /// When `reader` read the block of `slot`, oldest first.
+  /// Returns the reads of the heartbeat block `slot` by the node `reader`, oldest first.
   std::vector<BlockRead> reads_of(int reader, int slot) const {
     std::vector<BlockRead> out;
     const uint64_t block = region.start_byte + static_cast<uint64_t>(slot) * region.block_bytes;
@@ -90,19 +92,19 @@ std::optional<Down> down_in(const Event& event) {
               Duration(event.fields.value("error_ns", int64_t{0}))};
 }
 
-/// Result of checking one DOWN event of observer A about node B.
+/// The result of checking one event in which an observing node declared another node down.
 struct DownVerdict {
   enum class Kind { correct, silent, too_late, too_early, unknown };
   Kind kind = Kind::unknown;
-  TimePoint last{};  ///< B's last heartbeat
+  TimePoint last{};  ///< time of the last heartbeat of the node that was declared down
   Duration silent{};
   Duration min_silence{};
-  int64_t reads_seen = 0;  ///< how often A read B's block since then
+  int64_t reads_seen = 0;  ///< how often the observer read that node's slot after its last heartbeat
   int64_t max_reads = 0;
 };
 
-/// Counts the reads that started after `beat` and ended by `until`; reads within half a period of each other
-/// count once.
+/// Counts the reads of a heartbeat slot that started after the heartbeat at time `beat` and ended by `until`.
+/// Reads that are less than half a heartbeat period apart count as one.
 int64_t count_reads(TimePoint beat, const std::vector<BlockRead>& reads_seen, TimePoint until) {
   int64_t count = 0;
   std::optional<TimePoint> previous;
@@ -137,8 +139,8 @@ DownVerdict check_down_event(const Down& down, const RegionRecord& disk, const s
   const auto found = disk.beats.find(down.node);
   if (found == disk.beats.end()) return out;
   const TimePoint latest = down.at + down.error;
-  // The read that led to the DOWN. Anything written to the block since the read before may be new to the
-  // observer.
+  // `last` is the observer's read of the heartbeat slot that led to the down event. The observer may not have
+  // seen anything that was written to the slot after its previous read.
   BlockRead last{down.at - down.error, latest};
   TimePoint before = last.at - kPeriod;
   const std::vector<BlockRead> reads_seen = disk.reads_of(down.observer, down.node);
@@ -162,8 +164,8 @@ DownVerdict check_down_event(const Down& down, const RegionRecord& disk, const s
   out.last = beat->finished;
   out.silent = last.at - beat->finished;
   out.min_silence = beat->dead - kPeriod - down.error - (last.finished - last.at);
-  // Two extra reads are allowed: one sees the heartbeat, and the first one coincides with the node's UP
-  // event.
+  // The observer may read the slot twice more than the dead threshold: one read sees the last heartbeat, and
+  // the first read coincides with the node's up event.
   Duration dead = beat->dead;
   if (const auto own = disk.beats.find(down.observer); own != disk.beats.end())
     dead = std::max(dead, own->second.back().dead);  // the observer uses its own threshold
@@ -175,7 +177,8 @@ DownVerdict check_down_event(const Down& down, const RegionRecord& disk, const s
   return out;
 }
 
-/// True for events that explain why a node stops its heartbeat: outside influence or its own end.
+/// Returns true for events that explain why a node stopped writing heartbeats, such as an injected fault or
+/// the node's own death.
 bool explains_silence(const Event& event) {
   return event.source == event_source::kPower || event.is(event_type::kNodeGone) ||
          event.is(event_type::kPowerOff) || event.is(event_type::kCheckpointRestored) ||
@@ -206,7 +209,7 @@ bool has_clock_fault(const std::vector<Event>& timeline, int node) {
   });
 }
 
-/// Maps regions to volumes, from the o2hb_beat events.
+/// Maps the name of each heartbeat region to its volume number, using the o2hb_beat trace events.
 std::map<std::string, int> volumes_of(const std::vector<Event>& timeline) {
   std::map<std::string, int> out;
   for (const Event& event : timeline)

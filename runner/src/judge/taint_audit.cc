@@ -11,7 +11,8 @@ namespace o2lab {
 
 namespace {
 
-/// Bad page, died, warned, soft lockup: Documentation/admin-guide/tainted-kernels.rst.
+/// The bit numbers and letters of the kernel taint flags that show an error: bad page, oops, warning and soft
+/// lockup (Documentation/admin-guide/tainted-kernels.rst).
 constexpr std::pair<unsigned, char> kFaultTaints[] = {{5, 'B'}, {7, 'D'}, {9, 'W'}, {14, 'L'}};
 
 std::string fault_taints(Node& node) {
@@ -23,8 +24,8 @@ std::string fault_taints(Node& node) {
   return out;
 }
 
-/// Returns true if the console has shown a report since the node was powered on. Waits for a report that may
-/// still be in transit.
+/// Returns true if the node's console has shown a kernel error report since the node was powered on. Waits
+/// for a report that may not have reached the host yet.
 bool has_reported(AuditContext& context, Node& node) try {
   context.hub->wait(
       "a report on the console", Deadline::in(10s),

@@ -23,7 +23,8 @@ std::string text_field(const Event& e, const char* key) {
   return found->is_string() ? found->get<std::string>() : json_text(*found);
 }
 
-/// Event kinds that begin and end a fault, and its description. Add new faults here.
+/// The event kinds that mark the start and the end of one type of fault, and the fault's description. A new
+/// type of fault needs an entry in the table of these.
 struct FaultEventKinds {
   const char* begin;
   const char* end;
@@ -67,14 +68,16 @@ class Spans {
     std::vector<std::string> keys;
     for (const auto& [key, index] : open_)
       if (key.rfind(prefix, 0) == 0) keys.push_back(key);
-    // Spans that end because their node stopped were in force until then, so `open` stays true.
+    // A span that is cut off because its node stopped is not marked as finished, because its state lasted
+    // until the node stopped.
     for (const std::string& key : keys) {
       out_[open_.at(key)].to = at;
       open_.erase(key);
     }
   }
   bool is_open(const std::string& key) const { return open_.count(key) > 0; }
-  /// The open span with this key prefix that began last; empty if there is none.
+  /// Returns the key of the most recently started unfinished span whose key begins with `prefix`, or an empty
+  /// string if there is none.
   std::string last_open(const std::string& prefix) const {
     std::string best;
     for (const auto& [key, index] : open_)
@@ -93,7 +96,8 @@ class Spans {
   std::map<std::string, size_t> open_;
 };
 
-/// A clock step lasts until a step back undoes it; the span covers the time in which the clock is wrong.
+/// Records a span for the time in which a node's wall clock is wrong: from a clock jump until a jump back
+/// cancels it.
 void track_clock_steps(Spans& spans, const Event& e, std::map<int, int64_t>& clock_offsets) {
   if (e.is(event_type::kNodeGone)) clock_offsets.erase(e.node);  // the clock is right after a restart
   if (!e.is(event_type::kClockStep)) return;
@@ -186,8 +190,8 @@ void track_lockspaces(Spans& spans, const Event& e) {
   if (line->says == DlmLine::Says::recovered) spans.end(recovery, e.at);
 }
 
-/// Time from the fault that should cause this death to the death; nullopt if the death was not expected or is
-/// no fence.
+/// Returns the time from the injected fault to the node death that the case expected from it. Returns nullopt
+/// if the death was not expected, or was not caused by fencing.
 std::optional<Duration> since_expected(const std::vector<Event>& events, const Event& death) {
   constexpr const char* fences[] = {"quorum",      "disk_timeout", "own_link",
                                     "poison_pill", "watchdog",     "host_power"};
@@ -207,7 +211,8 @@ std::optional<Duration> since_expected(const std::vector<Event>& events, const E
 }  // namespace
 
 std::vector<Event> on_host_clock(std::vector<Event> events) {
-  // The guest_clock event comes at the end of an incarnation, so read the events backwards.
+  // The events are read backwards, because the guest_clock event with a node's clock calibration is logged
+  // only when that boot of the node ends.
   std::map<std::pair<int, int>, GuestClock> clocks;
   for (auto e = events.rbegin(); e != events.rend(); ++e) {
     const std::pair<int, int> node_key{e->lab, e->node};
@@ -258,13 +263,14 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
     if (e.at < from || e.at > to) continue;
     if (e.is(event_type::kPowerOff)) powered_off[e.node] = true;
     if (e.is(event_type::kPowerOn)) powered_off.erase(e.node);
-    // kill() logs the fault first and then the power-off that carries it out.
+    // A death after a power-off event is normally the end of the case. Lab::kill() also causes a power-off
+    // event, but logs a power cut fault before it.
     if (e.is(event_type::kDeath)) {
       const bool cut = std::any_of(events.begin(), events.end(), [&](const Event& f) {
         return f.node == e.node && f.is(event_type::kPowerCut) && f.at <= e.at && e.at - f.at < 30s;
       });
       const std::optional<Duration> fence = since_expected(events, e);
-      // Fencing by the lab's power switch is a power-off as well.
+      // A fence by the lab's power switch is also logged as a power-off event.
       if (powered_off.count(e.node) > 0 && !cut && !fence) continue;
       const DeathTimes death{e.node, text_field(e, "cause"), e.at, fence, {}, {}};
       out.push_back(death);
@@ -279,7 +285,8 @@ std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint fr
   };
   const std::vector<Eviction> evictions = evictions_of(events);
   for (DeathTimes& death : out) {
-    // The members of a lockspace restored from a checkpoint have no span.
+    // Evictions are used as well, because nodes that were restored from a checkpoint never log joining the
+    // lockspace and so have no membership span.
     for (const Eviction& eviction : evictions)
       if (eviction.lost == death.node && eviction.member_since <= death.at && eviction.at >= death.at &&
           eviction.at <= to && !death.detected)

@@ -10,29 +10,30 @@
 
 namespace o2lab {
 
-/// Moves each guest trace event to the host time at which it happened instead of when it arrived, and sorts
-/// by time. Uses the guest_clock event that each incarnation leaves at its end (console/guest_clock.h). Moved
-/// events get the field error_ns; without a clock, an event keeps its arrival time and has no error_ns.
+/// Changes the time of each guest trace event from its arrival on the host to the host time at which it
+/// happened, and sorts the events by time. The conversion uses the guest_clock event that is logged at the
+/// end of each boot of a node (console/guest_clock.h). Converted events get the field error_ns with the
+/// uncertainty. Without a guest_clock event, an event keeps its arrival time and has no error_ns.
 std::vector<Event> on_host_clock(std::vector<Event> events);
 
 /// A period in the timeline of a case.
 struct Span {
   enum class Kind {
-    alive,      ///< from power-on to the end of QEMU
-    member,     ///< `node` sees `peer` up
+    alive,      ///< `node` is running, from its power-on until its QEMU process exits
+    member,     ///< `node` considers `peer` a live cluster member
     connected,  ///< `node` has an o2net connection to `peer`
     recovery,   ///< `node` replays a journal or recovers a lock domain
     fault,      ///< an injected fault is in force
     expected,   ///< `node` is expected to die within this span
   };
   Kind kind = Kind::alive;
-  int node = 0;  ///< 0: no particular node
+  int node = 0;  ///< the node that the span concerns; 0 if it concerns no particular node
   int peer = 0;
   TimePoint from;
   TimePoint to;
-  bool open = false;   ///< not ended by the end of the timeline
-  std::string label;   ///< "disk hangs: shared0"
-  std::string source;  ///< source of the event that began it: disk, fault, …
+  bool open = false;   ///< true if no event has ended the span
+  std::string label;   ///< text to display, such as "disk hangs: shared0"
+  std::string source;  ///< source of the event that started the span, such as "disk" or "fault"
 };
 
 /// Finds the spans between `from` and `to` in the timeline of one lab, ordered by start. The event that ends
@@ -42,16 +43,17 @@ std::vector<Span> spans_of(const std::vector<Event>& events, TimePoint from, Tim
 /// How long the cluster took to handle the death of a node, measured from the death.
 struct DeathTimes {
   int node = 0;
-  std::string cause;  ///< name_of(Cause)
+  std::string cause;  ///< the cause of death, spelled as by name_of(Cause)
   TimePoint at;
   /// For a death by fencing: time from the fault that caused it to the death.
   std::optional<Duration> since_fault;
-  std::optional<Duration> detected;  ///< until the first survivor saw it down
-  /// Until the end of the last journal replay or domain recovery that began within 60 s.
+  std::optional<Duration> detected;  ///< time from the death until the first survivor declared the node down
+  /// Time from the death to the end of the last journal replay or DLM domain recovery that began within 60 s.
   std::optional<Duration> recovered;
 };
 
-/// Deaths during the case, without the power-off at its end.
+/// Returns the detection and recovery times of each node death between `from` and `to`. The power-off at the
+/// end of the case does not count as a death.
 std::vector<DeathTimes> deaths_of(const std::vector<Event>& events, TimePoint from, TimePoint to);
 
 }  // namespace o2lab

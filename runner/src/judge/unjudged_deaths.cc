@@ -12,7 +12,8 @@
 namespace o2lab {
 
 std::vector<NodeMoment> deaths_during_case(const std::vector<Event>& timeline) {
-  // deaths_of() also measures recoveries, which is slow on the consoles and traces of a long case.
+  // Only the host's own events are passed to measure_failover_timings(), because that function is slow on the
+  // console and trace events of a long case.
   std::vector<Event> host_events;
   std::ranges::copy_if(timeline, std::back_inserter(host_events), [](const Event& event) {
     return event.source == event_source::kLab || event.source == event_source::kJudge ||
@@ -28,7 +29,8 @@ void skip_unjudged_deaths(AuditResult& result, const std::vector<Event>& timelin
                           const std::vector<NodeMoment>& recoveries, std::string_view missing) {
   std::set<int> unjudged;
   for (const NodeMoment& death : deaths_during_case(timeline)) {
-    // The recovery may come before the death (which is a bug) or after the next boot (which is fine).
+    // A recovery is matched to a death even if it precedes the death (a kernel bug) or follows the node's
+    // next boot (which is normal).
     TimePoint booted = TimePoint::min();
     TimePoint next_death = TimePoint::max();
     for (const Event& event : timeline) {

@@ -28,7 +28,8 @@ void fsck_after_crash(AuditContext& context, AuditResult& result, Deadline until
   result.looked_at = fmt::format("{} volumes, as the crash left them", context.topology.volumes);
   for (int volume = 0; volume < context.topology.volumes; ++volume) {
     const SharedDisk& disk = context.cluster->disk(volume);
-    // Skip a volume that the case turned into an sbd disk. Only a case that ends normally formats it again.
+    // A volume that the case has turned into an sbd disk has no file system to check. The case formats the
+    // volume again only if it ends normally.
     if (is_sbd_disk(disk.path()))
       result.looked_at += fmt::format("; volume {} is a disk of sbd", volume);
     else

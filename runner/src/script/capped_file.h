@@ -15,22 +15,25 @@ namespace o2lab {
 /// are kept.
 class CappedFile {
  public:
-  static constexpr uint64_t kKeptBytes = 8 << 20;  ///< at each end
+  /// The default number of bytes that are kept from the start of the file, and also from its end.
+  static constexpr uint64_t kKeptBytes = 8 << 20;
   static constexpr size_t kMaxLine = 8192;
 
-  /// Creates the file, or empties it. Throws an infra error.
+  /// Creates the file, or truncates an existing one. Throws ErrorKind::infra if the file cannot be opened.
   explicit CappedFile(const fs::path& path, uint64_t kept_bytes = kKeptBytes);
 
   uint64_t size() const;
-  /// Returns the bytes from `from` to `to`, but at most the last `max` of them.
+  /// Returns the content between the byte offsets `from` and `to`. If that range is longer than `max` bytes,
+  /// returns only its last `max` bytes.
   std::string read(uint64_t from, uint64_t to, uint64_t max) const;
   /// Calls `on_line` for each line that was completed since the last call, cut to kMaxLine. Returns the
   /// number of bytes that have been read in all.
   uint64_t read_new_lines(const std::function<void(std::string_view)>& on_line);
-  /// Frees the disk space between the kept start and the kept end of the first `size` bytes. Offsets stay
-  /// valid.
+  /// Frees disk space by punching a hole into the first `size` bytes of the file. The configured number of
+  /// bytes at both ends of that range is kept. File offsets stay valid.
   void release_middle(uint64_t size);
-  /// Replaces the middle by one line that gives its size. Call it when all writers have ended.
+  /// Replaces everything between the kept start and the kept end of the file by one line that gives the
+  /// number of omitted bytes. Call it after all writing processes have exited.
   void cut_middle() noexcept;
 
  private:

@@ -23,8 +23,8 @@ bool ends_number_error(std::string_view line) {
          line.ends_with("integer expression expected") || line.ends_with("integer expected");
 }
 
-/// Returns true for an error message of `[` about its operands. Other commands use some of these phrases,
-/// too.
+/// Returns true for an error message of the test command `[` about its operands. The caller must check that
+/// the message comes from a test, because other commands use some of the same phrases.
 bool is_operand_error(std::string_view line) {
   static constexpr std::array kEndings{"operator expected", "argument expected", "too many arguments",
                                        "' unexpected"};
@@ -39,7 +39,8 @@ ArithmeticErrors::ArithmeticErrors(fs::path script, std::string_view text, const
     if (file.sourced) sourced_.push_back(script_.parent_path() / file.name);
 }
 
-/// Bash prints "FILE: line 3: MESSAGE". Messages about other files are from other shells, such as a node's.
+/// Starts a new error message from a line of the form "FILE: line 3: MESSAGE". A message about a file that
+/// the script does not use is ignored, because it comes from another shell, such as one on a node.
 void ArithmeticErrors::start_message(std::string_view line, size_t mark) {
   message_.reset();
   const std::string_view file = line.substr(0, mark), rest = line.substr(mark + kLineMark.size());
@@ -65,10 +66,10 @@ void ArithmeticErrors::add(std::string_view line) {
       std::ranges::any_of(std::initializer_list<std::string_view>{"((: ", "[[: ", "[: ", "test: ", "let: "},
                           [&](std::string_view name) { return text.starts_with(name); });
   if (!ends_number_error(line) && !(in_test && is_operand_error(line))) return;
-  Finding finding = finding_at_line(
-      message_->file, message_->line,
-      (in_test ? "bash took a test with an error for false: " : "bash skipped a command after an error: ") +
-          one_line(text));
+  Finding finding = finding_at_line(message_->file, message_->line,
+                                    (in_test ? "bash could not evaluate a condition and treated it as false: "
+                                             : "bash skipped a command after an error: ") +
+                                        one_line(text));
   if (in_test) {
     warnings_.emplace(finding.line, std::move(finding));
   } else if (!failure_) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the errors of bash's arithmetic in the output of a script. Bash runs no ERR trap for them.
+// Finds bash's arithmetic error messages in the output of a script. The output is the only sign of these
+// errors, because bash runs no ERR trap for them.
 #pragma once
 
 #include <map>
@@ -15,14 +16,15 @@ namespace o2lab {
 
 class ArithmeticErrors {
  public:
-  /// `script`: the user's file, with this text. `run_as`: the path that bash was given.
+  /// `script` is the path of the user's script, and `text` is its content. `run_as` is the path that was
+  /// passed to bash, which bash prints in its error messages.
   ArithmeticErrors(fs::path script, std::string_view text, const fs::path& run_as);
 
   /// Parses the next line of the script's output.
   void add(std::string_view line);
 
-  /// Returns the first error in an expansion. Bash then skips the whole command, such as a loop, and
-  /// continues.
+  /// Returns the first error in an arithmetic expansion such as `$((…))`. After such an error, bash skips the
+  /// whole enclosing command (even a loop) and continues with the script.
   const std::optional<Finding>& failure() const { return failure_; }
   /// Returns the errors in tests such as `((…))`, by line. Bash treats such a test as false.
   const std::map<int, Finding>& warnings() const { return warnings_; }

@@ -15,7 +15,8 @@ namespace o2lab {
 
 namespace {
 
-/// Leaves room for the outcome in a line of the terminal summary.
+/// Commands are shortened to this many characters in messages, so that the reason for the failure fits on the
+/// same terminal line.
 constexpr size_t kCommandColumns = 80;
 
 std::string source_line(const ScriptSource& script, int number) {
@@ -52,7 +53,8 @@ std::string last_output_line(const std::string& output, const std::vector<std::s
   return one_line(last);
 }
 
-/// Returns a command of the host as the user wrote it, or with its values if the trace has them.
+/// Returns the text of a failed command that ran on the host. The text has the variables expanded if the `set
+/// -x` trace contains the command, and is otherwise as written in the script.
 std::string host_command(const ScriptSource& script, const ScriptFailure& failure,
                          const TracedCommand& last) {
   const std::vector<ScriptSyntax::Match> matches = script.syntax.find(failure.line, failure.command);
@@ -123,8 +125,8 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
 Finding describe_exit(const ScriptSource& script, const ExitStatus& status, const TracedCommand& last,
                       const ScriptEnd& end) {
   const std::string ended = "the script ended with " + status.text();
-  // The reason for `exit` is printed before it. After a syntax error or a signal, any command may be the
-  // last.
+  // A script prints its reason before it calls `exit`, so the message then quotes the last line of the whole
+  // output. After a syntax error or a signal, the last command need not be the cause.
   const bool by_exit = last.text == "exit" || last.text.starts_with("exit ");
   const bool by_last_command = !by_exit && status.signal == 0 && !last.text.empty();
   const bool in_function = by_exit && end.call_line != 0;
@@ -152,7 +154,7 @@ Finding describe_partial_match(const ScriptSource& script, int line, const std::
   return finding_at_line(
       script.file, line,
       fmt::format(
-          "expect held only on {}, which counts as false; if no node may print the text, write `refuse expect ...`",
+          "`expect` found its text only on {}, and not on all nodes, so it returned false; to check that no node prints the text, write `refuse expect ...`",
           fmt::join(nodes, ", ")));
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The texts of the failures and warnings of a script. Each is one line that starts with file and line.
+// Builds the messages for the failures and warnings of a script case. Each message is one line that starts
+// with the script's file name and line number.
 #pragma once
 
 #include <string>
@@ -29,11 +30,12 @@ Finding describe_failure(const ScriptSource& script, const ScriptFailure& failur
 /// Describes a script that ended with an error although no command failed, for example by `exit 1`.
 Finding describe_exit(const ScriptSource& script, const ExitStatus& status, const TracedCommand& last,
                       const ScriptEnd& end);
-/// Describes a failure that is only a warning (ScriptFailure::is_warning).
+/// Describes a command in `$(…)` that exited with status 1 and printed no error. This is only a warning
+/// (ScriptFailure::is_warning).
 Finding describe_silent_failure(const ScriptSource& script, const ScriptFailure& failure);
-/// Describes an `expect` that held only on these nodes.
+/// Describes a call of the script helper `expect` that found its text on `nodes` but not on the other nodes.
 Finding describe_partial_match(const ScriptSource& script, int line, const std::vector<std::string>& nodes);
-/// Describes a failed `a` in `a && b`, whose status nothing checks.
+/// Describes the failure of the command `a` in a list `a && b` whose exit status the script never checks.
 Finding describe_unchecked(const ScriptSource& script, const ScriptPipeline& failed);
 /// Returns a finding about a line of the script; line 0 stands for the whole file.
 Finding finding_at_line(const fs::path& file, int line, std::string_view text);

@@ -22,10 +22,10 @@ namespace o2lab {
 
 namespace {
 
-/// A comment in the form of a setting.
+/// A comment line of a script that looks like a `# Key: value` setting.
 struct SettingLine {
   std::string written_key, separator, value;
-  std::string key;     ///< the setting that it resembles
+  std::string key;     ///< the known setting key that the written key equals or resembles
   bool exact = false;  ///< the line has the form `# Key: value`, ignoring case
 };
 
@@ -38,7 +38,8 @@ const std::map<std::string, std::string>& setting_defaults() {
   return all;
 }
 
-/// Returns the key that `written` is, or is a misspelling of; empty if there is none.
+/// Returns the known setting key that equals `written` or that `written` is a misspelling of. Returns an
+/// empty string if there is none.
 std::string key_resembling(std::string written) {
   std::erase_if(written, [](char c) { return c == ' ' || c == '-' || c == '_'; });
   written = lower_case(written);
@@ -70,7 +71,8 @@ std::optional<SettingLine> parse_setting(std::string comment) {
   return out;
 }
 
-/// True if the value is one that only this setting would have.
+/// Returns true if `value` is so characteristic of the setting `key` that the line is unlikely to be an
+/// ordinary comment.
 bool is_typical_value(const std::string& key, const std::string& value) {
   static const Pattern number(R"([0-9]{1,5})"),
       kernel(R"((stock|lab|debug|kasan|gcov|debian(-[0-9.]+)?)(@\S+)?)");
@@ -91,7 +93,8 @@ bool is_typical_value(const std::string& key, const std::string& value) {
   return key == "Format" && word.size() > 1 && word[0] == '-' && word[1] != ' ';
 }
 
-/// Returns the value without a remark in parentheses or after `#`, and a timeout without its unit.
+/// Returns the value of a setting line without a trailing remark (in parentheses or after `#`). For the
+/// setting Timeout, the unit is removed as well.
 std::string bare_value(const SettingLine& line) {
   static const Pattern remark(R"(\s[#(])"), seconds(R"(([0-9]+) ?(s|secs?|seconds))");
   std::string value = line.value.substr(0, 256);
@@ -126,7 +129,8 @@ Meaning meaning_of_stack_or_fs(const SettingLine& line) {
   return is_misspelt ? Meaning::setting : Meaning::ambiguous;
 }
 
-/// Classifies a misplaced or misspelt line whose value is not typical for the setting.
+/// Decides whether a misplaced or misspelt line is a setting or an ordinary comment, when its value is not
+/// characteristic of the setting.
 Meaning meaning_of_other_value(const SettingLine& line, const std::string& value) {
   if (trimmed(line.separator) != ":" || value.empty() ||
       lower_case(line.written_key) + "s" == lower_case(line.key))
@@ -148,7 +152,7 @@ Meaning meaning_of(const SettingLine& line, bool in_header) {
                                                                                        : Meaning::comment;
   if (const std::string value = bare_value(line); !is_typical_value(line.key, value))
     return meaning_of_other_value(line, value);
-  // "# Node 1" and "# Volume: 0" are headings of the steps below them.
+  // Lines such as "# Node 1" and "# Volume: 0" are not settings, but headings for the commands below them.
   const bool has_sign = !trimmed(line.separator).empty();
   if ((!has_sign && written != key) || (!in_header && written + "s" == key)) return Meaning::comment;
   // "#timeout=30" and "# timeout 30" may be commands that are commented out.
@@ -169,7 +173,8 @@ ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax) {
     const bool in_header = syntax.first_command_line == 0 || number < syntax.first_command_line;
     const Meaning meaning = meaning_of(*line, in_header);
     const std::string place = fmt::format("{}:{}", script.native(), number);
-    // The description does not affect the run, so it is accepted anywhere in the script.
+    // The setting "Guards" is accepted anywhere in the script, because it only describes the case and does
+    // not affect the run.
     const bool is_late_description = line->exact && line->key == "Guards" && in_effect["Guards"].empty();
     if ((meaning == Meaning::setting && line->exact && in_header) || is_late_description) {
       out.settings.push_back({line->key, line->value, place});

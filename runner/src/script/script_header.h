@@ -12,17 +12,19 @@
 namespace o2lab {
 
 struct ScriptSetting {
-  std::string key;  ///< in its documented spelling
+  std::string key;  ///< the key of the setting in its documented spelling, such as "Nodes"
   std::string value;
-  std::string place;  ///< file:line
+  std::string place;  ///< location in the script, as "FILE:LINE"
 };
 
 struct ScriptHeader {
-  std::vector<ScriptSetting> settings;  ///< their values are not checked yet
-  std::vector<Finding> warnings;        ///< about comments that may be meant as a setting
+  /// the settings of the script, with values that are not validated yet
+  std::vector<ScriptSetting> settings;
+  std::vector<Finding> warnings;  ///< warnings about comments that the author may have meant as settings
 };
 
-/// Throws an input error for a line that is clearly a setting, but is misspelt or below the first command.
+/// Returns the `# Key: value` settings of a script. Throws ErrorKind::input for a line that is clearly a
+/// setting, but is misspelt or is below the first command.
 ScriptHeader read_header(const fs::path& script, const ScriptSyntax& syntax);
 
 }  // namespace o2lab

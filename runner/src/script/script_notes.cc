@@ -11,11 +11,12 @@ namespace o2lab {
 
 namespace {
 
-/// The maximum number of stored failures of jobs and substitutions. Only the first unexcused one is reported.
+/// The maximum number of failures of background jobs and `$(…)` substitutions that are stored. Only the first
+/// failure that affects the verdict is reported.
 constexpr size_t kMaxFailures = 1000;
 constexpr uint64_t kOutputTail = 4096;
 
-/// Splits at `separator`. An empty last field is dropped.
+/// Splits a record into its fields at each `separator`. An empty last field is dropped.
 std::vector<std::string> note_fields(std::string_view text, char separator) {
   std::vector<std::string> out;
   while (!text.empty()) {
@@ -72,7 +73,8 @@ void ScriptNotes::add(std::string_view line) {
     exit_function_ = fields[2];
   }
   if (fields.size() >= 3 && fields[0] == "partial") {
-    // A later success on all nodes shows that the script was waiting for it.
+    // The `expect` on this line has now matched on all nodes. Its earlier partial match needs no warning,
+    // because the script was only polling.
     partial_matches_.erase(note_number(fields[1]));
     if (!fields[2].empty()) partial_matches_[note_number(fields[1])] = note_fields(fields[2], ' ');
   }
@@ -80,24 +82,25 @@ void ScriptNotes::add(std::string_view line) {
     std::erase_if(failures_, [&](const ScriptFailure& job) { return job.process == note_number(fields[3]); });
 }
 
-/// Handles an "ending" note. Its fields are the exit status, and the start and end offsets of the last
-/// command's output.
+/// Parses a record of type "ending", which lab/steps.bash writes when the script exits. Its fields are the
+/// exit status, and the start and end offsets of the last command's output in the log.
 void ScriptNotes::add_ending(const std::vector<std::string>& fields) {
   const auto to = note_number<uint64_t>(fields[3]);
   end_ = {note_number(fields[1]), last_log_line(log_, to, note_number<uint64_t>(fields[2])),
           last_log_line(log_, to), exit_function_, exit_call_line_};
 }
 
-/// Handles a "failed" note. Its fields are: line, status, process, command, start and end offsets of the
-/// output, function, PIPESTATUS (only if the status may be the result of a test), and the details.
+/// Parses a record of type "failed", which lab/steps.bash writes for a failed command. Its fields are: line,
+/// exit status, process ID, command, start and end offsets of the output, helper function, PIPESTATUS (only
+/// if the status may be the result of a test), and ScriptFailure::Details.
 void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   ScriptFailure failure;
   failure.line = note_number(fields[1]);
   failure.code = note_number(fields[2]);
   failure.process = note_number(fields[3]);
   if (failure.code == 0) {
-    // Status 0 is noted after `set +e`. The failure of an argument of a multi-line command is noted with a
-    // later line.
+    // A record with exit status 0 is written after `set +e`. For a failed argument of a multi-line command,
+    // the record has a later line number than the argument.
     if (failure.process == script_)
       std::erase_if(failures_, [&](const ScriptFailure& earlier) {
         return earlier.process != script_ && earlier.line >= failure.line;
@@ -131,10 +134,11 @@ void ScriptNotes::add_failed(const std::vector<std::string>& fields) {
   failures_.push_back(std::move(failure));
 }
 
-/// Rates the exit status 1 of a host command in `$(…)`. The status is ignored if the command reports a result
-/// that way (such as grep), or if the script expects it by hiding stderr or reading `$?`. Commands in a
-/// function or a group are rated individually. Any other command is an error if it printed a message, and
-/// otherwise a warning, because it may be a test.
+/// Decides whether the exit status 1 of a host command in `$(…)` is an error, a warning or harmless. The
+/// status is harmless if the command reports a result that way (such as grep), or if the script expects it by
+/// hiding stderr or reading `$?`. Commands in a function or a group are classified individually. Any other
+/// command is an error if it printed a message. Without a message it is a warning, because the command may be
+/// a test.
 ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure& failure,
                                                             const std::vector<std::string>& statuses) const {
   const bool printed = !failure.output.empty();
@@ -147,7 +151,7 @@ ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure&
       if (statuses[i] == "0" || stage.name.empty() || syntax_.functions.contains(stage.name) ||
           is_test_command(stage) || stage.hides_stderr)
         continue;
-      // The message may be from an earlier stage, such as a node.
+      // The error message may come from an earlier stage of the pipeline, such as a command on a node.
       const bool is_its_message = i == 0 || failure.output.find(stage.name + ": ") != std::string::npos;
       severity = std::max(severity, printed && is_its_message ? Severity::error : Severity::warning);
     }
@@ -156,18 +160,21 @@ ScriptNotes::Severity ScriptNotes::severity_in_substitution(const ScriptFailure&
   return printed ? std::ranges::max(severities) : std::ranges::min(severities);
 }
 
-/// Handles an "ended" note. Its fields are: line, `$?` before the next command, process, command, and the
-/// line of the next command. If that line is 0, the command noted its own status, before any `!` was applied.
+/// Parses a record of type "ended", which lab/steps.bash writes after a command. Its fields are: line, `$?`
+/// before the next command, process ID, command, and the line of the next command. If that line is 0, the
+/// command recorded its own exit status, before any `!` was applied.
 void ScriptNotes::add_ended(const std::vector<std::string>& fields) {
   const std::vector<ScriptSyntax::Match> matches = syntax_.find(note_number(fields[1]), fields[4]);
   const auto has_failed = [&](const ScriptSyntax::Match& match) {
     const ScriptPipeline& pipeline = *match.pipeline;
-    // After an earlier stage of a pipeline, `$?` is still that of the previous pipeline.
+    // Only the last stage of a pipeline is used, because after an earlier stage `$?` still has the exit
+    // status of the previous pipeline.
     const bool ends_pipeline =
         std::all_of(pipeline.stages.begin() + static_cast<ptrdiff_t>(match.stage) + 1, pipeline.stages.end(),
                     [](const ScriptCommand& stage) { return stage.words.empty(); });
     if (!pipeline.unchecked_and || !ends_pipeline || (pipeline.negated && fields[5] == "0")) return false;
-    // A function definition or a subshell may have reset `$?` since, but then `b` was skipped.
+    // In a list `a && b`, a function definition or a subshell may have reset `$?` after `a` failed. The
+    // failure then shows in the fact that `b` was skipped.
     const int next_last_line = pipeline.unchecked_and->next_last_line;
     return note_number(fields[2]) != 0 || (next_last_line != 0 && note_number(fields[5]) > next_last_line);
   };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Reads the records ("notes") that lab/steps.bash writes about failed commands, and decides which failures
-// count.
+// Reads the records that the shell library lab/steps.bash writes about the failed commands of a script, and
+// decides which failures fail the case.
 #pragma once
 
 #include <sys/types.h>
@@ -21,22 +21,27 @@ namespace o2lab {
 struct ScriptFailure {
   /// The additional information that a helper of lab/steps.bash records about its failure.
   struct Details {
-    std::string check;               ///< "expect", "refuse", "wait_until", or "run" for the other commands
-    std::string argument;            ///< the text of expect, the seconds of wait_until
-    std::vector<std::string> nodes;  ///< for `nodes`: those on which the check failed
+    /// The helper that failed: "expect", "refuse" or "wait_until", or "run" for any other command.
+    std::string check;
+    std::string argument;  ///< the text that `expect` looked for, or the timeout of `wait_until` in seconds
+    /// the nodes on which the command failed, if it ran on all nodes through `nodes`
+    std::vector<std::string> nodes;
     std::string head, tail;          ///< the start and the end of the output, if the check has captured it
     int code = 0;                    ///< exit status of the checked command
-    std::vector<std::string> words;  ///< the checked command
+    std::vector<std::string> words;  ///< the words of the command that the helper ran
   };
   int line = 0;
   int code = 0;
   pid_t process = 0;
-  std::string command;        ///< the value of BASH_COMMAND; empty if unknown
-  std::string function;       ///< "node1", "nodes", "expect", …
-  std::string output;         ///< the end of the output that was printed while the command ran
-  std::string last_log_line;  ///< the last line of the log, from any command
+  std::string command;   ///< the value of BASH_COMMAND; empty if unknown
+  std::string function;  ///< the shell function that failed, such as "node1", "nodes" or "expect"
+  std::string output;    ///< the end of the output that was printed while the command ran
+  /// the last line of the script's whole output, which any command may have printed
+  std::string last_log_line;
   std::optional<Details> details;
-  bool ended_script = false;  ///< false: the command ran in the background or in an argument
+  /// True if the failure ended the script. It is false if the command ran in the background, or in a `$(…)`
+  /// in the argument of another command.
+  bool ended_script = false;
   bool in_exit_trap = false;
   bool is_warning = false;  ///< exit status 1 in `$(…)` without an error message, which may mean "not found"
 };
@@ -44,32 +49,37 @@ struct ScriptFailure {
 /// How a script ended, before its EXIT trap ran.
 struct ScriptEnd {
   int code = 0;
-  std::string last_output;    ///< the last line that its last command printed
-  std::string last_log_line;  ///< the last line of the log, from any command
-  std::string function;       ///< the function that called `exit`, if any
-  int call_line = 0;          ///< the line that called this function
+  std::string last_output;  ///< the last line that the script's last command printed
+  /// the last line of the script's whole output, which any command may have printed
+  std::string last_log_line;
+  std::string function;  ///< the function that called `exit`, if any
+  int call_line = 0;     ///< the script line from which the function that called `exit` was called
 };
 
 class ScriptNotes {
  public:
-  /// `script`: the process of the script. `syntax` and `log` must outlive this object.
+  /// `script` is the process ID of the script's bash. `syntax` and `log` must outlive this object.
   ScriptNotes(const ScriptSyntax& syntax, const CappedFile& log, pid_t script)
       : syntax_(syntax), log_(log), script_(script) {}
 
-  /// Parses the next line of the notes. The log must still contain the output that the line refers to.
+  /// Parses the next record that lab/steps.bash has written. The script's output log must still contain the
+  /// output that the record refers to.
   void add(std::string_view line);
 
-  /// Returns the failure that decides the verdict. A failure does not count if the script has checked the
-  /// status itself, or if a connection was lost to one of `dead_nodes`: deaths are judged elsewhere.
+  /// Returns the failure that decides the verdict. A failure is ignored if the script has checked the exit
+  /// status itself. A lost SSH connection to one of `dead_nodes` is also ignored, because FenceOracle checks
+  /// node deaths.
   std::optional<ScriptFailure> failure(bool script_succeeded, const std::set<int>& dead_nodes,
                                        bool with_exit_trap = true) const;
-  /// Returns the failures that only get a warning.
+  /// Returns the failed commands that cause only a warning and do not fail the case.
   std::vector<ScriptFailure> warnings() const;
-  /// Returns, by line, the nodes on which an `expect` held while it failed on the others.
+  /// Returns the calls of the script helper `expect` that found their text on some nodes but not on all. The
+  /// key is the script line, and the value lists the nodes that printed the text.
   const std::map<int, std::vector<std::string>>& partial_matches() const { return partial_matches_; }
-  /// Empty if bash ran no EXIT trap, as after `exec` or SIGKILL.
+  /// Returns how the script ended. The result is empty if bash ran no EXIT trap, as after `exec` or SIGKILL.
   const std::optional<ScriptEnd>& end() const { return end_; }
-  /// Returns the failed `a` of each `a && b` whose status nothing checks, in the order of the script.
+  /// Returns each command `a` that failed in a list `a && b` whose exit status the script never checks, in
+  /// the order of the script.
   std::vector<const ScriptPipeline*> unchecked_failures() const;
 
  private:
@@ -88,7 +98,8 @@ class ScriptNotes {
   std::optional<ScriptEnd> end_;
   std::string exit_function_;
   int exit_call_line_ = 0;
-  std::map<size_t, const ScriptPipeline*> unchecked_;  ///< by the position of the list
+  /// The commands `a` that failed in an unchecked list `a && b`, by the offset of the list in the script.
+  std::map<size_t, const ScriptPipeline*> unchecked_;
 };
 
 /// Returns the last non-blank line of the log between the offsets `from` and `to`, shortened; empty if there

@@ -88,10 +88,12 @@ Process ScriptRun::start() const {
 
 bool ScriptRun::poll() {
   status_ = process_.poll();
-  // The notes refer to the log, so its middle is released only as far as they have been read.
+  // The size of the output log is taken before the failure records are read. The records refer to the log, so
+  // only output whose records have been read may be discarded.
   const uint64_t printed = log_.size();
   notes_file_.release_middle(notes_file_.read_new_lines([this](std::string_view line) { notes_.add(line); }));
-  // The log is read as late as possible, because a redirection to `/dev/stderr` truncates it.
+  // The output log is read as late as possible, because a redirection to `/dev/stderr` in the script
+  // truncates the log.
   if (status_ || printed > CappedFile::kKeptBytes)
     log_.read_new_lines([this](std::string_view line) { errors_.add(line); });
   log_.release_middle(printed);
@@ -123,8 +125,8 @@ std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const
       failed ? describe_failure(source_, *failed, last_) : describe_exit(source_, *status_, last_, whole);
   const std::optional<ScriptEnd>& end = notes_.end();
   if (!end || end->code == 0 || status_->ok() || status_->signal != 0) return with_exit_trap;
-  // The script had failed before its EXIT trap ran. Patterns of known failures match the legacy text, which
-  // includes the trap.
+  // The script may have failed before its EXIT trap ran. The patterns of known failures in bug.toml and
+  // expected.toml match Finding::legacy_text, which also covers the trap.
   const std::optional<ScriptFailure> earlier = notes_.failure(false, dead_nodes, false);
   Finding out = earlier ? describe_failure(source_, *earlier, last_)
                         : describe_exit(source_, {.code = end->code}, last_, *end);
@@ -134,8 +136,8 @@ std::optional<Finding> ScriptRun::failure(const std::set<int>& dead_nodes) const
 
 std::vector<Finding> ScriptRun::warnings() const {
   std::vector<Finding> out;
-  // The line that has ended the script needs no warning. In `a && (b)`, the status of the subshell would even
-  // count as that of `a`.
+  // The line whose failure ended the script gets no additional warning. For `a && (b)`, the warning would
+  // even be wrong, because the exit status of the subshell would be attributed to `a`.
   const std::optional<ScriptFailure> failed = notes_.failure(status_->ok(), {}, false);
   const int failed_line = failed && failed->ended_script ? failed->line : 0;
   for (const ScriptPipeline* pipeline : notes_.unchecked_failures())

@@ -20,12 +20,12 @@ namespace o2lab {
 /// The file name of the script's copy in a case's result directory, and of the script in a bug's directory.
 inline constexpr const char* kScriptName = "steps.sh";
 
-/// The bash process of a script case, with the commands of lab/steps.bash.
+/// The bash process that runs a script case. The script can call the helper functions of lab/steps.bash.
 class ScriptRun {
  public:
   struct Options {
-    fs::path script;   ///< absolute
-    fs::path log_dir;  ///< gets a copy of the script, its output and its trace
+    fs::path script;   ///< absolute path of the script
+    fs::path log_dir;  ///< directory that receives a copy of the script, its output and its `set -x` trace
     fs::path program;  ///< the o2lab executable that the script's helpers call
     std::string lab_id;
     int nodes = 0;
@@ -61,7 +61,7 @@ class ScriptRun {
   ArithmeticErrors errors_;
   Process process_;
   ScriptNotes notes_;
-  TracedCommand last_;  ///< the last command before the EXIT trap
+  TracedCommand last_;  ///< the last command that ran before the script's EXIT trap
   bool in_exit_trap_ = false;
   std::optional<ExitStatus> status_;
 };

@@ -211,7 +211,7 @@ TEST_F(ScriptRunTest, ChecksHoldOnEveryNodeBehindHelpersAndOtherChecks) {
     EXPECT_THAT(seen.warnings, IsEmpty()) << text;
   }
   EXPECT_THAT(run(start + "if expect is-node1 show; then exit 1; fi").warnings,
-              ElementsAre(StartsWith("a.sh:2: expect held only on node1,")));
+              ElementsAre(StartsWith("a.sh:2: `expect` found its text only on node1,")));
   EXPECT_THAT(run(start + "expect is-node1 show").warnings, IsEmpty());
   const std::string constants = "readonly target=1 block=1 n=1 depth=1 line=1 code=1 failed=1 text=1\n";
   EXPECT_EQ(run(start + constants + "expect is- show; refuse nodes false").text(), "passed");
@@ -232,7 +232,9 @@ TEST_F(ScriptRunTest, ArithmeticErrorFailsTheCase) {
        {"((n > 1))", "[ \"$n\" -gt 1 ]", "[ $n -gt 1 ]", "[ $unset -gt 1 ]", "[ 1 = 1 -a 2 -gt $unset ]"}) {
     const Ended seen = run("n='4 f'\nif " + test + "; then exit 1; fi");
     EXPECT_EQ(seen.text(), "passed");
-    EXPECT_THAT(seen.warnings, ElementsAre(StartsWith("a.sh:2: bash took a test with an error for false")));
+    EXPECT_THAT(
+        seen.warnings,
+        ElementsAre(StartsWith("a.sh:2: bash could not evaluate a condition and treated it as false")));
   }
 }
 

@@ -62,7 +62,8 @@ std::string fetch_written(Node& node, const fs::path& into) {
     const TemporaryDir staging(into.parent_path());
     const fs::path archive = staging.path() / "written.tar";
     write_file(archive, found.out);
-    // tar pads even an empty archive.
+    // GNU tar writes zero padding even for an empty archive, so only a non-zero byte shows that there are
+    // files.
     if (found.out.find_first_not_of('\0') != std::string::npos)
       fs::rename(extract_tar(archive, staging.path()), into);
     return {};

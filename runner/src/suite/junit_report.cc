@@ -14,11 +14,11 @@ namespace o2lab {
 
 namespace {
 
-/// Message and text of <failure>, <error> or <skipped>.
+/// Returns the message attribute and the text content of a <failure>, <error> or <skipped> element.
 std::string text_of(pugi::xml_node element) {
   const std::string message = element.attribute("message").value();
   std::string text = trimmed(element.text().get(), " \t\r\n");
-  // Many writers repeat the message at the beginning of the text.
+  // Many programs that write JUnit XML repeat the message attribute at the start of the element's text.
   if (!message.empty() && !text.starts_with(message)) text = message + (text.empty() ? "" : "\n") + text;
   return text.substr(0, kLongestTestText);
 }
@@ -29,7 +29,8 @@ TestResult test_of(pugi::xml_node node) {
   out.name = one_line(node.attribute("name").value());
   if (out.name.empty()) out.name = "unnamed";
   if (!group.empty() && !out.name.starts_with(group)) out.name = one_line(group) + "." + out.name;
-  // No test takes this long. A larger value could overflow Duration, so it is ignored.
+  // A test duration above this many seconds is ignored, because it cannot be real and could overflow
+  // Duration.
   constexpr double kMaxSeconds = 1e8;
   if (const double seconds = node.attribute("time").as_double(); seconds > 0 && seconds < kMaxSeconds)
     out.took = std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));

@@ -19,7 +19,7 @@ struct ProgramHeader {
   std::string name, rest;
 };
 ProgramHeader parse_program_header(std::string line) {
-  // prove --timer: "[10:00:01] t/lock.t .. ok      120 ms".
+  // With `prove --timer`, the line starts with a time stamp: "[10:00:01] t/lock.t .. ok 120 ms".
   if (line.starts_with('[') && line.size() > 11 && line[9] == ']') line.erase(0, 11);
   const size_t dots = line.find(" ..");
   if (dots == 0 || dots == std::string::npos) return {};
@@ -70,7 +70,7 @@ TestReport read_prove(std::string_view output) {
   std::istringstream in{std::string(output)};
   for (std::string line; std::getline(in, line);) {
     if (line.ends_with('\r')) line.pop_back();
-    // the final time stamp of --timer
+    // `prove --timer` ends with a line that has only a time stamp, which is skipped.
     if (line.size() == 10 && line.front() == '[' && line.back() == ']') continue;
     ProgramHeader header = parse_program_header(line);
     if (!header.name.empty()) {

@@ -65,7 +65,8 @@ TestReport read_suite(const SuiteTraces& outputs) {
   const std::string output = unix_text(read_file_or_empty(outputs.output));
   if (TestReport found = find_xfstests_results(outputs, output); found.found()) return found;
   if (TestReport found = find_junit_results(outputs); found.found()) return found;
-  // Try `prove` before TAP, because its output may include the TAP of all its programs.
+  // The output is parsed as that of Perl's `prove` first, because `prove` may also print the raw TAP output
+  // of its test programs.
   if (TestReport found = read_prove(output); found.found()) return found;
   return read_tap(output);
 }

@@ -28,7 +28,8 @@ std::optional<long> take_number(std::string_view& text) {
   return number;
 }
 
-/// "SKIP reason", "TODO reason". Other text after a '#' belongs to the name: "fixes #12".
+/// A TAP directive after the '#' of a result line: "SKIP reason" or "TODO reason". Any other text after a '#'
+/// is part of the test's name, as in "fixes #12".
 struct Directive {
   std::string word, reason;
 };
@@ -40,7 +41,7 @@ Directive take_directive(std::string_view& text) {
     std::string word = all.substr(0, end);
     std::transform(word.begin(), word.end(), word.begin(),
                    [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-    // "Skipped:" is a usual way to write it.
+    // Many programs write the SKIP directive as "Skipped:".
     if (word.starts_with("SKIP")) word = "SKIP";
     if (word == "XFAIL") word = "TODO";  // KTAP knows both
     if (word != "SKIP" && word != "TODO" && word != "TIMEOUT" && word != "ERROR") continue;
@@ -53,10 +54,10 @@ Directive take_directive(std::string_view& text) {
 /// One nesting level of the output: the top level, or an indented subtest.
 struct Level {
   size_t indent = 0;
-  std::string name;  ///< from "# Subtest: NAME"
+  std::string name;  ///< name of the subtest, from its line "# Subtest: NAME"
   std::optional<long> plan;
   long seen = 0;
-  size_t first = 0;  ///< index of its first test in the report
+  size_t first = 0;  ///< index in the report of the first test of this nesting level
 };
 
 class TapReader {
@@ -83,7 +84,7 @@ class TapReader {
     } else if (starts_word(text, "not ok")) {
       test(indent, false, text.substr(6));
     } else if (text.starts_with("# Subtest: ")) {
-      // This line may have the indentation of the subtest or that of its parent test.
+      // A "# Subtest:" line may have the indentation of the subtest or that of its parent test.
       subtest_ = trimmed(text.substr(11));
     } else if (text.starts_with('#')) {
       add_diagnostic(text.substr(1));
@@ -156,7 +157,7 @@ class TapReader {
     TestResult result;
     const Directive directive = take_directive(text);
     result.name = one_line(trimmed(text, " -\t"));
-    // The selftests of the kernel write "ok 3 # XFAIL name".
+    // The kernel's selftests put the test's name after the directive, as in "ok 3 # XFAIL name".
     if (result.name.empty() && directive.word == "TODO") result.name = one_line(directive.reason);
     if (result.name.empty()) result.name = fmt::format("test {}", number.value_or(level.seen));
     result.text = directive.word == "TODO" ? "" : directive.reason;
@@ -170,8 +171,9 @@ class TapReader {
     add_test(children, std::move(result));
   }
 
-  /// Adds a test. If the test summarises a subtest (the tests from index `children` on), its name becomes the
-  /// prefix of their names. The summary itself is then kept only if it failed while none of its children did.
+  /// Adds a test to the report. If the test is the summary line of a subtest, the subtest's own tests start
+  /// at index `children`, and get the summary's name as a prefix. The summary itself is then kept only if it
+  /// failed although none of these tests failed.
   void add_test(size_t children, TestResult result) {
     bool failed = false;
     for (size_t i = children; i < out_.tests.size(); ++i) {

@@ -64,12 +64,12 @@ void make_names_unique(std::vector<TestResult>& tests) {
     if (const int count = ++occurrences[one.name]; count > 1) one.name += fmt::format(" ({})", count);
 }
 
-void judge_test(TestResult& test, const std::string& suite, const std::string& of_case,
+void judge_test(TestResult& test, const std::string& suite, const std::string& case_name,
                 const std::function<void(CaseResult&)>& judge) {
   if (test.outcome == Outcome::skip || !test.known.empty()) return;
   CaseResult as_case;
   as_case.suite = suite;
-  as_case.name = of_case + "/" + test.name;
+  as_case.name = case_name + "/" + test.name;
   as_case.verdict = test.outcome == Outcome::fail ? Verdict::fail : Verdict::pass;
   if (!test.text.empty()) as_case.messages.push_back({test.text});
   for (Finding& one : as_case.messages) one.kind = FindingKind::check;

@@ -16,7 +16,7 @@ struct TestResult {
   enum class Outcome { pass, fail, skip };
   std::string name;
   Outcome outcome = Outcome::pass;
-  std::string text;   ///< why it failed or was skipped; may have several lines
+  std::string text;   ///< why the test failed or was skipped; may have several lines
   std::string known;  ///< the suite's reason for expecting this failure; empty if it is unexpected
   Duration took{};    ///< zero if the suite reports no duration
   bool operator==(const TestResult&) const = default;
@@ -31,10 +31,10 @@ struct TestReport {
   bool found() const { return !tests.empty() || !problems.empty(); }
 };
 
-/// The longest text that is kept of one test, in bytes.
+/// The maximum length in bytes of the failure or skip message that is stored for one test.
 inline constexpr size_t kLongestTestText = 4000;
 
-/// Gives tests of the same name different ones: "a", "a (2)".
+/// Makes the names of the tests unique by numbering duplicates: two tests named "a" become "a" and "a (2)".
 void make_names_unique(std::vector<TestResult>& tests);
 
 /// The suite name of all cases that run an external test suite (`o2lab run --suite`).
@@ -44,9 +44,10 @@ inline bool is_test(const CaseResult& result) {
   return result.suite == kSuiteOfUser && result.name.find('/') != std::string::npos;
 }
 
-/// Applies `judge` to a test as if it were the case SUITE.CASE/TEST. An expected failure is marked as known,
-/// and an unexpected pass becomes a failure.
-void judge_test(TestResult& test, const std::string& suite, const std::string& of_case,
+/// Calls `judge`, which applies the list of expected failures, on a test of an external suite as if the test
+/// were the case SUITE.CASE/TEST. An expected failure is marked as known, and an unexpected pass becomes a
+/// failure.
+void judge_test(TestResult& test, const std::string& suite, const std::string& case_name,
                 const std::function<void(CaseResult&)>& judge);
 
 /// Writes tests.json to the directory of a case.

@@ -16,7 +16,7 @@ namespace {
 using Outcome = TestResult::Outcome;
 constexpr const char* kNotEnded = "it had not ended when xfstests was interrupted";
 
-/// "generic/013", "ocfs2/001" at the start of a line; empty if there is none.
+/// Returns the test name at the start of a line, such as "generic/013", or an empty string if there is none.
 std::string test_at_start(const std::string& line) {
   const size_t slash = line.find('/');
   const size_t end = std::min(line.find_first_of(" \t"), line.size());
@@ -37,10 +37,12 @@ std::vector<std::string> lines_without_cr(std::string_view text) {
   return out;
 }
 
-/// A test as `check` printed it: the rest of its line, and the lines up to the next test.
+/// The output of xfstests' `check` script for one test: the rest of the line after the test's name, and the
+/// lines up to the next test.
 struct PrintedTest {
   std::string section, name, text;
-  bool has_summary = false;  ///< the summary of the test's section was printed
+  /// true if `check` printed the final summary of the config section that ran this test
+  bool has_summary = false;
   bool used = false;
 
   TestResult result() const {
@@ -62,8 +64,8 @@ struct PrintedTest {
   }
 };
 
-/// Returns the position at which a summary begins in a line, or npos. After a signal, the summary follows the
-/// name of the running test on the same line.
+/// Returns the offset in `line` at which the final summary of xfstests' `check` begins, or npos. If `check`
+/// is interrupted by a signal, the summary follows the name of the running test on the same line.
 size_t summary_in(const std::string& line, bool starts_with_test) {
   size_t out = std::string::npos;
   for (const char* begin : {"Ran: ", "Interrupted!", "Not run: ", "Failures: ", "Passed all ", "SECTION  "})
@@ -79,7 +81,8 @@ std::vector<PrintedTest> printed_tests(std::string_view output) {
     const std::string name = test_at_start(line);
     const size_t summary = summary_in(line, !name.empty());
     if (line.starts_with("SECTION  ")) section = split_words(line).back();
-    // A line about the repetitions of a test that has failed (check -L) belongs to that test.
+    // `check -L` reruns a failed test and then prints an "aggregate results" line, which does not start a new
+    // test.
     const bool begins = !name.empty() && !contains(line, " aggregate results across ");
     if (begins) out.push_back({section, name, "", false, false});
     if ((inside = inside || begins) && out.back().text.size() < kLongestTestText)
@@ -90,7 +93,7 @@ std::vector<PrintedTest> printed_tests(std::string_view output) {
   }
   // Drop the tests that the user has excluded.
   std::erase_if(out, [](const PrintedTest& one) { return contains(one.text, "[expunged]"); });
-  // check -n names the tests, and runs none.
+  // With the option -n (dry run), `check` lists the tests but runs none of them.
   if (output.ends_with('\n') && std::all_of(out.begin(), out.end(), [](const PrintedTest& one) {
         return !one.has_summary && trimmed(one.text, " \t\n").empty();
       }))
@@ -151,7 +154,8 @@ class XfstestsReader {
       test.outcome = is_in(summary.failures)  ? Outcome::fail
                      : is_in(summary.not_run) ? Outcome::skip
                                               : Outcome::pass;
-      // `check` lists a test as run before it starts it.
+      // `check` adds a test to its "Ran:" list before starting the test, so the last test of an interrupted
+      // run may not have finished.
       if (summary.interrupted && &name == &summary.ran.back() && test.outcome == Outcome::pass && !passed) {
         all_ended = false;
         test.outcome = Outcome::fail;
@@ -192,8 +196,8 @@ TestReport read_xfstests(const std::vector<XfstestsFolder>& folders, std::string
   std::vector<std::vector<Summary>> logs;
   logs.reserve(folders.size());
   for (const XfstestsFolder& one : folders) logs.push_back(summaries_of(one.log));
-  // Each summary is read from the top-level results directory. Its section is the name of the subdirectory
-  // that has a copy.
+  // The summaries are read from the top-level results directory. The config section of a summary is the name
+  // of the subdirectory that has a copy of that summary.
   XfstestsReader reader(output);
   for (size_t i = 0; i < folders.size(); ++i) {
     const std::map<std::string, Duration> took = durations(folders[i].times);

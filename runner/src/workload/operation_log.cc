@@ -29,7 +29,8 @@ bool take_history_line(const std::string& text, int node, TimePoint at, std::vec
   known.version = op.version;
   known.seen = op.seen;
   known.board = op.board;
-  // A "look" operation names the object that it read only in its end line.
+  // An operation of kind "look" (a read of an inode attribute) reports which object it read only in its
+  // completion line.
   if (std::string ns, object; in >> ns >> object) known.object = object;
   open.erase(begun);
   return true;

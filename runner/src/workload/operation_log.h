@@ -18,10 +18,11 @@ namespace o2lab {
 /// Parameters of a recorded workload.
 struct HistoryPlan {
   std::string directory = "/mnt/history";
-  int threads = 2;        ///< per node, 1 to 16
-  Duration pause = 20ms;  ///< between the starts of two operations of a thread
+  int threads = 2;        ///< number of threads per node, from 1 to 16
+  Duration pause = 20ms;  ///< time between the starts of two consecutive operations of a thread
   uint64_t seed = 1;      ///< the same seed gives each thread the same operations
-  /// lock the counter with fcntl instead of flock; with o2cb, fcntl locks are node-local
+  /// If true, the shared counter is locked with fcntl(2) instead of flock(2). With o2cb, fcntl locks are
+  /// local to a node.
   bool fcntl = false;
 };
 
@@ -37,7 +38,8 @@ class History {
   History(const History&) = delete;
   History& operator=(const History&) = delete;
 
-  /// All operations so far; those of one thread are in order.
+  /// Returns all operations recorded so far. The operations of each thread are in the order in which they
+  /// ran.
   std::vector<HistoryOp> ops() const;
   /// Waits until `node` has ended `more` further operations, successfully or not.
   void wait_for(int node, size_t more, Duration limit);
@@ -46,7 +48,10 @@ class History {
   void stop();
   /// Returns the nodes whose workload had ended before stop(), for example because the node died.
   const std::set<int>& broken_off() const { return broken_off_; }
-  /// Reads all objects on `reader`.
+  //ALIAS /// Name in earlier releases.
+  //ALIAS const std::set<int>& broken_off() const { return nodes_that_ended_early(); }
+  /// Reads every object (file, file region or attribute) of the workload on the node `reader`, and returns
+  /// the versions found.
   HistoryState read(Node& reader) const;
 
  private:
@@ -54,7 +59,7 @@ class History {
     Node* node = nullptr;
     bool ready = false;
     std::vector<HistoryOp> ops;
-    std::map<int, size_t> open;  ///< by thread: index in `ops` of its operation that has not ended
+    std::map<int, size_t> open;  ///< for each thread, the index in `ops` of its unfinished operation
     size_t done = 0;
     std::unique_ptr<RemoteProcess> process;
   };
@@ -65,7 +70,8 @@ class History {
   mutable std::mutex mutex_;
   std::ofstream log_;
   std::set<int> broken_off_;
-  // by node; declared last, because the sources' threads use the members above
+  // The workload process of each node. This member is declared last, because the threads that read the
+  // processes' output use the other members.
   std::map<int, Source> sources_;
 };
 

@@ -27,10 +27,10 @@ bool is_race(const HistoryOp& op) {
 struct ObjectState {
   int64_t acked = 0;  ///< highest version that must survive, even if the writer dies
   int64_t begun = 0;  ///< highest version whose write has started
-  /// the operation that proves `acked`: a write, or another node's read
+  /// The operation that proves that version `acked` is durable: a completed write, or a read by another node.
   const HistoryOp* last_acked = nullptr;
-  bool open = false;       ///< the last write never completed
-  int64_t unreported = 0;  ///< number of later writes that may have gone unreported
+  bool open = false;       ///< true if the last write was started but never completed
+  int64_t unreported = 0;  ///< number of further writes that a dead node may have made without reporting them
 };
 
 /// Returns the node number in an object name, such as 3 for "mode-3-1". Returns 0 for a name of another form.
@@ -68,7 +68,8 @@ std::map<std::string, ObjectState> single_writer_objects(const std::vector<Histo
   return out;
 }
 
-/// Returns a text such as "node1 thread 2 operation 17 (set mode-1-2) had made version 5 safe".
+/// Explains why a version must have survived, such as "node1 thread 2 operation 17 (set mode-1-2) had made
+/// version 5 safe".
 std::string durability_evidence(const ObjectState& object) {
   return fmt::format("{} had {} version {}{}", object.last_acked->text(),
                      is_look(*object.last_acked) ? "seen" : "made", object.acked,
@@ -141,7 +142,7 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
                   const std::set<int>& dead_nodes, Violations& out) {
   std::map<int64_t, const HistoryOp*> by_value;
   std::map<std::pair<int, int>, const HistoryOp*> last;  // by node and thread
-  // A count that failed may have taken effect. It is reported as a violation of its own.
+  // A failed increment of the counter may still have taken effect. The failure itself is reported separately.
   int64_t unreported = std::count_if(ops.begin(), ops.end(),
                                      [](const HistoryOp& op) { return op.kind == "count" && !op.ok(); });
   std::set<std::pair<int, int>> dead_threads;
@@ -149,7 +150,7 @@ void check_counts(const std::vector<HistoryOp>& ops, const std::map<int, History
     if (dead_nodes.count(op.node) > 0) dead_threads.emplace(op.node, op.thread);
   unreported += kUnheard * static_cast<int64_t>(dead_threads.size());
   const auto check_board = [&](const HistoryOp& op) {
-    // A node that died may have written the board, completely or in part.
+    // A node that died may have updated the "board" (the second copy of the counter), completely or in part.
     if (op.board != op.seen && (unreported == 0 || (op.board != op.seen + 1 && op.board != -1)))
       out.push_back(
           {op.board < op.seen ? Kind::stale_read : Kind::changed_data,

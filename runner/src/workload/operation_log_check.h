@@ -29,33 +29,39 @@ struct HistoryOp {
   /// The object that is accessed. Only thread T of node N writes append-N-T, region-N-T-B or name-N-T. All
   /// threads write counter and race-B.
   std::string object;
-  int64_t version = -1;            ///< version written; -1 for a read, and for a count that has not ended
-  TimePoint begun;                 ///< host time when its start was reported
-  std::optional<TimePoint> ended;  ///< empty: its end was never reported
+  /// The version of the object that the operation wrote. It is -1 for a read, and for an unfinished increment
+  /// of the counter.
+  int64_t version = -1;
+  TimePoint begun;                 ///< host time at which the node reported the start of the operation
+  std::optional<TimePoint> ended;  ///< host time at which the node reported the end; empty if it never did
   std::string result;              ///< "ok" or the name of the errno
-  int64_t seen = -1;               ///< version read; for a count: the counter under the lock
-  /// For count and compare: the value on the "board", a second copy of the counter that the previous lock
-  /// holder wrote. For look: the version that was known to exist before the read.
+  /// The version of the object that the operation read. For the kind "count", it is the value of the counter
+  /// under the lock.
+  int64_t seen = -1;
+  /// For the kinds "count" and "compare", this is the value of the "board", a second copy of the counter that
+  /// the previous lock holder wrote. For the kind "look", this is the version that was known to exist before
+  /// the read.
   int64_t board = -1;
   bool ok() const { return ended && result == "ok"; }
-  /// "node1 thread 2 operation 17 (count counter)"
+  /// Describes the operation, such as "node1 thread 2 operation 17 (count counter)".
   std::string text() const;
 };
 
-/// The version of each object as one node reads it; -1 for a torn object.
+/// The version of each object of the workload as one node reads it. The version is -1 if the object contains
+/// a partial (torn) write.
 using HistoryState = std::map<std::string, int64_t>;
 
-/// A guarantee that a history breaks.
+/// A violation of a file system guarantee, found in the recorded operations.
 struct HistoryViolation {
   enum class Kind {
-    lost_write,    ///< acknowledged, but missing
-    changed_data,  ///< torn, or a version that was never written
-    lock_twice,    ///< two holders at once, or the work of one was undone
+    lost_write,    ///< a write was acknowledged, but its data is missing
+    changed_data,  ///< an object has a partial write, or a version that was never written
+    lock_twice,    ///< two threads held the lock at once, or the update of one holder was lost
     stale_read,    ///< a read returned an older version than one that was already durable
     failed,        ///< an operation returned an error
   };
   Kind kind = Kind::failed;
-  std::string text;  ///< names operation and node
+  std::string text;  ///< description that names the operation and the node
 };
 const char* name_of(HistoryViolation::Kind kind);
 

@@ -11,8 +11,8 @@ namespace {
 
 using Kind = HistoryViolation::Kind;
 
-/// A version of a contended block. It encodes the writing thread and that thread's write count
-/// (history_raced_version() in o2work).
+/// One write to a block that all threads write without a lock. The version number in the block encodes the
+/// writing thread and that thread's write count (history_raced_version() in o2work).
 struct Write {
   int64_t version = 0;
   int64_t count() const { return version >> 12; }
@@ -27,8 +27,8 @@ struct Write {
 /// The writes to one block that one thread has observed.
 class ObservedWrites {
  public:
-  /// Records that the block now holds `now`. Returns false if this thread has already seen that write
-  /// replaced.
+  /// Records that the thread has read the write `now` from the block. Returns false if the thread had already
+  /// seen a later write overwrite `now`, which is a stale read.
   bool observe(Write now) {
     if (now.version == last_.version) return true;
     int64_t& last_replaced = replaced_[last_.writer()];
@@ -40,7 +40,8 @@ class ObservedWrites {
 
  private:
   Write last_;
-  std::map<int64_t, int64_t> replaced_;  ///< by writer: its last write that is known to be replaced
+  /// for each writing thread, its latest write that is known to have been overwritten
+  std::map<int64_t, int64_t> replaced_;
 };
 
 }  // namespace

@@ -14,8 +14,8 @@ namespace o2lab {
 /// operations, and its output takes about 100 ms over SSH on a busy host.
 constexpr int64_t kUnheard = 8;
 
-/// Implements this part of check_history(). A thread that has seen a write replaced must never read that
-/// write again, and must never read a torn block.
+/// Checks the blocks that all threads write without a lock, for check_history(). A thread that has seen a
+/// write overwritten must never read that write again, and must never read a partly written block.
 void check_races(const std::vector<HistoryOp>& ops, const std::map<int, HistoryState>& states,
                  const std::set<int>& dead_nodes, std::vector<HistoryViolation>& out);
 

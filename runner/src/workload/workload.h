@@ -14,10 +14,10 @@
 
 namespace o2lab {
 
-/// The records that were acknowledged to a writer. This outlives the Appender, so that the final audit can
-/// check them.
+/// A file that an Appender has written, with the number of records that were synced and acknowledged. The
+/// object outlives the Appender, so that the audit at the end of the case can check the records.
 struct AckedFile {
-  int node = 0;      ///< node that wrote it
+  int node = 0;      ///< number of the node that wrote the file
   std::string file;  ///< path on every node that has the volume mounted
   std::atomic<int64_t> acknowledged = 0;
 };
@@ -33,7 +33,8 @@ class Appender {
 
   int node() const { return node_.number(); }
   const std::string& file() const { return file_; }
-  /// Number of the last acknowledged record; records count from 1, so 0 before the first.
+  /// Returns the number of the last acknowledged record. Records are numbered from 1, so the result is 0
+  /// before the first acknowledgement.
   int64_t acknowledged() const;
   /// The acknowledged records, for use after this object is destroyed.
   std::shared_ptr<const AckedFile> acked() const { return acked_; }
@@ -44,7 +45,7 @@ class Appender {
   /// Longest time between two acknowledgements that arrived after `since`, including the wait since the last
   /// one.
   Duration longest_stall(TimePoint since) const;
-  /// Waits for `more` further acknowledgements.
+  /// Waits until the writer has acknowledged `more` additional records, for at most `limit`.
   void wait_for(int64_t more, Duration limit);
   /// Stops the writer and waits for its end; does nothing when the node is gone.
   void stop();
@@ -65,7 +66,7 @@ class Appender {
 
 enum class LockKind {
   flock,
-  fcntl,  ///< cluster-wide on the dlm stack, node-local with o2cb
+  fcntl,  ///< a POSIX lock, which is cluster-wide on the dlm stack and local to a node with o2cb
 };
 
 /// An exclusive lock on a file of the volume, requested and held by a node until the object is destroyed.
@@ -90,14 +91,14 @@ class FileLock {
   std::unique_ptr<RemoteProcess> process_;  // declared last, as its thread uses the members above
 };
 
-/// Result of o2work check for a file of an Appender.
+/// The result of verifying, with `o2work check`, the records in a file that an Appender has written.
 struct RecordCheck {
-  bool clean = false;  ///< no record torn, zero, repeated or missing
+  bool clean = false;  ///< true if no record is partly written, zeroed, duplicated or missing
   int64_t last = 0;    ///< number of the last record, 0 when there is none
   std::string text;    ///< output of the check
 };
-/// Verifies the records of the file on `reader`. `writer` is the number of the node that wrote them. Throws a
-/// timeout error after `limit`.
+/// Verifies the records of the file on the node `reader`. `writer` is the number of the node that wrote the
+/// records. Throws ErrorKind::timeout after `limit`.
 RecordCheck check_records(Node& reader, const std::string& file, int writer, Duration limit = 60s);
 
 }  // namespace o2lab
