@@ -12,7 +12,7 @@
 #include "base/toml_reader.h"
 #include "base/user_text.h"
 #include "caseapi/case_spec.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 
 namespace o2lab {
 

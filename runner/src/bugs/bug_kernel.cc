@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 
 namespace o2lab {
 
@@ -25,7 +25,8 @@ bool can_run_on(const Bug& bug, const std::string& kernel) {
 
 Bug bug_on_kernel(Bug bug, const std::string& kernel) {
   if (!is_debian_name(kernel)) return bug;
-  if (kernel != "debian") bug.linux_version = debian_version_of(kernel);
+  if (const KernelRef debian(kernel); debian.has_debian_version_suffix())
+    bug.linux_version = debian.debian_version();
   const bool same_series = bug.good.series_end == bug.bad.series_end;
   bug.bad = without_lab_patches(bug.bad);
   if (const BugKernel good = without_lab_patches(bug.good); same_series && good != bug.bad) bug.good = good;
@@ -37,7 +38,7 @@ std::string build_name_of(const Bug& bug, const BugKernel& bug_kernel, const std
   if (bug_kernel.series_end != "none") return "stock";
   const std::string& version =
       bug_kernel.linux_version.empty() ? bug.linux_version : bug_kernel.linux_version;
-  return version.empty() ? kernel : debian_name_for(version);
+  return version.empty() ? kernel : KernelRef::debian(version).name();
 }
 
 }  // namespace o2lab

@@ -5,7 +5,7 @@
 #include <mutex>
 
 #include "caseapi/case_stacks.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 #include "stack/stack.h"
 #include "stack/topology_file.h"
 
@@ -42,7 +42,7 @@ std::map<int, std::string> kernels_in(const CaseSpec& spec, const Topology& topo
   for (const auto& [node, kernel] : spec.kernels) asked[node] = kernel;
   std::map<int, std::string> out;
   for (const auto& [node, kernel] : asked) {
-    const std::string name = kernel.starts_with('@') ? variant_of(rest, kernel) : kernel;
+    const std::string name = KernelRef(kernel).resolved_for(KernelRef(rest)).name();
     if (node <= spec.nodes && !name.empty() && name != rest) out[node] = name;
   }
   return out;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "cli/command.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 
 namespace o2lab {
@@ -24,7 +25,8 @@ static int run_build(const BuildOptions& options, const StopFd& stop) {
   for (const std::string& one : wanted) {
     const bool image = fs::exists(repository / "images" / (one + ".packages"));
     (image ? build_image : build_kernel)(repository, one, stop, stderr);
-    fmt::print("{}\n", fs::canonical(repository / "build" / (image ? "image" : "kernel") / one).native());
+    const fs::path link = image ? repository / "build/image" / one : KernelRef(one).dir(repository);
+    fmt::print("{}\n", fs::canonical(link).native());
   }
   return 0;
 }

@@ -10,7 +10,7 @@
 #include "cli/inputs.h"
 #include "cli/selection.h"
 #include "kernel/builds.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 #include "run/kernel_choice.h"
 #include "stack/topology_file.h"
@@ -23,12 +23,9 @@ namespace {
 constexpr uint64_t kFirstBuild = 2ULL << 30;  ///< bytes in the cache
 constexpr const char* kImage = "default";     ///< no run can start without it
 
-std::string without_variant(const std::string& kernel) {
-  return kernel.substr(0, kernel.find('@'));
-}
-
 void announce_first_build(const RunOptions& run, const std::string& image) {
-  if (kernel_is_built(run.repository, without_variant(run.flavour)) && image_is_built(run.repository, image))
+  if (kernel_is_built(run.repository, KernelRef(run.flavour).base().name()) &&
+      image_is_built(run.repository, image))
     return;
   const fs::path cache = cache_dir();
   if (const uint64_t free = free_bytes(cache); free < kFirstBuild)
@@ -47,7 +44,7 @@ void make_ready(const RunOptions& run, const StopFd& stop, const std::string& im
 
 void build_for_run(const RunOptions& run, const StopFd& stop, const std::string& image) {
   if (!is_installed()) return;
-  const std::string kernel = without_variant(run.flavour);
+  const std::string kernel = KernelRef(run.flavour).base().name();
   announce_first_build(run, image);
   build_kernel(run.repository, kernel, stop, stderr);
   if (kernel != run.flavour) build_kernel(run.repository, run.flavour, stop, stderr);
@@ -68,10 +65,10 @@ void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopF
   const char* series = std::getenv("SERIES");
   const bool has_series = series == nullptr || std::string_view(series) != "none";
   for (const std::string& kernel : kernels) {
-    if (is_debian_name(kernel)) continue;
-    const bool variant = kernel != without_variant(kernel);
-    if (variant ? has_series && without_variant(kernel) == run.flavour
-                : kernel_is_built(run.repository, kernel))
+    const KernelRef ref(kernel);
+    if (ref.is_debian()) continue;
+    if (ref.has_variant() ? has_series && ref.base().name() == run.flavour
+                          : kernel_is_built(run.repository, kernel))
       build_kernel(run.repository, kernel, stop, stderr);
   }
   images.erase(kImage);

@@ -29,6 +29,7 @@
 #include "cli/resume.h"
 #include "cli/selection.h"
 #include "disk/nbdkit_disk_path.h"
+#include "kernel/kernel_ref.h"
 #include "run/kernel_choice.h"
 #include "run/run_trials.h"
 #include "stack/topology_file.h"
@@ -156,7 +157,7 @@ class RemoteRun {
     for (const fs::path& library : loaded_case_libraries()) add("bin/cases" / library.filename(), library);
     for (const char* name : {"lab", "cases", "kernel-config"}) add(name, repository / name);
     for (const auto& [flavour, hash] : asked_of(options_).kernels)
-      add(fs::path("build/kernel") / flavour, repository / "build/kernel" / flavour);
+      add(KernelRef(flavour).dir(), KernelRef(flavour).dir(repository));
     std::set<std::string> images{"default"};
     for (const RegisteredCase& one : all_cases())
       if (is_wanted(options_, one))

@@ -12,6 +12,7 @@
 #include "cli/command.h"
 #include "cli/inputs.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_ref.h"
 #include "run/kernel_choice.h"
 #include "script/script_case.h"
 #include "stack/stack.h"
@@ -45,7 +46,7 @@ static void check_scripts(const CaseChoice& choice, const fs::path& repository) 
     };
     if (!one.spec.flavour.empty()) check_kernel("Kernel", one.spec.flavour);
     for (const auto& [node, kernel] : one.spec.kernels)
-      if (!kernel.starts_with('@')) check_kernel("Kernels", kernel);
+      if (!KernelRef(kernel).is_relative()) check_kernel("Kernels", kernel);
     try {
       if (!one.spec.topology.empty()) find_topology(one.spec.topology);
     } catch (const Error& error) {

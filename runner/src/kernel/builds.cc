@@ -14,7 +14,7 @@
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/shell_words.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 
 namespace o2lab {
 
@@ -52,13 +52,12 @@ std::vector<std::string> debian_versions(const fs::path& repository) {
   return out;
 }
 
-std::string debian_name_problem(const fs::path& repository, const std::string& name,
-                                const std::string& base) {
-  if (name != base)
-    return fmt::format("Debian's unpatched kernel has no variants: use {} or stock{}", base,
-                       name.substr(base.size()));
+std::string debian_name_error(const fs::path& repository, const KernelRef& kernel) {
+  if (kernel.has_variant())
+    return fmt::format("Debian's unpatched kernel has no variants: use {} or {}", kernel.base().name(),
+                       kernel.with_base("stock").name());
   const std::vector<std::string> versions = debian_versions(repository);
-  if (std::ranges::count(versions, debian_version_of(name)) > 0) return "";
+  if (std::ranges::count(versions, kernel.debian_version()) > 0) return "";
   return fmt::format("no such version of Debian's kernel: use debian-{}", fmt::join(versions, ", debian-"));
 }
 
@@ -87,13 +86,14 @@ nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
 }  // namespace
 
 std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
+  const KernelRef kernel(flavour);
   const bool is_path = flavour.find('/') != std::string::npos;
-  // KERNEL_LINK of kernel-config/build.sh gives builds names of their own.
-  if (is_there(repository / "build/kernel" / flavour / "vmlinux")) return "";
-  const std::string base = flavour.substr(0, flavour.find('@'));
+  // KERNEL_LINK of kernel-config/build.sh can give a build any name.
+  if (is_there(kernel.dir(repository) / "vmlinux")) return "";
+  const std::string base = kernel.base().name();
   if (std::find(kFlavours.begin(), kFlavours.end(), base) != kFlavours.end()) return "";
-  if (is_debian_name(base) || base.starts_with("debian-"))
-    return debian_name_problem(repository, flavour, base);
+  if (kernel.base().is_debian() || kernel.has_debian_version_suffix())
+    return debian_name_error(repository, kernel);
   if (!is_path && base.find_first_of("0123456789") != (base.starts_with('v') ? 1U : 0U))
     return fmt::format("no such flavour: use one of {}, or debian for Debian's unpatched kernel",
                        fmt::join(kFlavours, ", "));
@@ -110,7 +110,7 @@ std::string flavour_problem(const fs::path& repository, const std::string& flavo
 
 bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
   refuse_unknown(repository, flavour);
-  return is_there(repository / "build/kernel" / flavour / "vmlinux");
+  return is_there(KernelRef(flavour).dir(repository) / "vmlinux");
 }
 
 std::string default_kernel(const fs::path& repository) {
@@ -120,7 +120,7 @@ std::string default_kernel(const fs::path& repository) {
     std::error_code error;
     return source != nullptr && fs::exists(source, error) ? "lab" : "stock";
   }
-  const fs::path builds = repository / "build/kernel";
+  const fs::path builds = KernelRef::links_dir(repository);
   return !is_there(builds / "stock") && is_there(builds / "lab") ? "lab" : "stock";
 }
 
@@ -170,7 +170,7 @@ std::string lacks_part(const KernelBuild& build, const std::string& part) {
 
 KernelBuild load_kernel(const fs::path& repository, const std::string& flavour) {
   refuse_unknown(repository, flavour);
-  return read_kernel(repository / "build/kernel" / flavour, flavour,
+  return read_kernel(KernelRef(flavour).dir(repository), flavour,
                      fmt::format("run `{}`", command_for_kernel(flavour)));
 }
 

@@ -25,43 +25,25 @@ bool is_known_variant(const fs::path& repository, const std::string& variant) {
 
 }  // namespace
 
-std::string debian_version_of(const std::string& name) {
-  static const Pattern with_version(R"(debian-([0-9]+\.[0-9]+))");
-  if (name == "debian") return kDefaultDebianVersion;
-  const auto match = with_version.whole(name);
-  return match ? match->groups[1] : "";
-}
-
-std::string debian_name_for(const std::string& version) {
-  return version == kDefaultDebianVersion ? "debian" : "debian-" + version;
-}
-
-bool is_built_on_demand(const std::string& name) {
-  return name.find('@') != std::string::npos || is_debian_name(name);
-}
-
-std::string variant_of(const std::string& kernel, const std::string& variant) {
-  if (!is_debian_name(kernel)) return kernel + variant;
-  return variant == "@none" ? kernel : "stock" + variant;
-}
-
 std::string unpatched_name_of(const KernelBuild& build) {
-  return is_debian_stock(build) ? debian_name_for(source_of(build))
-                                : build.info.value("flavour", build.flavour) + "@none";
+  return is_debian_stock(build)
+             ? KernelRef::debian(source_of(build)).name()
+             : KernelRef(build.info.value("flavour", build.flavour)).with_variant("none").name();
 }
 
 bool names_kernel(const std::string& name, const KernelBuild& build) {
   if (name == build.flavour) return true;
-  if (name == "stock@none") return is_debian_name(build.flavour);
-  return is_debian_name(name) && is_debian_stock(build) && !has_patches(build) &&
-         source_of(build) == debian_version_of(name);
+  const KernelRef kernel(name);
+  if (kernel == KernelRef("stock").with_variant("none")) return is_debian_name(build.flavour);
+  return kernel.is_debian() && is_debian_stock(build) && !has_patches(build) &&
+         source_of(build) == kernel.debian_version();
 }
 
 std::string kernel_name_error(const fs::path& repository, const std::string& name) {
   if (std::string error = flavour_problem(repository, name); !error.empty()) return error;
-  const size_t at = name.find('@');
-  if (at == std::string::npos || kernel_is_built(repository, name) ||
-      is_known_variant(repository, name.substr(at + 1)))
+  const KernelRef kernel(name);
+  if (!kernel.has_variant() || kernel_is_built(repository, name) ||
+      is_known_variant(repository, kernel.variant()))
     return "";
   return "no such variant: after @, use none, fixes, a part of the series or a planted defect";
 }

@@ -22,21 +22,6 @@ KernelBuild build_of(const char* name, const char* flavour, const char* version,
   return build;
 }
 
-TEST(KernelName, DebianHasAVersion) {
-  EXPECT_EQ(debian_version_of("debian-7.3"), "7.3");
-  EXPECT_THAT(read_file(repository_root() / "kernel-config/lib/common.sh"),
-              HasSubstr("\ndefault_version=" + debian_version_of("debian") + "\n"));
-  for (const char* other :
-       {"stock", "debian-", "debian-7", "debian@none", "debian-bug-x-bad", "debian-7.3-prefixes"})
-    EXPECT_FALSE(is_debian_name(other)) << other;
-}
-
-TEST(KernelName, VariantsOfDebianAreThoseOfStock) {
-  EXPECT_EQ(variant_of("debug", "@none"), "debug@none");
-  EXPECT_EQ(variant_of("debian-7.3", "@none"), "debian-7.3");
-  EXPECT_EQ(variant_of("debian", "@05"), "stock@05");
-}
-
 TEST(KernelName, UnpatchedKernelKeepsVersionAndFlavour) {
   EXPECT_EQ(unpatched_name_of(build_of("stock@05", "stock", "6.12", 61)), "debian");
   EXPECT_EQ(unpatched_name_of(build_of("stock", "stock", "7.3", 83)), "debian-7.3");

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/paths.h"
 #include "base/strings.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/series_build.h"
 
 namespace o2lab {
@@ -99,7 +100,7 @@ std::vector<ChangedLine> PatchBuilds::lines() const {
 
 std::vector<std::string> PatchBuilds::warnings(size_t patches) {
   std::vector<std::string> out;
-  std::istringstream in(read_file_or_empty(repository_ / "build/kernel" / kernel(patches) / "warnings"));
+  std::istringstream in(read_file_or_empty(KernelRef(kernel(patches)).dir(repository_) / "warnings"));
   for (std::string line; std::getline(in, line);)
     for (const std::string& path : paths_) {
       const size_t colon = line.find(':');

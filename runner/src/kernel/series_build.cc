@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/process.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_ref.h"
 
 namespace o2lab {
 
@@ -114,8 +115,8 @@ bool source_is_set() {
 
 std::map<std::string, std::string> same_source(const fs::path& repository, const std::string& flavour) {
   if (source_is_set()) return {};
-  const std::string base = flavour.substr(0, flavour.find('@'));
-  if (!fs::exists(repository / "build/kernel" / base / "build.json")) return {};
+  const std::string base = KernelRef(flavour).base().name();
+  if (!fs::exists(KernelRef(base).dir(repository) / "build.json")) return {};
   const std::string source = source_of(load_kernel(repository, base));
   if (source.empty()) return {};
   return {{"KERNEL_SRC", source}};

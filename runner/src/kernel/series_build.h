@@ -29,11 +29,6 @@ std::string run_build_script(const fs::path& repository, const std::vector<std::
 /// if the user has set KERNEL_SRC or there is no build yet.
 std::map<std::string, std::string> same_source(const fs::path& repository, const std::string& flavour);
 
-/// Name in build/kernel of the build with the modules of every prefix (kernel-config/lib/prefixes.sh).
-inline std::string prefixes_build(const std::string& flavour) {
-  return flavour + "-prefixes";
-}
-
 /// Runs kernel-config/build.sh for `o2lab series` and `o2lab repro`.
 class SeriesBuild {
  public:

@@ -7,6 +7,7 @@
 #include <memory>
 
 #include "caseapi/servers.h"
+#include "kernel/kernel_ref.h"
 #include "stack/topology_file.h"
 #include "worker/host_info.h"
 
@@ -22,11 +23,6 @@ constexpr double kBusyPerCore = 6;
 /// Weight of nodes that wait less: lockdep and KASAN check every lock and every memory access, and a cluster
 /// manager has about ten daemons. With both, 15 nodes on two cores did not get Pacemaker up in five minutes.
 constexpr int kWeight = 2;
-
-bool instrumented(const std::string& flavour) {
-  const std::string base = flavour.substr(0, flavour.find('@'));
-  return base == "debug" || base == "kasan";
-}
 
 /// A plain Debian server (caseapi/servers.h): its memory, and its weight, as it boots for minutes without
 /// KVM.
@@ -44,13 +40,14 @@ constexpr uint64_t kOfKasan = 512 << 20;
 HostShare share_of(const CaseSpec& spec, const Topology& topology, const std::string& flavour_of_run) {
   if (spec.nodes == 0) return {kServers * (kMemoryOfServer + kOfQemu), kServers * kWeightOfServer};
   const std::map<int, std::string> others = kernels_in(spec, topology, flavour_of_run);
-  const uint64_t memory = flavour_in(spec, flavour_of_run).starts_with("kasan")
+  const uint64_t memory = KernelRef(flavour_in(spec, flavour_of_run)).has_kasan()
                               ? std::max<uint64_t>(topology.memory, kOfKasan)
                               : topology.memory;
   HostShare out{static_cast<uint64_t>(spec.nodes) * (memory + kOfQemu), 0};
   for (int node = 1; node <= spec.nodes; ++node) {
     const auto other = others.find(node);
-    const bool slow = instrumented(other == others.end() ? flavour_in(spec, flavour_of_run) : other->second);
+    const bool slow =
+        KernelRef(other == others.end() ? flavour_in(spec, flavour_of_run) : other->second).is_instrumented();
     out.vcpus += topology.vcpus * (slow ? kWeight : 1) * (topology.image == "default" ? 1 : kWeight);
   }
   return out;

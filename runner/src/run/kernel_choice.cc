@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "run/kernel_choice.h"
 
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/node_builds.h"
 
 namespace o2lab {
@@ -10,8 +10,8 @@ void ensure_kernel_built(const fs::path& repository, const std::string& kernel, 
                          std::FILE* say) {
   // On the other host of --connect, a kernel is a folder that was sent, not a link to a build of that host.
   std::error_code error;
-  const bool was_sent = fs::is_directory(fs::symlink_status(repository / "build/kernel" / kernel, error));
-  if (is_built_on_demand(kernel) && !was_sent && flavour_problem(repository, kernel).empty())
+  const bool was_sent = fs::is_directory(fs::symlink_status(KernelRef(kernel).dir(repository), error));
+  if (KernelRef(kernel).is_built_on_demand() && !was_sent && flavour_problem(repository, kernel).empty())
     build_kernel(repository, kernel, stop, say);
   load_kernel(repository, kernel);
 }

@@ -8,6 +8,7 @@
 #include "base/paths.h"
 #include "base/toml_reader.h"
 #include "base/user_text.h"
+#include "kernel/kernel_ref.h"
 #include "stack/file_systems.h"
 #include "stack/stack.h"
 
@@ -66,20 +67,12 @@ void read_stack(const TomlReader& in, Topology& out) {
     in.refuse("dlm.protocol", "\"{}\" is not a DLM protocol; use \"tcp\" or \"sctp\"", out.dlm_protocol);
 }
 
-bool is_kernel_name(const std::string& name) {
-  const auto plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.';
-  };
-  return std::count(name.begin(), name.end(), '@') <= 1 && !name.ends_with('@') &&
-         std::all_of(name.begin(), name.end(), [&](char c) { return plain(c) || c == '@'; });
-}
-
 void read_kernels(const TomlReader& in, Topology& out) {
   in.strings("node.kernels", out.kernels);
   if (out.kernels.size() > static_cast<size_t>(out.nodes))
     in.refuse("node.kernels", "{} kernels for {} nodes", out.kernels.size(), out.nodes);
   for (const std::string& name : out.kernels)
-    if (!is_kernel_name(name))
+    if (!KernelRef(name).is_well_formed())
       in.refuse("node.kernels",
                 "\"{}\" is not a kernel name: use FLAVOUR, FLAVOUR@PART, @PART or \"\" for the run's kernel",
                 name);

@@ -18,6 +18,7 @@
 #include "console/stack_lines.h"
 #include "disk/nbdkit_disk_path.h"
 #include "judge/lock_state.h"
+#include "kernel/kernel_ref.h"
 #include "vm/clock_library.h"
 #include "vm/memory_dump.h"
 #include "worker/case_bundle.h"
@@ -126,7 +127,7 @@ class BundleContents {
   }
 
   void kernel(const KernelBuild& build) {
-    const std::string to = fmt::format("build/kernel/{}/", build.flavour);
+    const std::string to = KernelRef(build.flavour).dir().native() + "/";
     const fs::path& dir = build.dir;
     for (const char* name : {"build.json", "config", "release", "vmlinux", "bzImage", "initrd",
                              "modules.erofs", "vmlinux.debug"}) {

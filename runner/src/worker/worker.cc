@@ -14,6 +14,7 @@
 #include "base/valid_text.h"
 #include "judge/clock_doubt.h"
 #include "judge/failure_signature.h"
+#include "kernel/kernel_ref.h"
 #include "worker/attempt.h"
 #include "worker/json_lines.h"
 #include "worker/smaller_schedule.h"
@@ -166,7 +167,7 @@ CaseResult Worker::run(const RegisteredCase& requested, const Trial& trial) {
   const RegisteredCase test_case = case_for(requested, trial);
   modules_.reset();
   if (trial.prefix >= 0)
-    modules_ = load_prefixes(options.repository / "build/kernel" / trial.kernel, "run the command again")
+    modules_ = load_prefixes(KernelRef(trial.kernel).dir(options.repository), "run the command again")
                    .at(static_cast<size_t>(trial.prefix));
   if (trial.boots) swapped_.power_off();
   CaseResult result;
@@ -263,8 +264,8 @@ void Worker::write_case_bundle(const RegisteredCase& test_case, const fs::path& 
     // build.
     std::optional<KernelBuild> of_modules;
     if (modules_)
-      source.kernel = &of_modules.emplace(
-          read_kernel(modules_->dir, modules_->flavour + "@" + modules_->part, "build it again"));
+      source.kernel = &of_modules.emplace(read_kernel(
+          modules_->dir, KernelRef(modules_->flavour).with_variant(modules_->part).name(), "build it again"));
     for (const auto& [node, flavour] : result.kernels) source.kernels[node] = &lab_.kernel(flavour);
     source.images.push_back(&lab_.image("default"));
     if (topology.image != "default") source.images.push_back(&lab_.image(topology.image));

@@ -15,6 +15,7 @@
 #include "base/pattern.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/patch_builds.h"
 #include "kernel/series_build.h"
 
@@ -50,18 +51,15 @@ bool is_number(const std::string& text) {
 }  // namespace
 
 std::string bisect_link(const std::string& name) {
-  return fmt::format("bisect-{}-{}", ::getpid(), name);
+  return KernelRef::for_bisection(::getpid(), name).name();
 }
 
 void remove_dead_links(const fs::path& builds) {
-  static const Pattern ours("bisect-([0-9]{1,9})-.*");
   std::error_code error;
   std::vector<fs::path> dead;
   for (fs::directory_iterator at(builds, error), end; !error && at != end; at.increment(error)) {
-    const std::string name = at->path().filename().native();
-    const auto found = ours.whole(name);
-    if (at->is_symlink(error) && found && ::kill(std::stoi(found->groups[1]), 0) != 0 && errno == ESRCH)
-      dead.push_back(at->path());
+    const std::optional<pid_t> pid = KernelRef(at->path().filename().native()).bisection_pid();
+    if (at->is_symlink(error) && pid && ::kill(*pid, 0) != 0 && errno == ESRCH) dead.push_back(at->path());
   }
   for (const fs::path& link : dead) fs::remove(link, error);
 }
@@ -81,7 +79,7 @@ BisectLine::BisectLine(fs::path repository, const std::string& series, std::stri
     read_series(fs::is_directory(chosen, error) ? chosen / "series" : chosen);
   }
   if (patches_.empty()) fail(ErrorKind::input, "{}: no patch: there is nothing to bisect", series_);
-  remove_dead_links(repository_ / "build/kernel");
+  remove_dead_links(KernelRef::links_dir(repository_));
 }
 
 BisectLine::~BisectLine() {
@@ -192,13 +190,13 @@ const StepKernel& BisectLine::build(size_t step, std::FILE* say) {
   const fs::path series = dir_ / fmt::format("series-{}", step);
   write_file(series, text);
   const std::string link = bisect_link(std::to_string(step));
-  for (const std::string& name : {link, prefixes_build(link)})
-    links_.push_back(repository_ / "build/kernel" / name);
+  for (const std::string& name : {link, KernelRef(link).with_prefixes().name()})
+    links_.push_back(KernelRef(name).dir(repository_));
   SeriesBuild(repository_, series.native(), stop_, link).build(flavour_, say);
   StepKernel kernel;
-  kernel.name = fmt::format("{}@{}", flavour_, fs::path(patch(step)).stem().native());
-  kernel.build = prefixes_build(link);
-  const auto prefixes = load_prefixes(repository_ / "build/kernel" / kernel.build, "run the command again");
+  kernel.name = KernelRef(flavour_).with_variant(fs::path(patch(step)).stem().native()).name();
+  kernel.build = KernelRef(link).with_prefixes().name();
+  const auto prefixes = load_prefixes(KernelRef(kernel.build).dir(repository_), "run the command again");
   kernel.prefix = prefixes.at(step == 0 ? 0 : 1);
   return kernels_.emplace(step, std::move(kernel)).first->second;
 }

@@ -10,7 +10,7 @@
 #include "commands/bisect/bisect.h"
 #include "commands/bisect/bisect_line.h"
 #include "commands/bisect/bisect_record.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/series_build.h"
 #include "report/json.h"
 #include "report/stored_runs.h"
@@ -150,7 +150,7 @@ int judge_commit(const BisectOptions& options, const StopFd& stop) {
     fail(ErrorKind::input, "o2lab bisect --step: say by --verdict or --console how the failure shows");
   require_host(options.run.results);
   require_image(options.run, options.run.topology, one.spec);
-  const BuildLink built(options.run.repository / "build/kernel");
+  const BuildLink built(KernelRef::links_dir(options.run.repository));
   const std::string link = build(options, flavour_in(one.spec, options.run.flavour), built.name(), stop);
   if (link.empty()) return kCannotTell;
   RunOptions run_options = options.run;

@@ -16,7 +16,7 @@
 #include "cli/plan.h"
 #include "cli/selection.h"
 #include "commands/nightly/balance.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 #include "report/json.h"
 #include "run/kernel_choice.h"
 #include "stats/statistics.h"

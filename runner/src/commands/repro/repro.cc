@@ -16,7 +16,7 @@
 #include "commands/repro/repro_each.h"
 #include "commands/repro/repro_trial.h"
 #include "kernel/builds.h"
-#include "kernel/kernel_name.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/series_build.h"
 #include "report/json.h"
 #include "report/setup_text.h"
@@ -45,7 +45,7 @@ const char* side(bool bad) {
 }
 
 std::string link_of(const Bug& bug, const std::string& flavour, bool bad) {
-  return fmt::format("{}-bug-{}-{}", flavour, bug.id, side(bad));
+  return KernelRef(flavour).for_bug(bug.id, bad).name();
 }
 
 /// Reproduces one bug, from building its kernels to the answer.

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/valid_text.h"
+#include "kernel/kernel_ref.h"
 
 namespace o2lab {
 
@@ -162,7 +163,7 @@ int ReproTrial::exit_code() const {
 }
 
 bool is_needed(const std::string& piece, const std::string& kernel) {
-  const std::string folder = fmt::format("build/kernel/{}/", kernel);
+  const std::string folder = KernelRef(kernel).dir().native() + "/";
   if (!piece.starts_with(folder)) return piece.starts_with("build/image/") || piece.starts_with("lab/");
   // A flavour is named debug as well, so ignore the folder.
   const std::string name = piece.substr(folder.size());

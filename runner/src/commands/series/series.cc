@@ -18,6 +18,7 @@
 #include "commands/series/matrix.h"
 #include "commands/series/matrix_svg.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_ref.h"
 #include "kernel/series_build.h"
 #include "report/setup_text.h"
 #include "report/summary_line.h"
@@ -39,6 +40,10 @@ struct SeriesOptions : CaseChoice {
   bool fresh = false;
   bool json = false;
 };
+
+std::string prefixes_build(const std::string& flavour) {
+  return KernelRef(flavour).with_prefixes().name();
+}
 
 /// Runs cases at every prefix of the series. A lab runs a row from its first cell to its last, on the same
 /// nodes.
@@ -102,7 +107,7 @@ void Series::check_parts(const std::vector<SeriesPart>& parts) const {
 
 void Series::load() {
   for (const std::string& flavour : flavours_) {
-    const fs::path dir = options_.run.repository / "build/kernel" / prefixes_build(flavour);
+    const fs::path dir = KernelRef(flavour).with_prefixes().dir(options_.run.repository);
     const std::vector<ModulePrefix> prefixes =
         load_prefixes(dir, "run `kernel-config/build.sh --prefixes` with KERNEL=" + flavour);
     if (matrix_.prefixes.empty()) matrix_.prefixes = prefixes;

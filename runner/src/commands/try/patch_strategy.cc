@@ -10,6 +10,7 @@
 #include "base/strings.h"
 #include "base/valid_text.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_ref.h"
 #include "run/admission.h"
 #include "run/first_lines.h"
 #include "run/worker_pool.h"
@@ -64,8 +65,8 @@ PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, Patc
   if (probes_.empty()) return;
   const std::string& patched = builds.kernel(options.trials.patches);
   const fs::path dir = probes_.add_to_kernel(load_kernel(run.repository, patched).dir);
-  probed_ = patched + "-probes";
-  const fs::path link = run.repository / "build/kernel" / probed_;
+  probed_ = KernelRef(patched).with_probes().name();
+  const fs::path link = KernelRef(probed_).dir(run.repository);
   fs::remove(link);
   fs::create_directory_symlink(dir, link);
 }

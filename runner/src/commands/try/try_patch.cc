@@ -12,6 +12,7 @@
 #include "base/installed.h"
 #include "base/shell_words.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_ref.h"
 #include "run/run_trials.h"
 
 namespace o2lab {
@@ -73,9 +74,10 @@ std::string compiler_words(std::string text) {
 }  // namespace
 
 std::string base_as_built(const std::string& base, const std::string& flavour) {
-  const std::string named = base.substr(0, base.find('@'));
+  const KernelRef kernel(base);
+  const std::string named = kernel.base().name();
   if (named == flavour || flavour == "stock") return base;
-  return named == "stock" ? flavour + base.substr(named.size()) : base + ", flavour " + flavour;
+  return named == "stock" ? kernel.with_base(flavour).name() : base + ", flavour " + flavour;
 }
 
 std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs) {
