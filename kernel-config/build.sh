@@ -18,7 +18,7 @@ trap 'on_exit $?' EXIT
 
 usage() {
   cat <<'TEXT'
-usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config | --prefixes | --modules | --whole | --files DIR PATH...]
+usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --entries | --config | --prefixes | --modules | --whole | --files DIR PATH...]
 
   KERNEL      the flavour to build: stock (Debian's binary kernel with fs/ocfs2 rebuilt), lab, debug, or any other of --flavours;
               default: stock, or lab for a tree or tarball. debian or debian-VERSION is Debian's unpatched kernel, regardless of
@@ -38,6 +38,7 @@ usage: [VARIABLE=VALUE...] build.sh [--flavours | --parts | --patches | --config
   --flavours  print the valid values of KERNEL
   --parts     print the parts of the series, one per line: name, number of patches, title
   --patches   print the patches for the selected source, one per line: part, path
+  --entries   print the files that SERIES names, without fixes and without choosing versions, one per line: part, path
   --config    only generate the configuration of a flavour that is built from source, and print its path; takes seconds
   --prefixes  also build the modules after each part of the series (`# part NAME: TITLE` in the series file), all for the same
               vmlinux; the link is build/kernel/FLAVOUR-prefixes
@@ -79,6 +80,11 @@ case ${1:-} in
     series_load
     if [[ $1 == --patches ]]; then patches_of_source >/dev/null; fi
     "${1#--}_print"
+    exit 0
+    ;;
+  --entries)
+    mode=entries
+    series_read
     exit 0
     ;;
   --config | --prefixes | --modules | --whole) mode=${1#--} ;;

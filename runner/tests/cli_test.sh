@@ -154,7 +154,7 @@ refused 'try: no such base' 2 '--base nope: no such kernel' try --base nope "$re
 refused 'bisect: no case' 2 'name one case' bisect
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
 refused 'bisect: ends the wrong way round' 2 'a defect comes after --good and up to --bad' bisect --good 01 --bad none "$any"
-refused 'bisect: no such end' 2 'nope: neither part nor patch' bisect --good nope "$any"
+refused 'bisect: no such end' 2 'nope: neither a part nor a patch' bisect --good nope "$any"
 refused 'bisect: nothing to resume' 2 'wants the directory of a bisection' bisect --resume "$tmp"
 refused 'bisect --step: bad usage is no verdict for git' 202 '--frobnicate' bisect --step --frobnicate
 refused 'bisect --step: neither is an unknown case' 200 'name one case in full' bisect --step Nope

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
 #include "base/fd.h"
-#include "base/temporary_dir.h"
-#include "kernel/changed_lines.h"
 
 namespace o2lab {
 
@@ -55,34 +52,5 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PatchFit, outcome, patch, reason, offset, fuz
 
 /// Whether the nodes would boot the same bytes from these two folders of build/kernel.
 bool boot_the_same(const fs::path& one, const fs::path& other);
-
-/// The kernels of one posting on one base, by kernel-config/try.sh. Progress goes to stderr.
-class PatchBuilds {
- public:
-  /// `base` and `whole`: see try.sh.
-  PatchBuilds(fs::path repository, std::string base, bool whole, const StopFd& stop);
-
-  const fs::path& scratch() const { return scratch_.path(); }
-  /// Must come first.
-  PatchFit apply(const Posting& posting);
-  /// Builds the base with the first so many patches, and returns its name in build/kernel. Throws a kernel
-  /// error with the compiler's line if they do not compile.
-  const std::string& kernel(size_t patches);
-  std::vector<ChangedLine> lines() const;
-  /// What the compiler says of the changed files with so many patches, and not without.
-  std::vector<std::string> new_warnings(size_t patches);
-
- private:
-  std::string run(const std::string& step, const std::string& argument) const;
-  std::vector<std::string> warnings(size_t patches);
-
-  const fs::path repository_;
-  const std::string base_;
-  const bool whole_;
-  const StopFd& stop_;
-  const TemporaryDir scratch_;
-  std::vector<std::string> paths_;
-  std::map<size_t, std::string> kernels_;
-};
 
 }  // namespace o2lab

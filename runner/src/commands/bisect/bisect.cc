@@ -19,7 +19,9 @@
 #include "cli/case_names.h"
 #include "cli/make_ready.h"
 #include "cli/selection.h"
+#include "cluster/module_swap.h"
 #include "commands/bisect/bisect_line.h"
+#include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_record.h"
 #include "run/first_lines.h"
 #include "run/run_trials.h"
@@ -43,6 +45,11 @@ const RegisteredCase& the_case(const std::string& name) {
   return *out;
 }
 
+struct StepKernel {
+  std::string name, build;
+  ModulePrefix prefix;
+};
+
 /// NoisyBisect numbers the steps from the end that passes to the end that fails; BisectLine counts patches.
 class Bisection : public Strategy {
  public:
@@ -60,6 +67,7 @@ class Bisection : public Strategy {
 
  private:
   void read_request();
+  const StepKernel& build(size_t patches, std::FILE* progress);
   void lay_out();
   void weigh();
   std::optional<bool> shows_sought(const BisectTrial& trial) const;
@@ -84,6 +92,9 @@ class Bisection : public Strategy {
   const RegisteredCase* case_ = nullptr;
   fs::path run_dir_;
   std::optional<BisectLine> line_;
+  std::optional<KernelBuilder> builder_;
+  std::optional<BisectLinks> links_;
+  std::map<size_t, StepKernel> kernels_;
   std::optional<BisectRecord> record_;
   std::vector<size_t> line_steps_;  ///< number of patches at each step, fewest first
   std::optional<NoisyBisect> search_;
@@ -111,8 +122,9 @@ void Bisection::read_request() {
   case_ = &the_case(record_ ? asked().test : options_.patterns.front());
   const std::string series = record_ ? asked().series : options_.series;
   const std::string kernel = record_ ? asked().kernel : flavour_in(case_->spec, options_.run.flavour);
-  if (record_) ::setenv("KERNEL_SRC", asked().source.c_str(), 1);  // read by the builds
-  line_.emplace(options_.run.repository, series, kernel, run_dir_ / "bisect", stop_);
+  builder_.emplace(options_.run.repository, stop_, record_ ? std::optional(asked().source) : std::nullopt);
+  line_ = BisectLine::read(*builder_, series, kernel);
+  links_.emplace(options_.run.repository);
   if (record_) {
     if (!line_->has_key(asked().key))
       fail(ErrorKind::input, "{}: {} has other patches now: begin anew", wanted.resume, series);
@@ -149,6 +161,18 @@ void Bisection::read_request() {
     fail(ErrorKind::input, "{}: gives its nodes several kernels, so there is none to bisect", asked().test);
 }
 
+const StepKernel& Bisection::build(size_t patches, std::FILE* progress) {
+  if (const auto built = kernels_.find(patches); built != kernels_.end()) return built->second;
+  const KernelRef link = links_->add(std::to_string(patches));
+  builder_->build_first_patches(asked().kernel, line_->patches(), patches, run_dir_ / "bisect", link,
+                                progress);
+  const auto prefixes =
+      load_prefixes(link.with_prefixes().dir(options_.run.repository), "run the command again");
+  return kernels_[patches] = {
+             KernelRef(asked().kernel).with_variant(fs::path(line_->patch(patches)).stem()).name(),
+             link.with_prefixes().name(), prefixes.at(patches == 0 ? 0 : 1)};
+}
+
 void Bisection::lay_out() {
   const std::set<size_t> ends = line_->part_ends();
   for (size_t patches = asked().low; patches <= asked().high; ++patches)
@@ -160,7 +184,7 @@ void Bisection::lay_out() {
   if (!asked().fix) needs.push_back(case_->spec.part);
   for (const std::string& part : needs)
     for (size_t step = 0; step < line_steps_.size(); ++step)
-      if (patches_at(step) < line_->first_for(part) && search_->can_tell(step))
+      if (patches_at(step) < line_->first_step_with(part) && search_->can_tell(step))
         cannot_tell(step, fmt::format("the case needs part {}", part));
 }
 
@@ -223,15 +247,15 @@ std::optional<size_t> Bisection::next_built_step() {
   // may not build at all.
   const auto cost = [&](size_t step) {
     const size_t patches = patches_at(step);
-    return line_->is_built(patches) ? (at_ == step ? 1 : 1.2) : ends.count(patches) > 0 ? 3.0 : 4.0;
+    return kernels_.contains(patches) ? (at_ == step ? 1 : 1.2) : ends.count(patches) > 0 ? 3.0 : 4.0;
   };
   for (auto step = search_->next(cost); step && !stop_.raised(); step = search_->next(cost)) {
     const size_t patches = patches_at(*step);
     at_.reset();
-    if (!line_->is_built(patches)) fmt::print("o2lab: building {}\n", line_->name(patches));
+    if (!kernels_.contains(patches)) fmt::print("o2lab: building {}\n", line_->name(patches));
     std::fflush(stdout);
     try {
-      line_->build(patches, has_built_ ? nullptr : stdout);  // the first one may take many minutes
+      build(patches, has_built_ ? nullptr : stdout);  // the first one may take many minutes
       has_built_ = true;
       return at_ = step;
     } catch (const Error& error) {
@@ -248,7 +272,7 @@ std::optional<Trial> Bisection::next(const Trial*) {
   const std::optional<size_t> step = next_built_step();
   if (!step) return std::nullopt;
   const size_t patches = patches_at(*step);
-  const StepKernel& kernel = line_->build(patches, nullptr);
+  const StepKernel& kernel = build(patches, nullptr);
   const size_t number = record_->trials().size();
   return Trial{.test = case_->full_name(),
                .repetition = static_cast<unsigned>(number),
@@ -262,7 +286,7 @@ void Bisection::take(const Trial& trial, CaseResult& result) {
   const auto step = static_cast<size_t>(trial.side);
   const size_t patches = patches_at(step);
   result.name = case_->spec.name;
-  result.flavour = line_->build(patches, nullptr).name;
+  result.flavour = build(patches, nullptr).name;
   if (stop_.raised() && !result.has_verdict()) return;
   BisectTrial seen{
       patches,    name_of(result.verdict),     result.verdict == Verdict::pass ? "" : result.reason(),
@@ -392,7 +416,7 @@ int Bisection::run() {
   }
   RunOptions options = options_.run;
   options.run_id = run_dir_.filename().native();
-  options.flavour = line_->build(patches_at(*first), nullptr).build;
+  options.flavour = build(patches_at(*first), nullptr).build;
   options.topology = asked().topology;
   options.seed = asked().seed;
   options.shrink = 0;

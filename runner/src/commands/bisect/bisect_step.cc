@@ -8,10 +8,10 @@
 #include "bugs/bug.h"
 #include "cli/selection.h"
 #include "commands/bisect/bisect.h"
-#include "commands/bisect/bisect_line.h"
+#include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_record.h"
+#include "kernel/kernel_builder.h"
 #include "kernel/kernel_ref.h"
-#include "kernel/series_build.h"
 #include "report/json.h"
 #include "report/stored_runs.h"
 #include "report/text.h"
@@ -43,37 +43,14 @@ const RegisteredCase& the_case(const BisectOptions& options) {
   fail(ErrorKind::input, "o2lab bisect --step CASE: name one case in full: see {} list", typed_program());
 }
 
-/// A link in build/kernel that the destructor deletes; the build stays in the cache.
-class BuildLink {
- public:
-  explicit BuildLink(const fs::path& builds) : name_(bisect_link("step")), path_(builds / name_) {
-    remove_dead_links(builds);
-  }
-  ~BuildLink() {
-    std::error_code ignored;
-    fs::remove(path_, ignored);
-  }
-  BuildLink(const BuildLink&) = delete;
-  BuildLink& operator=(const BuildLink&) = delete;
-  const std::string& name() const { return name_; }
-
- private:
-  std::string name_;
-  fs::path path_;
-};
-
 /// Builds the commit and returns the name of the build; empty if it does not build.
 std::string build(const BisectOptions& options, const std::string& flavour, const std::string& link,
                   const StopFd& stop) {
   if (is_debian_name(flavour))
     fail(ErrorKind::input, "bisect --step: kernel {} is not built from this tree: use --kernel lab", flavour);
   try {
-    run_build_script(options.run.repository, {"kernel-config/build.sh"},
-                     {{"KERNEL", flavour},
-                      {"KERNEL_SRC", fs::current_path().native()},
-                      {"SERIES", "none"},
-                      {"KERNEL_LINK", link}},
-                     stop, stdout);
+    KernelBuilder(options.run.repository, stop)
+        .build_tree(flavour, fs::current_path(), KernelRef(link), stdout);
     return link;
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::kernel) throw;
@@ -150,8 +127,9 @@ int judge_commit(const BisectOptions& options, const StopFd& stop) {
     fail(ErrorKind::input, "o2lab bisect --step: say by --verdict or --console how the failure shows");
   require_host(options.run.results);
   require_image(options.run, options.run.topology, one.spec);
-  const BuildLink built(KernelRef::links_dir(options.run.repository));
-  const std::string link = build(options, flavour_in(one.spec, options.run.flavour), built.name(), stop);
+  BisectLinks links(options.run.repository);
+  const std::string link =
+      build(options, flavour_in(one.spec, options.run.flavour), links.add("step").name(), stop);
   if (link.empty()) return kCannotTell;
   RunOptions run_options = options.run;
   run_options.flavour = link;

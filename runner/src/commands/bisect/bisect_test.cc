@@ -2,12 +2,14 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
 #include "base/paths.h"
 #include "commands/bisect/bisect_line.h"
+#include "commands/bisect/bisect_links.h"
 #include "commands/bisect/bisect_record.h"
 
 namespace o2lab {
@@ -24,7 +26,10 @@ class BisectLineTest : public testing::Test {
     for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
       write_file(dir_ / name, fmt::format("why\n---\n--- a/{0}\n+++ b/{0}\n@@ -1 +1 @@\n-a\n+b\n", name));
   }
-  BisectLine line() { return {repository_root(), dir_.native(), "lab", dir_ / "work", stop_}; }
+  BisectLine read(const fs::path& series) {
+    return BisectLine::read(KernelBuilder(repository_root(), stop_), series, "lab");
+  }
+  BisectLine line() { return read(dir_); }
   fs::path dir_;
   StopFd stop_;
 };
@@ -47,18 +52,24 @@ TEST_F(BisectLineTest, AFolderOfPatchesIsALineByName) {
   EXPECT_EQ(patches.name(0), "none");
   EXPECT_EQ(patches.name(2), "0002-b.patch");
   EXPECT_THAT(patches.part_ends(), ElementsAre(0, 4));
-  EXPECT_EQ(patches.first_for("10"), 0u) << "without parts nobody can tell";
+  EXPECT_EQ(patches.first_step_with("10"), 0u) << "without parts nobody can tell";
   EXPECT_EQ(patches.find("0"), 0u) << "not 0001-a.patch";
 }
 
-TEST_F(BisectLineTest, LinksOfBisectionsThatAreGoneAreRemoved) {
-  const std::string dead = fmt::format("bisect-{}-3", 999999999);  // above any pid_max
-  for (const std::string& name : {dead, bisect_link("3"), std::string("bisect-mine")})
-    fs::create_symlink("/nowhere", dir_ / name);
-  remove_dead_links(dir_);
-  EXPECT_FALSE(fs::is_symlink(dir_ / dead));
-  EXPECT_TRUE(fs::is_symlink(dir_ / bisect_link("3")));
-  EXPECT_TRUE(fs::is_symlink(dir_ / "bisect-mine"));
+TEST_F(BisectLineTest, RemovesOwnLinksAndThoseOfDeadBisections) {
+  const fs::path dead = KernelRef::for_bisection(999999999, "3").dir(dir_);  // above any pid_max
+  const fs::path alive = KernelRef::for_bisection(::getpid(), "3").dir(dir_);
+  const fs::path of_user = KernelRef("bisect-mine").dir(dir_);
+  fs::create_directories(KernelRef::links_dir(dir_));
+  for (const fs::path& link : {dead, alive, of_user}) fs::create_symlink("/nowhere", link);
+  {
+    BisectLinks links(dir_);
+    EXPECT_FALSE(fs::is_symlink(dead));
+    EXPECT_TRUE(fs::is_symlink(alive));
+    EXPECT_EQ(links.add("3").dir(dir_), alive);
+  }
+  EXPECT_FALSE(fs::is_symlink(alive));
+  EXPECT_TRUE(fs::is_symlink(of_user));
 }
 
 TEST_F(BisectLineTest, ACoverLetterIsNoPatch) {
@@ -72,7 +83,7 @@ TEST_F(BisectLineTest, AnMboxIsALineByItsParts) {
     mbox += fmt::format("From x Mon Sep 17 00:00:00 2001\nSubject: [PATCH {}\n\n{}\n", subject,
                         read_file(dir_ / "0001-a.patch"));
   write_file(dir_ / "thread", mbox);
-  const BisectLine patches(repository_root(), dir_ / "thread", "lab", dir_ / "work", stop_);
+  const BisectLine patches = read(dir_ / "thread");
   EXPECT_EQ(patches.size(), 2u);
   EXPECT_EQ(patches.name(2), "0002-second.patch");
 }
@@ -98,8 +109,8 @@ TEST_F(BisectLineTest, ASeriesHasItsOrderAndParts) {
   EXPECT_EQ(series.find("3"), 3u);
   EXPECT_EQ(series.end_of("y"), 3u);
   EXPECT_EQ(series.end_of("z"), 4u);
-  EXPECT_EQ(series.first_for("y"), 3u);
-  EXPECT_EQ(series.first_for(""), 0u);
+  EXPECT_EQ(series.first_step_with("y"), 3u);
+  EXPECT_EQ(series.first_step_with(""), 0u);
   EXPECT_THROW(series.find("z"), Error);
   EXPECT_THROW(series.find("5"), Error);
 }

@@ -16,8 +16,8 @@
 #include "commands/repro/repro_each.h"
 #include "commands/repro/repro_trial.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_builder.h"
 #include "kernel/kernel_ref.h"
-#include "kernel/series_build.h"
 #include "report/json.h"
 #include "report/setup_text.h"
 #include "report/stored_runs.h"
@@ -81,13 +81,14 @@ class Repro : public Strategy {
 };
 
 void Repro::build_kernels() {
-  SeriesBuild build(options_.run.repository, "", stop_);
+  const KernelBuilder builder(options_.run.repository, stop_);
   for (const bool bad : {true, false}) {
     if (!bad && !trial_.both()) continue;
     const BugKernel& kernel = bad ? trial_.bug().bad : trial_.bug().good;
-    build.build_modules(build_name_of(trial_.bug(), kernel, flavour_), link_of(trial_.bug(), flavour_, bad),
-                        kernel.series_end, kernel.without, kernel.patches, stdout,
-                        kernel.linux_version.empty() ? trial_.bug().linux_version : kernel.linux_version);
+    builder.build_modules(
+        {build_name_of(trial_.bug(), kernel, flavour_), kernel.series_end, kernel.without, kernel.patches,
+         kernel.linux_version.empty() ? trial_.bug().linux_version : kernel.linux_version},
+        KernelRef(flavour_).for_bug(trial_.bug().id, bad), stdout);
     kernels_[bad ? 1 : 0] = load_kernel(options_.run.repository, link_of(trial_.bug(), flavour_, bad));
   }
 }

@@ -18,8 +18,8 @@
 #include "commands/series/matrix.h"
 #include "commands/series/matrix_svg.h"
 #include "kernel/builds.h"
+#include "kernel/kernel_builder.h"
 #include "kernel/kernel_ref.h"
-#include "kernel/series_build.h"
 #include "report/setup_text.h"
 #include "report/summary_line.h"
 #include "run/first_lines.h"
@@ -231,11 +231,11 @@ Strategy::Answer Series::answer(WorkerPool& labs) {
 
 int Series::run() {
   make_rows();
-  SeriesBuild build(options_.run.repository, options_.series, stop_);
-  check_parts(build.parts());
+  const KernelBuilder builder(options_.run.repository, stop_);
+  check_parts(builder.list_parts(options_.series));
   make_ready(options_.run, stop_);
   const TimePoint started = Clock::now();
-  for (const std::string& flavour : flavours_) build.build(flavour, say_);
+  for (const std::string& flavour : flavours_) builder.build_prefixes(flavour, options_.series, say_);
   load();
   fmt::print(say_, "o2lab: modules of {} prefixes for {} in {}\n", matrix_.prefixes.size(),
              fmt::join(flavours_, ", "), human(Clock::now() - started));

@@ -47,7 +47,7 @@ std::string key_of_case(const RunOptions& run, const RegisteredCase& one) {
                      read_file_or_empty(run.repository / one.spec.file));
 }
 
-PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, PatchBuilds& builds,
+PatchStrategy::PatchStrategy(const Options& options, const RunOptions& run, PostingKernels& builds,
                              PatchAnswer& answer, const StopFd& stop)
     : options_(options),
       run_(run),

@@ -9,6 +9,7 @@
 #include "commands/try/patch_answer.h"
 #include "commands/try/patch_memory.h"
 #include "commands/try/patch_progress.h"
+#include "commands/try/posting_kernels.h"
 #include "run/strategy.h"
 #include "worker/run_options.h"
 
@@ -29,7 +30,7 @@ class PatchStrategy : public Strategy {
     std::vector<std::string> words_to_try_case = {};  ///< see the function of that name
   };
   /// The kernels without and with all patches must compile.
-  PatchStrategy(const Options& options, const RunOptions& run, PatchBuilds& builds, PatchAnswer& answer,
+  PatchStrategy(const Options& options, const RunOptions& run, PostingKernels& builds, PatchAnswer& answer,
                 const StopFd& stop);
 
   void begin(WorkerPool& labs) override;
@@ -43,7 +44,7 @@ class PatchStrategy : public Strategy {
 
   const Options options_;
   const RunOptions& run_;
-  PatchBuilds& builds_;
+  PostingKernels& builds_;
   PatchAnswer& answer_;
   const StopFd& stop_;
   const PatchMemory memory_;

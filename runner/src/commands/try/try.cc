@@ -5,6 +5,7 @@
 
 #include "base/installed.h"
 #include "base/paths.h"
+#include "base/temporary_dir.h"
 #include "base/valid_text.h"
 #include "caseapi/case_stacks.h"
 #include "cli/gtest_flags.h"

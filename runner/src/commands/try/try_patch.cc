@@ -95,7 +95,7 @@ std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vec
 
 PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop) {
   RunOptions run = setup.run;
-  PatchBuilds builds(run.repository, setup.base, setup.whole, stop);
+  PostingKernels builds(KernelBuilder(run.repository, stop), setup.base, setup.whole);
   PatchAnswer answer;
   answer.base = setup.base;
   answer.labs = setup.limits.labs;
@@ -105,7 +105,7 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
     words.insert(words.end(), part->begin(), part->end());
   answer.repeat = typed_program() + " " + shell_line(words);
 
-  answer.posting = read_inputs(run.repository, inputs, builds.scratch(), stop);
+  answer.posting = read_inputs(run.repository, inputs, builds.work_dir(), stop);
   answer.fit = builds.apply(answer.posting);
   if (answer.fit.outcome != "applies") return answer;
   for (const std::string& path : answer.fit.paths)

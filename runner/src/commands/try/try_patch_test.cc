@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/shell_words.h"
+#include "base/temporary_dir.h"
 
 namespace o2lab::try_patch_test {
 

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The temporary links that a bisection creates in build/kernel.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kernel/kernel_ref.h"
+
+namespace o2lab {
+
+/// Names the builds of a bisection and deletes their links at the end. The builds stay in the cache.
+class BisectLinks {
+ public:
+  /// Deletes the links that killed bisections have left behind.
+  explicit BisectLinks(fs::path repository);
+  ~BisectLinks();
+  BisectLinks(const BisectLinks&) = delete;
+  BisectLinks& operator=(const BisectLinks&) = delete;
+
+  /// Returns the name for the build of a step. The destructor deletes that link and its with_prefixes() link.
+  KernelRef add(const std::string& step);
+
+ private:
+  const fs::path repository_;
+  std::vector<KernelRef> links_;
+};
+
+}  // namespace o2lab

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/try/posting_kernels.h"
+
+#include <algorithm>
+
+#include "base/paths.h"
+#include "base/strings.h"
+
+namespace o2lab {
+
+PostingKernels::PostingKernels(KernelBuilder builder, std::string base, bool whole_kernel)
+    : builder_(std::move(builder)),
+      work_dir_(cache_dir() / "try/work"),
+      base_{std::move(base), whole_kernel, work_dir_.path()} {}
+
+PatchFit PostingKernels::apply(const Posting& posting) {
+  builder_.apply_posting(base_, posting.dir, stderr);
+  auto fit = nlohmann::json::parse(read_file(work_dir() / "applied.json")).get<PatchFit>();
+  changed_paths_ = fit.paths;
+  return fit;
+}
+
+const std::string& PostingKernels::kernel(size_t patches) {
+  if (const auto built = kernels_.find(patches); built != kernels_.end()) return built->second;
+  return kernels_[patches] = builder_.build_posting(base_, patches, stderr).name();
+}
+
+std::vector<ChangedLine> PostingKernels::lines() const {
+  return changed_lines(read_file(work_dir() / "changes.diff"),
+                       [this](const std::string& file) { return read_file(work_dir() / "new" / file); });
+}
+
+std::vector<std::string> PostingKernels::warnings(size_t patches) {
+  std::vector<std::string> out;
+  const fs::path file = KernelRef(kernel(patches)).dir(builder_.repository()) / "warnings";
+  for (const std::string& line : split_lines(read_file_or_empty(file)))
+    for (const std::string& path : changed_paths_) {
+      const size_t colon = line.find(':');
+      if (fs::path(line.substr(0, colon)).filename() != fs::path(path).filename()) continue;
+      if (const std::string text = path + line.substr(colon); std::ranges::count(out, text) == 0)
+        out.push_back(text);
+    }
+  return out;
+}
+
+std::vector<std::string> PostingKernels::new_warnings(size_t patches) {
+  std::vector<std::string> out = warnings(patches);
+  // Compare without line numbers, because a patch moves lines.
+  for (const std::string& old : warnings(0))
+    std::erase_if(
+        out, [&](const std::string& line) { return line.ends_with(old.substr(old.find(": warning: "))); });
+  return out;
+}
+
+}  // namespace o2lab

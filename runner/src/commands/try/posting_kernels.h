@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The kernels that `o2lab try` compares, and what their builds reveal about the posted patches.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/temporary_dir.h"
+#include "kernel/changed_lines.h"
+#include "kernel/kernel_builder.h"
+#include "kernel/patch_builds.h"
+
+namespace o2lab {
+
+/// The kernels of one posting on one base. Build progress goes to stderr.
+class PostingKernels {
+ public:
+  /// See PostingBase for `base` and `whole_kernel`.
+  PostingKernels(KernelBuilder builder, std::string base, bool whole_kernel);
+
+  const fs::path& work_dir() const { return work_dir_.path(); }
+  /// Applies the patches to the base. Call it before the methods below.
+  PatchFit apply(const Posting& posting);
+  /// Returns the name of the kernel with the first `patches` patches, and builds it on the first call. Throws
+  /// a kernel error with the compiler's message if the patches do not compile.
+  const std::string& kernel(size_t patches);
+  std::vector<ChangedLine> lines() const;
+  /// Returns the compiler warnings that the first `patches` patches add in the changed files.
+  std::vector<std::string> new_warnings(size_t patches);
+
+ private:
+  std::vector<std::string> warnings(size_t patches);
+
+  const KernelBuilder builder_;
+  const TemporaryDir work_dir_;
+  const PostingBase base_;
+  std::vector<std::string> changed_paths_;
+  std::map<size_t, std::string> kernels_;  ///< by number of patches
+};
+
+}  // namespace o2lab

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Builds a base kernel plus patches. All commands call the kernel build scripts through this class.
+#pragma once
+
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kernel/build_script.h"
+#include "kernel/kernel_ref.h"
+
+namespace o2lab {
+
+/// A part of a series file: a named group of consecutive patches.
+struct SeriesPart {
+  std::string name;
+  int patches = 0;
+  std::string title;
+};
+
+struct SeriesPatch {
+  fs::path file;
+  std::string part;  ///< name of the part that has this patch; empty if the series has no parts
+};
+
+/// A kernel that has the vmlinux of the whole series, and modules that are built from other patches.
+struct ModuleRecipe {
+  std::string flavour;
+  std::string series_end;                  ///< last part of the series; "none": no part; empty: all parts
+  std::vector<std::string> omitted_fixes;  ///< numbers of patches in kernel-config/fixes
+  std::vector<fs::path> extra_patches;     ///< applied after the series
+  /// The source to use if the user has not set KERNEL_SRC. Empty: the source of the flavour's existing build.
+  std::string default_source;
+};
+
+/// The kernel to which posted patches are applied. kernel-config/try.sh describes the values.
+struct PostingBase {
+  std::string name;
+  bool whole_kernel = false;  ///< compile vmlinux too, not only the modules
+  fs::path work_dir;          ///< holds the applied patches between calls
+};
+
+/// Every method throws like run_build_script() and copies the script's output to `progress`, unless that is
+/// null. An argument `series` is a value for SERIES of kernel-config/build.sh. If it is empty, the
+/// environment variable applies, or else the lab's own series.
+class KernelBuilder {
+ public:
+  /// `source` overrides the environment variable KERNEL_SRC; an empty string acts like an unset variable.
+  KernelBuilder(fs::path repository, const StopFd& stop, std::optional<std::string> source = {})
+      : repository_(std::move(repository)), stop_(stop), source_(std::move(source)) {}
+
+  const fs::path& repository() const { return repository_; }
+
+  /// Throws an input error if the series has no patch.
+  std::vector<SeriesPart> list_parts(const std::string& series) const;
+  /// Lists the fixes and the lab's own series, each patch in the version that fits the flavour's source.
+  std::vector<SeriesPatch> list_patches(const std::string& flavour) const;
+  /// Lists the files that a series names, without fixes and without choosing versions. If the series is a
+  /// mailbox or a directory of patches, remarks about omitted mails go to stderr.
+  std::vector<SeriesPatch> list_entries(const std::string& series) const;
+
+  /// Builds a kernel as `make kernel` does.
+  void build(const KernelRef& kernel, std::FILE* progress) const;
+  /// Builds the modules of every prefix of the series, as KernelRef::with_prefixes() of the flavour. The
+  /// first build may take minutes.
+  void build_prefixes(const std::string& flavour, const std::string& series, std::FILE* progress) const;
+  /// Builds `link`.with_prefixes(), in which prefix 1 has the modules of the first `count` of `patches`. Use
+  /// prefix 0 if `count` is 0. Writes a series file into `work_dir`.
+  void build_first_patches(const std::string& flavour, const std::vector<SeriesPatch>& patches, size_t count,
+                           const fs::path& work_dir, const KernelRef& link, std::FILE* progress) const;
+  void build_modules(const ModuleRecipe& recipe, const KernelRef& link, std::FILE* progress) const;
+  /// Builds a kernel tree without adding any patch.
+  void build_tree(const std::string& flavour, const fs::path& tree, const KernelRef& link,
+                  std::FILE* progress) const;
+
+  /// Applies the patches that read_posting() wrote to `posting_dir`, and writes applied.json in the work
+  /// directory.
+  void apply_posting(const PostingBase& base, const fs::path& posting_dir, std::FILE* progress) const;
+  /// Builds the base with the first `count` patches of apply_posting(), and returns that kernel.
+  KernelRef build_posting(const PostingBase& base, size_t count, std::FILE* progress) const;
+
+ private:
+  /// Returns the source that the caller or the user has chosen; empty if neither has.
+  std::string chosen_source() const;
+  /// Returns KERNEL_SRC for a build: the chosen source, or else the source of the flavour's existing build.
+  BuildVariables source_variables(const std::string& flavour) const;
+  std::string run_build_sh(const std::string& mode, BuildVariables variables, const std::string& series,
+                           std::FILE* progress) const;
+  std::string run_try_sh(const std::string& step, const PostingBase& base, const std::string& argument,
+                         std::FILE* progress) const;
+
+  fs::path repository_;
+  const StopFd& stop_;
+  std::optional<std::string> source_;
+};
+
+}  // namespace o2lab

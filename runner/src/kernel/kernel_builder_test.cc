@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "kernel/kernel_builder.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/temporary_dir.h"
+
+namespace o2lab::kernel_builder_test {
+
+using testing::HasSubstr;
+
+/// A repository whose build.sh only records how it was called.
+class KernelBuilderTest : public testing::Test {
+ protected:
+  KernelBuilderTest() {
+    fs::create_directories(root_ / "kernel-config");
+    write_file(root_ / "kernel-config/build.sh",
+               "#!/bin/sh\necho \"$1 $KERNEL $KERNEL_LINK [$KERNEL_SRC]\" >\"${0%/*}/call\"\n", 0755);
+  }
+  std::string last_call() const { return read_file(root_ / "kernel-config/call"); }
+
+  const TemporaryDir dir_{testing::TempDir()};
+  const fs::path root_ = dir_.path();
+  StopFd stop_;
+};
+
+TEST_F(KernelBuilderTest, SplitsTheSeriesAfterTheRequestedPatch) {
+  KernelBuilder(root_, stop_, "7.3")
+      .build_first_patches("lab", {{"/p/a", ""}, {"/p/b", ""}, {"/p/c", ""}}, 2, root_ / "work",
+                           KernelRef("step"), nullptr);
+  EXPECT_EQ(last_call(), "--prefixes lab step [7.3]\n");
+  EXPECT_THAT(read_file(root_ / "work/series-2"), HasSubstr("\n/p/a\n/p/b\n# part rest: the rest\n/p/c\n"));
+}
+
+TEST_F(KernelBuilderTest, ChosenSourceOverridesTheDefaultOfARecipe) {
+  const ModuleRecipe recipe{"stock", "none", {}, {}, "6.1"};
+  KernelBuilder(root_, stop_, "").build_modules(recipe, KernelRef("bad"), nullptr);
+  EXPECT_EQ(last_call(), "--modules stock bad [6.1]\n");
+  KernelBuilder(root_, stop_, "7.3").build_modules(recipe, KernelRef("bad"), nullptr);
+  EXPECT_EQ(last_call(), "--modules stock bad [7.3]\n");
+}
+
+}  // namespace o2lab::kernel_builder_test
