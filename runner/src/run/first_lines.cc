@@ -69,11 +69,11 @@ std::string first_lines(const fs::path& run_dir, const RunResult& run) {
   return out;
 }
 
-void print_first_lines(WorkerPool& labs, const RunOptions& options, const std::vector<Trial>& trials,
+void print_first_lines(WorkerPool& pool, const RunOptions& options, const std::vector<Trial>& trials,
                        std::FILE* out) {
   RunResult planned;
-  planned.kernel = labs.result().kernel;
-  planned.accel = labs.result().accel;
+  planned.kernel = pool.result().kernel;
+  planned.accel = pool.result().accel;
   TrialPreview preview(options);
   for (const Trial& trial : trials) {
     try {
@@ -83,7 +83,7 @@ void print_first_lines(WorkerPool& labs, const RunOptions& options, const std::v
       continue;  // the trial fails by the same error, and its result reports it
     }
   }
-  fmt::print(out, "{}", first_lines(labs.run_dir(), planned));
+  fmt::print(out, "{}", first_lines(pool.run_dir(), planned));
   std::fflush(out);
 }
 

@@ -18,7 +18,7 @@ namespace o2lab {
 std::string first_lines(const fs::path& run_dir, const RunResult& run);
 
 /// Prints first_lines() for a run that will have these trials. One trial for each case and kernel is enough.
-void print_first_lines(WorkerPool& labs, const RunOptions& options, const std::vector<Trial>& trials,
+void print_first_lines(WorkerPool& pool, const RunOptions& options, const std::vector<Trial>& trials,
                        std::FILE* out = stdout);
 
 }  // namespace o2lab

@@ -36,8 +36,8 @@ void show_in_gtest(const CaseResult& result, const CaseSpec& spec) {
 /// Learns which cases GoogleTest will run, after filters and sharding, and waits for each result.
 class GtestRounds : public testing::EmptyTestEventListener {
  public:
-  GtestRounds(const GtestFront& front, WorkerPool& labs, Strategy& question)
-      : front_(front), labs_(labs), question_(question), results_(labs.result().cases) {}
+  GtestRounds(const GtestFront& front, WorkerPool& pool, Strategy& strategy)
+      : front_(front), pool_(pool), strategy_(strategy), results_(pool.result().cases) {}
 
   void OnTestIterationStart(const testing::UnitTest& all, int) override {
     if (std::exchange(begun_, true)) return;
@@ -52,7 +52,7 @@ class GtestRounds : public testing::EmptyTestEventListener {
   void OnTestStart(const testing::TestInfo& test) override {
     const RegisteredCase& one = case_of(test);
     if (std::find(chosen_.begin(), chosen_.end(), &one) != chosen_.end())
-      labs_.work(question_, [&] { return !waiting(one).empty() || front_.answered(one); });
+      pool_.run_until(strategy_, [&] { return !waiting(one).empty() || front_.answered(one); });
   }
 
   /// The body of a test: its next result, or why there is none.
@@ -60,11 +60,11 @@ class GtestRounds : public testing::EmptyTestEventListener {
     if (waiting(one).empty()) {
       std::string reason = front_.skip_reason(one.spec);
       if (reason.empty() && front_.answered(one)) GTEST_SKIP() << "the question is answered";
-      if (!labs_.stopped().empty()) reason = labs_.stopped();
+      if (!pool_.stop_reason().empty()) reason = pool_.stop_reason();
       CaseResult skipped = result_without_run(one.spec);
       skipped.verdict = Verdict::skip;
       skipped.messages.push_back({reason, one.spec.file, one.spec.line});
-      labs_.add(std::move(skipped));
+      pool_.add(std::move(skipped));
     }
     std::deque<size_t>& there = waiting(one);
     shown_.push_back(there.front());
@@ -74,7 +74,7 @@ class GtestRounds : public testing::EmptyTestEventListener {
   }
 
   bool wants_another_round() {
-    return labs_.stopped().empty() && !(failed_ && front_.until_fail) &&
+    return pool_.stop_reason().empty() && !(failed_ && front_.until_fail) &&
            std::any_of(chosen_.begin(), chosen_.end(), [&](const RegisteredCase* one) {
              return !front_.answered(*one) || !waiting(*one).empty();
            });
@@ -103,8 +103,8 @@ class GtestRounds : public testing::EmptyTestEventListener {
   }
 
   const GtestFront& front_;
-  WorkerPool& labs_;
-  Strategy& question_;
+  WorkerPool& pool_;
+  Strategy& strategy_;
   std::vector<CaseResult>& results_;
   std::vector<const RegisteredCase*> chosen_;
   std::map<std::string, std::deque<size_t>> waiting_;
@@ -125,11 +125,11 @@ class LabTest : public testing::Test {
 
 }  // namespace
 
-void run_by_gtest(const GtestFront& front, WorkerPool& labs, Strategy& question) {
+void run_by_gtest(const GtestFront& front, WorkerPool& pool, Strategy& strategy) {
   testing::GTEST_FLAG(repeat) = 1;          // its own loop would not stop after Ctrl-C
   testing::GTEST_FLAG(print_time) = false;  // it would print how long it waited, not how long the case took
   testing::TestEventListeners& listeners = testing::UnitTest::GetInstance()->listeners();
-  auto* rounds = std::make_unique<GtestRounds>(front, labs, question).release();  // owned by GoogleTest
+  auto* rounds = std::make_unique<GtestRounds>(front, pool, strategy).release();  // owned by GoogleTest
   // The printer must be last: it then prints "[ RUN ]" after the wait, which keeps the lines of a case
   // together.
   std::unique_ptr<testing::TestEventListener> printer(listeners.Release(listeners.default_result_printer()));
@@ -139,7 +139,7 @@ void run_by_gtest(const GtestFront& front, WorkerPool& labs, Strategy& question)
     register_test(one->spec, [rounds, one]() -> testing::Test* {
       return new LabTest(*rounds, *one);  // NOLINT: GoogleTest takes ownership
     });
-  for (int round = 0; round < front.rounds && labs.stopped().empty(); ++round) {
+  for (int round = 0; round < front.rounds && pool.stop_reason().empty(); ++round) {
     // The results decide the verdict, as GoogleTest does not know which failures are expected.
     static_cast<void>(RUN_ALL_TESTS() == 0);
     if (!rounds->wants_another_round()) break;

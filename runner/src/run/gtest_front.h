@@ -27,7 +27,7 @@ struct GtestFront {
 /// Has the labs work for the question while GoogleTest waits for the result of each case in turn; results
 /// that the run has already come first. Adds the skipped cases, and leaves the results in GoogleTest's order.
 /// Call testing::InitGoogleTest() first.
-void run_by_gtest(const GtestFront& front, WorkerPool& labs, Strategy& strategy);
+void run_by_gtest(const GtestFront& front, WorkerPool& pool, Strategy& strategy);
 
 /// Lists the cases in GoogleTest's format, and returns the exit code.
 int list_by_gtest(const std::vector<const RegisteredCase*>& cases);

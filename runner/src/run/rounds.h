@@ -17,6 +17,7 @@ namespace o2lab {
 class Rounds {
  public:
   using Cases = std::vector<const RegisteredCase*>;
+  using Fits = std::function<bool(const Cases& running, const RegisteredCase&)>;
   /// Each function may be empty.
   struct Options {
     int labs = 1;
@@ -25,7 +26,7 @@ class Rounds {
     /// as long, then those with more nodes.
     std::function<Duration(const RegisteredCase&)> expected = {};
     /// True if the case may start beside the running ones. Others overtake it meanwhile.
-    std::function<bool(const Cases& running, const RegisteredCase&)> fits = {};
+    Fits fits = {};
     /// True if enough is known about the case, so that it need not run again.
     std::function<bool(const RegisteredCase&)> answered = {};
     /// True if that round of the case, from 0, has a result from before.

@@ -10,6 +10,7 @@
 #include "report/stored_runs.h"
 #include "report/write.h"
 #include "run/first_lines.h"
+#include "run/process_worker_pool.h"
 #include "suite/test_result.h"
 #include "worker/worker.h"
 
@@ -21,81 +22,85 @@ struct EndedRun {
   RunResult result;
   fs::path dir;
   EventIndex events = {};
-  std::vector<std::string> unwritten = {};  ///< what is missing in its directory, and why
+  std::vector<std::string> write_errors = {};  ///< one message for each file that could not be written
 };
 
-/// A full disk is noticed here at the latest.
-void write_reports(EndedRun& run, const Strategy::Answer& answer) {
+/// Records write errors, such as a full disk, in `run.write_errors` instead of throwing them.
+void write_reports(EndedRun& run, const Strategy::Conclusion& conclusion) {
   bool complete = true;
-  for (const auto& [name, text] : answer.files) {
+  for (const auto& [name, text] : conclusion.files) {
     try {
       write_file(run.dir / name, text);
     } catch (const Error& error) {
-      run.unwritten.emplace_back(error.what());
+      run.write_errors.emplace_back(error.what());
       complete = false;
     }
   }
   try {
     ReportExtras extras;
-    extras.section = answer.section;
+    extras.section = conclusion.html_section;
     const std::vector<CaseEvents> parts = split_events(run.result, std::move(run.events));
-    // The files of an answer tell the history that this is no ordinary run.
+    // The history recognises a special run, such as a bisection, by the conclusion's files. Without them, the
+    // run must stay out of the history.
     if (complete) extras.past = remember(run.result, run.dir, parts);
     write_run_reports(run.result, parts, run.dir, std::move(extras));
   } catch (const std::exception& error) {
-    run.unwritten.emplace_back(error.what());
+    run.write_errors.emplace_back(error.what());
   }
 }
 
-/// Writes and prints the answer. Returns its exit code, or 3: verdicts do not count without a complete
-/// record.
-int publish(EndedRun& run, const Strategy::Answer& answer, const std::string& broken) {
+/// Writes the reports and prints the conclusion. Returns its exit code, or 3 after a fatal error or a write
+/// error, because verdicts do not count without a complete record.
+int publish(EndedRun& run, const Strategy::Conclusion& conclusion, const std::string& fatal_error) {
   run.result = with_tests(run.result, run.dir);
-  write_reports(run, answer);
-  if (answer.summary)
-    fmt::print(answer.out, "{}", console_summary(run.result, run.dir, ::isatty(::fileno(answer.out)) == 1));
-  fmt::print(answer.out, "{}", answer.text);
-  std::fflush(answer.out);
-  for (const std::string& line : run.unwritten) fmt::print(stderr, "o2lab: {}\n", line);
-  if (!broken.empty()) fmt::print(stderr, "o2lab: {}\n", broken);
-  if (!answer.remark.empty()) fmt::print(stderr, "o2lab: {}\n", answer.remark);
-  if (!answer.stands && (!broken.empty() || !run.unwritten.empty())) return 3;
-  return answer.code ? *answer.code : exit_code_of(run.result);
+  write_reports(run, conclusion);
+  if (conclusion.print_summary)
+    fmt::print(conclusion.out, "{}",
+               console_summary(run.result, run.dir, ::isatty(::fileno(conclusion.out)) == 1));
+  fmt::print(conclusion.out, "{}", conclusion.text);
+  std::fflush(conclusion.out);
+  for (const std::string& line : run.write_errors) fmt::print(stderr, "o2lab: {}\n", line);
+  if (!fatal_error.empty()) fmt::print(stderr, "o2lab: {}\n", fatal_error);
+  if (!conclusion.remark.empty()) fmt::print(stderr, "o2lab: {}\n", conclusion.remark);
+  if (!conclusion.code_is_final && (!fatal_error.empty() || !run.write_errors.empty())) return 3;
+  return conclusion.code ? *conclusion.code : exit_code_of(run.result);
 }
 
 }  // namespace
 
-void Strategy::begin(WorkerPool& labs) {
-  fmt::print("{}", first_lines(labs.run_dir(), labs.result()));
+void Strategy::on_start(WorkerPool& pool) {
+  fmt::print("{}", first_lines(pool.run_dir(), pool.result()));
 }
 
-void Strategy::work(WorkerPool& labs) {
-  labs.work(*this);
+void Strategy::run(WorkerPool& pool) {
+  pool.run(*this);
 }
 
 int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits, const StopFd& stop) {
   if (options.run_id.empty()) options.run_id = new_run_id();
-  if (options.keep) limits.longest = Duration::zero();
-  WorkerPool labs([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
-                  options.results / options.run_id, limits, stop);
-  strategy.begin(labs);
+  if (options.keep) limits.trial_timeout = Duration::zero();
+  ProcessWorkerPool pool([&](int number, int fd) { return serve_trials(options, stop, number, fd); },
+                         options.results / options.run_id, limits, stop);
+  strategy.on_start(pool);
   std::fflush(stdout);
-  strategy.work(labs);
-  const std::string stopped = labs.stopped();
-  labs.finish(strategy);
-  labs.result().unfinished = stopped.empty() && !labs.broken().empty() ? labs.stopped() : stopped;
-  const Strategy::Answer answer = strategy.answer(labs);
+  strategy.run(pool);
+  const std::string stop_reason = pool.stop_reason();
+  pool.finish(strategy);
+  pool.result().unfinished =
+      stop_reason.empty() && !pool.fatal_error().empty() ? pool.stop_reason() : stop_reason;
+  const Strategy::Conclusion conclusion = strategy.conclude(pool);
 
-  Journal& journal = labs.journal();
-  EndedRun run{std::move(labs.result()), labs.run_dir()};
-  std::string why = join_events(run.dir, run.events, journal.starts() > 0 ? &journal : nullptr);
-  if (why.empty()) why = labs.unwritten();
-  if (!why.empty())
-    run.unwritten.push_back(fmt::format("{}: not complete: {}", (run.dir / "events.jsonl").native(), why));
-  const int code = publish(run, answer, labs.interrupted() ? "" : labs.broken());
-  // 3: reports are incomplete, and --resume writes them.
+  Journal& journal = pool.journal();
+  EndedRun run{std::move(pool.result()), pool.run_dir()};
+  std::string events_error = join_events(run.dir, run.events, journal.starts() > 0 ? &journal : nullptr);
+  if (events_error.empty()) events_error = pool.timeline_error();
+  if (!events_error.empty())
+    run.write_errors.push_back(
+        fmt::format("{}: not complete: {}", (run.dir / "events.jsonl").native(), events_error));
+  const int code = publish(run, conclusion, pool.interrupted() ? "" : pool.fatal_error());
+  // With exit code 3, reports may be missing. The journal then stays open, so that --resume writes them.
   if (run.result.unfinished.empty() && code != 3) journal.end();
-  return labs.interrupted() ? kInterrupted : code;
+  return pool.interrupted() ? kInterrupted : code;
 }
 
 int report_finished_run(const fs::path& run_dir) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The interface between a command that runs trials and the workers that execute them.
 #pragma once
 
 #include <cstdio>
@@ -13,33 +14,35 @@ namespace o2lab {
 
 class WorkerPool;
 
-/// What a command wants to know. Labs take their trials from it, and it hears every result. An Error that
-/// next() or take() throws ends the run, with the results so far.
+/// Decides which trials a command runs and what their results mean. If next_trial() or on_result() throws an
+/// Error, the run ends and keeps the results so far.
 class Strategy {
  public:
-  struct Answer {
-    std::optional<int> code = {};  ///< exit code; empty: by the verdicts
-    bool stands = false;           ///< the code holds even if the lab broke or a report is missing
-    std::map<std::string, std::string> files = {};  ///< for the run directory, by name
-    std::string section = {};                       ///< HTML for the page, before the cases
-    bool summary = true;                            ///< print the summary of the verdicts
-    std::string text = {};                          ///< printed last
-    std::FILE* out = stdout;                        ///< for both
-    std::string remark = {};                        ///< a line for stderr
+  /// What the command writes, prints and returns at the end of a run.
+  struct Conclusion {
+    std::optional<int> code = {};  ///< exit code; empty: derived from the verdicts
+    bool code_is_final = false;    ///< use `code` even after an infrastructure error or with a missing report
+    std::map<std::string, std::string> files = {};  ///< contents of extra files in the run directory, by name
+    std::string html_section = {};                  ///< shown in the HTML report before the cases
+    bool print_summary = true;                      ///< print the summary of the verdicts
+    std::string text = {};                          ///< printed after the summary
+    std::FILE* out = stdout;                        ///< stream for the summary and `text`
+    std::string remark = {};                        ///< one line for stderr
   };
 
   virtual ~Strategy() = default;
-  /// The first lab is ready. Prints the first line of the run.
-  virtual void begin(WorkerPool& labs);
-  /// Has the labs run trials until none is left.
-  virtual void work(WorkerPool& labs);
-  /// Returns work for a free lab, or nothing for now: it asks again after each result and each second while
-  /// others work. `last`: the last trial of that lab, whose nodes it may still have; null for a new lab.
-  virtual std::optional<Trial> next(const Trial* last) = 0;
-  /// Hears the results in the order in which they come. May change what the reports say.
-  virtual void take(const Trial& trial, CaseResult& result) = 0;
-  /// The labs have ended. May add to labs.result(), from which the reports are written.
-  virtual Answer answer(WorkerPool& labs) = 0;
+  /// Called when the first worker is ready. The default prints the first line of the run.
+  virtual void on_start(WorkerPool& pool);
+  /// Makes the pool run trials until none is left.
+  virtual void run(WorkerPool& pool);
+  /// Returns a trial for an idle worker, or nothing if there is none at the moment. While other workers are
+  /// busy, the pool asks again after each result and once per second. `last` is the previous trial of that
+  /// worker, whose nodes may still be up; it is null for a new worker.
+  virtual std::optional<Trial> next_trial(const Trial* last) = 0;
+  /// Receives the results in the order in which the trials end. Changes to `result` appear in the reports.
+  virtual void on_result(const Trial& trial, CaseResult& result) = 0;
+  /// Called after the workers have exited. May add to pool.result(), from which the reports are written.
+  virtual Conclusion conclude(WorkerPool& pool) = 0;
 };
 
 }  // namespace o2lab

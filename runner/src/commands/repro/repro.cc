@@ -1,28 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab repro: runs a reported bug on the kernel that has it, and on the one that does not.
+// o2lab repro: parses the options, selects the bugs, and builds the kernels of each.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 
 #include "base/error.h"
 #include "bugs/bug_kernel.h"
-#include "caseapi/case_spec.h"
 #include "cli/command.h"
 #include "cli/make_ready.h"
-#include "cli/unpatched_hint.h"
 #include "commands/repro/repro_bundle.h"
 #include "commands/repro/repro_each.h"
-#include "commands/repro/repro_trial.h"
-#include "kernel/builds.h"
+#include "commands/repro/repro_strategy.h"
 #include "kernel/kernel_builder.h"
-#include "kernel/kernel_ref.h"
-#include "report/json.h"
-#include "report/setup_text.h"
-#include "report/stored_runs.h"
-#include "report/text.h"
-#include "run/first_lines.h"
 #include "run/run_trials.h"
 #include "worker/lab_context.h"
 
@@ -40,135 +30,38 @@ struct ReproOptions {
   int jobs = 1;
 };
 
-const char* side(bool bad) {
-  return bad ? "bad" : "good";
+/// Builds the kernel that has the bug (`bad`), or the kernel that does not.
+KernelBuild build_bug_kernel(const KernelBuilder& builder, const Bug& bug, const std::string& flavour,
+                             bool bad) {
+  const BugKernel& kernel = bad ? bug.bad : bug.good;
+  const KernelRef link = KernelRef(flavour).for_bug(bug.id, bad);
+  builder.build_modules(
+      {.flavour = build_name_of(bug, kernel, flavour),
+       .series_end = kernel.series_end,
+       .omitted_fixes = kernel.without,
+       .extra_patches = kernel.patches,
+       .default_source = kernel.linux_version.empty() ? bug.linux_version : kernel.linux_version},
+      link, stdout);
+  return load_kernel(builder.repository(), link.name());
 }
 
-std::string link_of(const Bug& bug, const std::string& flavour, bool bad) {
-  return KernelRef(flavour).for_bug(bug.id, bad).name();
-}
-
-/// Reproduces one bug, from building its kernels to the answer.
-class Repro : public Strategy {
- public:
-  Repro(const ReproOptions& options, const StopFd& stop, const Bug& bug, bool both)
-      : options_(options),
-        stop_(stop),
-        flavour_(options.bug_kernel.empty() ? bug.kernels.front() : options.bug_kernel),
-        trial_(bug_on_kernel(bug, flavour_), both, options.bug_runs),
-        most_(options.bug_runs > 0 ? options.bug_runs : 2 * bug.runs_needed()) {}
-  /// Returns the exit code of BugTrial, kInterrupted, or 3 if the lab broke.
-  int run();
-  const BugTrial& trial() const { return trial_; }
-
-  void begin(WorkerPool& labs) override;
-  std::optional<Trial> next(const Trial*) override;
-  void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(WorkerPool& labs) override;
-
- private:
-  void build_kernels();
-  nlohmann::json evidence(bool bad) const;
-
-  const ReproOptions& options_;
-  const StopFd& stop_;
-  const std::string flavour_;
-  BugTrial trial_;
-  const int most_;  ///< runs on each kernel
-  fs::path run_dir_;
-  std::array<KernelBuild, 2> kernels_;  ///< the good and the bad one
-  std::array<int, 2> begun_{};          ///< runs on each of them
-};
-
-void Repro::build_kernels() {
-  const KernelBuilder builder(options_.run.repository, stop_);
-  for (const bool bad : {true, false}) {
-    if (!bad && !trial_.both()) continue;
-    const BugKernel& kernel = bad ? trial_.bug().bad : trial_.bug().good;
-    builder.build_modules(
-        {build_name_of(trial_.bug(), kernel, flavour_), kernel.series_end, kernel.without, kernel.patches,
-         kernel.linux_version.empty() ? trial_.bug().linux_version : kernel.linux_version},
-        KernelRef(flavour_).for_bug(trial_.bug().id, bad), stdout);
-    kernels_[bad ? 1 : 0] = load_kernel(options_.run.repository, link_of(trial_.bug(), flavour_, bad));
-  }
-}
-
-void Repro::begin(WorkerPool& labs) {
-  std::vector<Trial> trials{{.test = trial_.bug().case_name, .kernel = kernels_[1].flavour}};
-  if (trial_.both()) trials.push_back({.test = trial_.bug().case_name, .kernel = kernels_[0].flavour});
-  print_first_lines(labs, options_.run, trials);
-}
-
-std::optional<Trial> Repro::next(const Trial*) {
-  // The order alternates, so that other load on the host affects both kernels alike.
-  const bool bad_first = begun_[1] == begun_[0] ? begun_[1] % 2 == 0 : begun_[1] < begun_[0];
-  for (const bool bad : {bad_first, !bad_first})
-    if (int& begun = begun_[bad ? 1 : 0]; trial_.needs(bad) && begun < most_)
-      return Trial{.test = trial_.bug().case_name,
-                   .repetition = static_cast<unsigned>(begun++),
-                   .kernel = link_of(trial_.bug(), flavour_, bad),
-                   .side = bad ? 1 : 0};
-  return std::nullopt;
-}
-
-void Repro::take(const Trial& trial, CaseResult& result) {
-  const bool bad = trial.side != 0;
-  const BugTally before = trial_.tally(bad);
-  result.name += fmt::format("/{}", side(bad));
-  result = trial_.take(bad, std::move(result), run_dir_);
-  const BugTally& now = trial_.tally(bad);
-  fmt::print("[{:>4}] {:<9} {:>8}  {}\n", side(bad),
-             now.shown > before.shown                     ? "shows"
-             : now.clean > before.clean                   ? "clean"
-             : now.other_failures > before.other_failures ? "otherwise"
-                                                          : "lost",
-             human(result.waited()), result.messages.empty() ? "" : one_line(result.messages.front().text));
-}
-
-/// What `make posting` quotes: the runs on one kernel, and what that was built from. Null if it did not run.
-nlohmann::json Repro::evidence(bool bad) const {
-  if (!bad && !trial_.both()) return nullptr;
-  const KernelBuild& kernel = kernels_[bad ? 1 : 0];
-  const BugTally& tally = trial_.tally(bad);
-  return {{"kernel", (bad ? trial_.bug().bad : trial_.bug().good).what()},
-          {"flavour", flavour_},
-          {"description", describe(kernel)},
-          {"release", kernel.release},
-          {"patches", kernel.info.value("patches", nlohmann::json::array())},
-          {"shown", tally.shown},
-          {"clean", tally.clean},
-          {"other_failures", tally.other_failures}};
-}
-
-Strategy::Answer Repro::answer(WorkerPool& labs) {
-  if (trial_.sampling() == Sampling::outcome) labs.result().statistics["sampling"] = "outcome";
-  const Bug& bug = trial_.bug();
-  return {
-      .code = trial_.exit_code(),
-      .files = {{kReproductionName,
-                 dump({{"bug", bug.id}, {"bad", evidence(true)}, {"good", evidence(false)}})}},
-      .section = fmt::format("<section><h2>{}</h2><p>{}</p><p>{}</p></section>", html(bug.title),
-                             html(fmt::format("{}", fmt::join(bug.source, ", "))), html(trial_.verdict())),
-      .summary = false,
-      .text = fmt::format("{}run       {}\n{}\n", setup_summary(setup_lines(labs.result())),
-                          (run_dir_ / "index.html").native(), trial_.verdict()),
-      .remark = trial_.tally(true).shown == 0 && trial_.tally(true).clean > 0
-                    ? hint_for_unreproduced_bug(bug, kernels_[1])
-                    : ""};
-}
-
-int Repro::run() {
-  const Bug& bug = trial_.bug();
+ReproAnswer reproduce_bug(const ReproOptions& options, const Bug& reported, const StopFd& stop) {
+  const std::string flavour = options.bug_kernel.empty() ? reported.kernels.front() : options.bug_kernel;
+  const Bug bug = bug_on_kernel(reported, flavour);
   fmt::print("o2lab: {}: {}\n", bug.id, bug.title);
   for (const std::string& source : bug.source) fmt::print("  {}\n", source);
   std::fflush(stdout);
-  build_kernels();
-  RunOptions run_options = options_.run;
+  const KernelBuilder builder(options.run.repository, stop);
+  ReproStrategy::Kernels kernels{flavour, build_bug_kernel(builder, bug, flavour, true), std::nullopt};
+  if ((options.both || options.all) && bug.has_good)
+    kernels.good = build_bug_kernel(builder, bug, flavour, false);
+  RunOptions run_options = options.run;
   run_options.run_id = new_run_id();
-  run_options.flavour = link_of(bug, flavour_, true);
-  run_options.bundles = 1;  // enough, as the bug's kernels are built in seconds
-  run_dir_ = run_options.results / run_options.run_id;
-  return run_trials(*this, run_options, {.labs = options_.jobs}, stop_);
+  run_options.flavour = kernels.bad.flavour;
+  run_options.bundles = 1;  // one is enough, because the kernels of a bug can be rebuilt in seconds
+  ReproStrategy strategy(options.run, bug, std::move(kernels), options.bug_runs);
+  const int code = run_trials(strategy, run_options, {.workers = options.jobs}, stop);
+  return {code, strategy.verdict()};
 }
 
 /// Lists all bugs. An incomplete one does not hide the others.
@@ -228,12 +121,7 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
     fail(ErrorKind::input, "--kernel {}: no bug of cases/bugs shows on it", options.bug_kernel);
   make_ready(options.run, stop);
   return repro_each(
-      wanted,
-      [&](const Bug& bug) {
-        Repro one(options, stop, bug, options.both || options.all);
-        const int code = one.run();
-        return ReproAnswer{code, one.trial().verdict()};
-      },
+      wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },
       [&] { return stop.raised(); }, stdout);
 }
 

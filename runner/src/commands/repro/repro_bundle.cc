@@ -16,11 +16,9 @@
 #include "caseapi/case_spec.h"
 #include "cli/resume.h"
 #include "cli/schedule_file.h"
-#include "commands/repro/repro_trial.h"
+#include "commands/repro/bundle_strategy.h"
 #include "judge/failure_signature.h"
 #include "report/json.h"
-#include "report/stored_runs.h"
-#include "run/first_lines.h"
 #include "run/run_trials.h"
 #include "worker/bundle.h"
 #include "worker/preflight.h"
@@ -30,18 +28,6 @@ namespace o2lab {
 namespace {
 
 constexpr const char* kProgram = "bin/o2lab";
-
-/// "repro" of MANIFEST.json, as worker/worker.cc wrote it.
-struct BundledCase {
-  std::string name;
-  std::string kernel;
-  std::string topology;
-  uint64_t seed = 0;
-  std::string schedule;
-  bool no_faults = false;
-  bool naive_disk = false;
-  FailureSignature failure;
-};
 
 BundledCase wanted_of(const nlohmann::json& manifest, const fs::path& bundle) {
   try {
@@ -81,39 +67,6 @@ RunOptions options_for(const RunOptions& given, const BundledCase& wanted, const
   if (!wanted.schedule.empty()) out.schedule = read_schedule(root / wanted.schedule);
   return out;
 }
-
-/// Whether the case fails again as it did, on the kernel of the bundle, whatever kernel the case asks for.
-class SameFailure : public Strategy {
- public:
-  SameFailure(const BundledCase& wanted, const RunOptions& options, int most)
-      : wanted_(wanted),
-        options_(options),
-        most_(static_cast<unsigned>(most)),
-        tally_(wanted.name, wanted.failure) {}
-
-  void begin(WorkerPool& labs) override {
-    print_first_lines(labs, options_, {{.test = wanted_.name, .kernel = wanted_.kernel}});
-  }
-  std::optional<Trial> next(const Trial*) override {
-    if (begun_ == most_ || tally_.ended()) return std::nullopt;
-    return Trial{.test = wanted_.name, .repetition = begun_++, .kernel = wanted_.kernel};
-  }
-  void take(const Trial&, CaseResult& result) override { tally_.take(result); }
-  Answer answer(WorkerPool& labs) override {
-    labs.result().statistics["sampling"] = "outcome";
-    return {.code = tally_.exit_code(),
-            .stands = tally_.exit_code() == 0,
-            .files = {{kReproductionName, dump({{"case", wanted_.name}, {"failure", wanted_.failure}})}},
-            .text = labs.interrupted() ? "" : tally_.verdict() + "\n"};
-  }
-
- private:
-  const BundledCase& wanted_;
-  const RunOptions& options_;
-  const unsigned most_;
-  unsigned begun_ = 0;
-  ReproTrial tally_;
-};
 
 /// Returns why the bundle lacks its own program; empty if it has one.
 std::string lacks_program(const nlohmann::json& manifest) {
@@ -181,7 +134,7 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, co
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
   require_host(options.results);
   const RunOptions of_bundle = options_for(options, wanted, root);
-  SameFailure strategy(wanted, of_bundle, most);
+  BundleStrategy strategy(wanted, of_bundle, most);
   return run_trials(strategy, of_bundle, {}, stop);
 }
 

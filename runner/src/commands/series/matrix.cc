@@ -11,7 +11,7 @@ namespace o2lab {
 
 namespace {
 
-using State = MatrixCell::State;
+using CellState = MatrixCell::State;
 
 size_t index_of(const Matrix& matrix, const std::string& part) {
   const auto at = std::find_if(matrix.prefixes.begin(), matrix.prefixes.end(),
@@ -33,13 +33,13 @@ std::string without_name_and_class(const MatrixRow& row, const CaseResult& resul
 
 }  // namespace
 
-const char* name_of(State state) {
+const char* name_of(CellState state) {
   switch (state) {
-    case State::pass:
+    case CellState::pass:
       return "pass";
-    case State::fail:
+    case CellState::fail:
       return "fail";
-    case State::skip:
+    case CellState::skip:
       return "skip";
   }
   return "?";
@@ -47,13 +47,13 @@ const char* name_of(State state) {
 
 MatrixCell cell_of(const CaseResult& result) {
   MatrixCell cell;
-  cell.state = result.verdict == Verdict::pass   ? State::pass
-               : result.verdict == Verdict::skip ? State::skip
-                                                 : State::fail;
+  cell.state = result.verdict == Verdict::pass   ? CellState::pass
+               : result.verdict == Verdict::skip ? CellState::skip
+                                                 : CellState::fail;
   cell.has_verdict = result.verdict != Verdict::error;
-  if (cell.state != State::pass) cell.reason = result.reason();
+  if (cell.state != CellState::pass) cell.reason = result.reason();
   cell.took = result.duration();
-  if (cell.state != State::skip) cell.folder = result.folder();
+  if (cell.state != CellState::skip) cell.folder = result.folder();
   return cell;
 }
 
@@ -73,18 +73,18 @@ bool is_edge(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
 
 std::string problem(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
   const MatrixCell& cell = row.cells.at(prefix);
-  if (cell.state == State::skip) return {};
+  if (cell.state == CellState::skip) return {};
   const std::string at = where(matrix.prefixes.at(prefix));
   if (!cell.has_verdict) return fmt::format("{}: no verdict {}: {}", row.name, at, cell.reason);
   switch (wanted(matrix, row, prefix)) {
     case Wanted::nothing:
       return {};
     case Wanted::red:
-      if (cell.state == State::fail) return {};
+      if (cell.state == CellState::fail) return {};
       return fmt::format("{}: passes {}, before its part {}: it does not test what the part fixes", row.name,
                          at, row.part);
     case Wanted::green:
-      if (cell.state == State::pass) return {};
+      if (cell.state == CellState::pass) return {};
       if (row.part.empty()) return fmt::format("{}: fails {}: {}", row.name, at, cell.reason);
       return fmt::format("{}: fails {}{}: {}", row.name, at,
                          matrix.prefixes.at(prefix).part == row.part ? "" : ", after its part " + row.part,
@@ -103,9 +103,9 @@ std::vector<std::string> problems(const Matrix& matrix) {
 
 size_t first_passing_part(const MatrixRow& row) {
   size_t at = row.cells.size();  // index after the last failed cell; skipped cells after it do not matter
-  while (at > 0 && row.cells[at - 1].state != State::fail) --at;
-  const bool turned =
-      at > 0 && at < row.cells.size() && row.cells[at - 1].has_verdict && row.cells[at].state == State::pass;
+  while (at > 0 && row.cells[at - 1].state != CellState::fail) --at;
+  const bool turned = at > 0 && at < row.cells.size() && row.cells[at - 1].has_verdict &&
+                      row.cells[at].state == CellState::pass;
   return turned ? at : 0;
 }
 
@@ -150,11 +150,11 @@ std::string matrix_text(const Matrix& matrix) {
     out += fmt::format("{:<{}} ", row.name, std::max(name_width, size_t{25}));
     for (size_t i = 0; i < row.cells.size(); ++i)
       // Mark wrong cells with "!".
-      out +=
-          fmt::format("{:>{}}",
-                      (problem(matrix, row, i).empty() ? "" : "!") +
-                          std::string(row.cells[i].state == State::skip ? "-" : name_of(row.cells[i].state)),
-                      width);
+      out += fmt::format(
+          "{:>{}}",
+          (problem(matrix, row, i).empty() ? "" : "!") +
+              std::string(row.cells[i].state == CellState::skip ? "-" : name_of(row.cells[i].state)),
+          width);
     out += row.part.empty() ? "\n" : fmt::format("   part {}\n", row.part);
   }
   for (size_t i = 1; i < matrix.prefixes.size(); ++i) {

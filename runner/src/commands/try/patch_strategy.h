@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The strategy of `o2lab try`: find out which cases a posted patch series breaks or fixes.
 #pragma once
 
 #include <map>
@@ -9,55 +10,60 @@
 #include "commands/try/patch_answer.h"
 #include "commands/try/patch_memory.h"
 #include "commands/try/patch_progress.h"
-#include "commands/try/posting_kernels.h"
+#include "run/rounds.h"
 #include "run/strategy.h"
 #include "worker/run_options.h"
 
 namespace o2lab {
 
-/// What a kept result depends on beside the run: the case, its topology and the image that it boots.
+/// Returns the part of a cache key that depends on the case: its name and source, its topology, and the image
+/// that it boots.
 std::string key_of_case(const RunOptions& run, const RegisteredCase& one);
 
-/// What does a posting break or mend? Turns the trials of PatchTrials into those of labs, and fills in the
-/// answer.
+/// PatchTrials decides what to run. This class converts its decisions to trials for the workers, caches
+/// results without the patches, and fills in the PatchAnswer.
 class PatchStrategy : public Strategy {
  public:
   struct Options {
     PatchTrials::Options trials;
     std::vector<const RegisteredCase*> cases;
-    std::map<std::string, Duration> durations;        ///< as last seen
-    bool is_suite = false;                            ///< its results are not kept, as its files may change
-    std::vector<std::string> words_to_try_case = {};  ///< see the function of that name
+    std::map<std::string, Duration> durations;  ///< of each case in earlier runs
+    bool is_suite = false;  ///< an external suite runs; its results are not cached, as its files may change
+    std::vector<std::string> words_to_try_case = {};  ///< see words_to_try_case() in try_patch.h
   };
-  /// The kernels without and with all patches must compile.
-  PatchStrategy(const Options& options, const RunOptions& run, PostingKernels& builds, PatchAnswer& answer,
-                const StopFd& stop);
+  struct Kernels {
+    /// Returns the name of the kernel with the first `patches` patches. Throws a kernel error if they do not
+    /// compile, which is allowed only for a number between none and all.
+    std::function<std::string(size_t patches)> build;
+    std::vector<ChangedLine> changed_lines;
+    LineProbes probes;
+    std::string with_probes;  ///< name of the patched kernel with `probes`; empty if there are none
+  };
+  PatchStrategy(const Options& options, const RunOptions& run, Kernels kernels, PatchMemory memory,
+                Rounds::Fits fits, PatchAnswer& answer, const StopFd& stop);
 
-  void begin(WorkerPool& labs) override;
-  std::optional<Trial> next(const Trial*) override;
-  void take(const Trial& trial, CaseResult& result) override;
-  Answer answer(WorkerPool& labs) override;
+  void on_start(WorkerPool& pool) override;
+  std::optional<Trial> next_trial(const Trial* last) override;
+  void on_result(const Trial& trial, CaseResult& result) override;
+  Conclusion conclude(WorkerPool& pool) override;
 
  private:
   const RegisteredCase& case_named(const std::string& test) const;
-  std::vector<std::string> way_to(const Difference& difference);
+  std::vector<std::string> reproducer_for(const Difference& difference);
 
   const Options options_;
   const RunOptions& run_;
-  PostingKernels& builds_;
+  Kernels kernels_;
   PatchAnswer& answer_;
   const StopFd& stop_;
   const PatchMemory memory_;
-  const std::vector<ChangedLine> lines_;
-  LineProbes probes_;
   PatchTrials trials_;
   PatchProgress progress_;
-  const std::function<bool(const std::vector<const RegisteredCase*>&, const RegisteredCase&)> fits_;
+  const Rounds::Fits fits_;
   std::vector<const RegisteredCase*> running_;
-  std::string probed_;                       ///< name of the kernel with probes; empty if no line takes one
-  std::map<std::string, std::string> keys_;  ///< of each case in memory_
+  std::map<std::string, std::string> keys_;  ///< the key in memory_ for each case
   fs::path run_dir_;
-  std::vector<PatchTrial> begun_;  ///< by Trial::side
+  std::vector<PatchTrial> started_;  ///< indexed by Trial::side
 };
 
 }  // namespace o2lab

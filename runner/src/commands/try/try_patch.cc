@@ -10,9 +10,12 @@
 #include <thread>
 
 #include "base/installed.h"
+#include "base/paths.h"
 #include "base/shell_words.h"
+#include "commands/try/posting_kernels.h"
 #include "kernel/builds.h"
 #include "kernel/kernel_ref.h"
+#include "run/admission.h"
 #include "run/run_trials.h"
 
 namespace o2lab {
@@ -71,6 +74,30 @@ std::string compiler_words(std::string text) {
   return text;
 }
 
+/// Replaces the name try-HASH by the flavour, because that name does not reveal an instrumented, slow kernel.
+RunOptions with_real_flavour(RunOptions run) {
+  run.flavour = load_kernel(run.repository, run.flavour).info.value("flavour", run.flavour);
+  return run;
+}
+
+/// Makes a copy of the kernel with all `patches` that has kprobes on the changed lines, if any line can have
+/// one.
+PatchStrategy::Kernels prepare_kernels(const fs::path& repository, PostingKernels& builds, size_t patches) {
+  const std::vector<ChangedLine> lines = builds.lines();
+  const KernelRef patched(builds.kernel(patches));
+  const fs::path patched_dir = load_kernel(repository, patched.name()).dir;
+  PatchStrategy::Kernels kernels{
+      [&builds](size_t count) { return builds.kernel(count); }, lines,
+      LineProbes(lines, places_of(patched_dir / "modules", LineProbes::wanted(lines))), ""};
+  if (kernels.probes.empty()) return kernels;
+  const fs::path dir = kernels.probes.add_to_kernel(patched_dir);
+  kernels.with_probes = patched.with_probes().name();
+  const fs::path link = patched.with_probes().dir(repository);
+  fs::remove(link);
+  fs::create_directory_symlink(dir, link);
+  return kernels;
+}
+
 }  // namespace
 
 std::string base_as_built(const std::string& base, const std::string& flavour) {
@@ -98,7 +125,7 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
   PostingKernels builds(KernelBuilder(run.repository, stop), setup.base, setup.whole);
   PatchAnswer answer;
   answer.base = setup.base;
-  answer.labs = setup.limits.labs;
+  answer.labs = setup.limits.workers;
   answer.cpus = std::max(1U, std::thread::hardware_concurrency());
   std::vector<std::string> words{"try"};
   for (const auto* part : {&inputs, &setup.typed_options})
@@ -138,7 +165,9 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
   answer.further_cases = chosen.further;
   // A smaller schedule of faults does not help to tell two kernels apart.
   run.shrink = 0;
-  PatchStrategy strategy(options, run, builds, answer, stop);
+  PatchStrategy strategy(options, run, prepare_kernels(run.repository, builds, options.trials.patches),
+                         PatchMemory(cache_dir() / "try"), fits_this_host(with_real_flavour(run)), answer,
+                         stop);
   run_trials(strategy, run, setup.limits, stop);
   return answer;
 }

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/against_strategy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "base/valid_text.h"
+#include "cli/last_durations.h"
+#include "run/first_lines.h"
+#include "script/suite_case.h"
+#include "stats/comparison.h"
+#include "suite/test_result.h"
+
+namespace o2lab {
+
+AgainstStrategy::AgainstStrategy(const RunArguments& options, Rounds::Cases cases,
+                                 std::string other_description, int workers)
+    : options_(options),
+      kernels_{options.run.flavour, options.against},
+      cases_(std::move(cases)),
+      other_description_(std::move(other_description)) {
+  const bool until_confident = options.until_confident > 0;
+  for (const RegisteredCase* one : cases_)
+    comparisons_.emplace(one->full_name(), KernelComparison(comparison_options()));
+  rounds_.emplace(cases_, Rounds::Options{.labs = workers,
+                                          .rounds = 2 * static_cast<unsigned>(options.repeat),
+                                          .expected = durations_by_name(last_durations(options.run.results)),
+                                          .answered = [this, until_confident](const RegisteredCase& one) {
+                                            return until_confident &&
+                                                   (comparisons_.at(one.full_name()).answered() ||
+                                                    findings_differ(one.full_name()));
+                                          }});
+}
+
+void AgainstStrategy::on_start(WorkerPool& pool) {
+  run_dir_ = pool.run_dir();
+  std::vector<Trial> trials;
+  for (const RegisteredCase* one : cases_)
+    for (const std::string& kernel : kernels_) trials.push_back({.test = one->full_name(), .kernel = kernel});
+  print_first_lines(pool, options_.run, trials);
+  pool.result().kernel.description += " against " + other_description_;
+}
+
+KernelComparison::Options AgainstStrategy::comparison_options() const {
+  const bool until_confident = options_.until_confident > 0;
+  return {.a = kernels_[0],
+          .b = kernels_[1],
+          .until_confident = until_confident,
+          .confidence = until_confident ? options_.until_confident : 0.95,
+          .within = options_.within};
+}
+
+bool AgainstStrategy::findings_differ(const std::string& test) const {
+  const auto found = findings_.find(test);
+  return found != findings_.end() && std::ranges::any_of(found->second.tallies(), &FindingTally::differs);
+}
+
+std::optional<Trial> AgainstStrategy::next_trial(const Trial*) {
+  const std::optional<Rounds::Turn> turn = rounds_->next();
+  if (!turn) return std::nullopt;
+  const unsigned pair = turn->round / 2, half = turn->round % 2;
+  // Boot the nodes: trials from one checkpoint would start from the same random state and not be independent.
+  return Trial{.test = turn->one->full_name(),
+               .repetition = pair,
+               .kernel = kernels_.at(kernel_for_trial(options_.run.seed, pair, half)),
+               .boots = true,
+               .side = static_cast<int>(half)};
+}
+
+void AgainstStrategy::on_result(const Trial& trial, CaseResult& result) {
+  const auto half = static_cast<unsigned>(trial.side);
+  rounds_->ended(trial.test, 2 * trial.repetition + half, result.waited());
+  result.flavour = trial.kernel;  // a result from a dead worker has no kernel yet
+  comparisons_.at(trial.test)
+      .add(trial.repetition, kernel_for_trial(options_.run.seed, trial.repetition, half), result);
+  RunResult single_result;
+  single_result.cases = {result};
+  for (const CaseResult& one : without_count_of_tests(with_tests(single_result, run_dir_).cases))
+    findings_.try_emplace(one.full_name(), comparison_options())
+        .first->second.add(kernel_for_trial(options_.run.seed, trial.repetition, half), trial.repetition,
+                           one);
+  fmt::print("[{:>5}] {:<5} {:>8}  {} on {}{}\n", trial.repetition + 1, name_of(result.verdict),
+             human(result.waited()), result.full_name(), result.flavour,
+             result.verdict == Verdict::pass ? "" : ": " + result.reason());
+}
+
+/// Compares the individual tests of external suites, and reports each test that failed on only one kernel.
+/// Returns true if any test failed only on the first kernel.
+bool AgainstStrategy::compare_tests(RunResult& result, const fs::path& run_dir) const {
+  std::array<std::vector<Sample>, 2> samples;
+  for (const CaseResult& one : with_tests(result, run_dir).cases)
+    if (is_test(one))
+      samples.at(one.flavour == kernels_[0] ? 0 : 1)
+          .push_back({one.full_name(), one.failed_as_expected() ? "skip" : name_of(one.verdict), {}});
+  const Comparison all = compare(samples[1], samples[0]);
+  const auto report = [&](const std::vector<ComparedVerdict>& tests, const char* label) {
+    for (const ComparedVerdict& one : tests)
+      result.answers.push_back(fmt::format("{}: {} on {}: {} of {} failed, {} of {} on {}", one.test, label,
+                                           kernels_[0], one.b_failed, one.b_ran, one.a_failed, one.a_ran,
+                                           kernels_[1]));
+  };
+  report(all.new_failures, "new failure");
+  report(all.mended, "no failure");
+  return !all.new_failures.empty();
+}
+
+/// Returns the lines that open the summary and the HTML report, the most certain difference first. If there
+/// are several cases, those that always passed are omitted.
+std::vector<std::string> AgainstStrategy::summary_lines(std::vector<std::string> suite_test_lines) const {
+  Rounds::Cases reported = cases_;
+  const auto comparison_of = [this](const RegisteredCase* one) -> const KernelComparison& {
+    return comparisons_.at(one->full_name());
+  };
+  if (reported.size() > 1)
+    std::erase_if(reported, [&](const RegisteredCase* one) { return comparison_of(one).all_passed(); });
+  std::ranges::stable_sort(reported, {},
+                           [&](const RegisteredCase* one) { return -comparison_of(one).confidence(); });
+  std::vector<std::string> out = std::move(suite_test_lines);
+  for (const RegisteredCase* one : reported) {
+    const bool rates_only = comparison_of(one).differ() || !findings_differ(one->full_name());
+    out.push_back(one->full_name() + " " +
+                  (rates_only ? comparison_of(one).answer() : "fails differently on the two kernels"));
+  }
+  if (out.empty())
+    out.push_back(
+        fmt::format("None of {} cases fails on {} or on {}", cases_.size(), kernels_[0], kernels_[1]));
+  constexpr size_t kMaxFindings = 20;
+  const std::vector<std::string> findings = finding_lines(findings_, kernels_);
+  for (size_t i = 0; i < std::min(findings.size(), kMaxFindings); ++i) out.push_back(findings[i]);
+  if (findings.size() > kMaxFindings)
+    out.push_back(fmt::format("and {} more findings; against.json has all", findings.size() - kMaxFindings));
+  return out;
+}
+
+Strategy::Conclusion AgainstStrategy::conclude(WorkerPool& pool) {
+  RunResult& result = pool.result();
+  result.kernel.flavour = fmt::format("{} against {}", kernels_[0], kernels_[1]);
+  nlohmann::json comparisons = nlohmann::json::array();
+  bool differ = false;
+  for (const RegisteredCase* one : cases_) {
+    const KernelComparison& comparison = comparisons_.at(one->full_name());
+    result.answers.push_back(one->full_name() + ": " + comparison.text());
+    comparisons.push_back(comparison.json());
+    comparisons.back()["case"] = one->full_name();
+    nlohmann::json& findings = comparisons.back()["findings"] = nlohmann::json::array();
+    for (const auto& [test, test_findings] : findings_) {
+      if (test != one->full_name() &&
+          !(one->spec.suite == kSuiteOfUser && test.starts_with(one->full_name() + "/")))
+        continue;
+      for (const FindingTally& tally : test_findings.tallies()) {
+        differ = differ || tally.differs;
+        if (!tally.id) continue;
+        findings.push_back(tally_json(tally, {"kernel", "against"}));
+        findings.back()["test"] = test;
+      }
+    }
+    differ = differ || comparison.differ();
+  }
+  differ = compare_tests(result, pool.run_dir()) || differ;
+  result.statistics["answer"] =
+      summary_lines({result.answers.begin() + std::ssize(cases_), result.answers.end()});
+  if (options_.until_confident > 0) result.statistics["sampling"] = "outcome";
+  result.statistics["comparisons"] = comparisons;
+  return {.code = differ ? 1 : exit_code_without_difference(result.cases),
+          .files = {{"against.json", json_text(comparisons, 2) + "\n"}}};
+}
+
+}  // namespace o2lab

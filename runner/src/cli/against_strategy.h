@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The strategy of `o2lab run --against`: run the same cases on two kernels and compare the results.
+#pragma once
+
+#include <array>
+#include <map>
+
+#include "cli/run.h"
+#include "run/rounds.h"
+#include "stats/finding_comparison.h"
+#include "stats/kernel_comparison.h"
+
+namespace o2lab {
+
+/// Trials come in pairs. The two trials of a pair have the same seed and run on one kernel each.
+class AgainstStrategy : public Strategy {
+ public:
+  /// `cases` must be able to run on both kernels. `other_description` is describe() of the --against kernel.
+  AgainstStrategy(const RunArguments& options, Rounds::Cases cases, std::string other_description,
+                  int workers);
+
+  void on_start(WorkerPool& pool) override;
+  std::optional<Trial> next_trial(const Trial* last) override;
+  void on_result(const Trial& trial, CaseResult& result) override;
+  Conclusion conclude(WorkerPool& pool) override;
+
+ private:
+  KernelComparison::Options comparison_options() const;
+  bool findings_differ(const std::string& test) const;
+  bool compare_tests(RunResult& result, const fs::path& run_dir) const;
+  std::vector<std::string> summary_lines(std::vector<std::string> suite_test_lines) const;
+
+  const RunArguments& options_;
+  const std::array<std::string, 2> kernels_;
+  const Rounds::Cases cases_;
+  const std::string other_description_;
+  std::map<std::string, KernelComparison> comparisons_;  ///< by case
+  std::map<std::string, FindingComparison> findings_;    ///< by case, or by test of an external suite
+  fs::path run_dir_;
+  std::optional<Rounds> rounds_;
+};
+
+}  // namespace o2lab

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/bisect/bisect_step_strategy.h"
+
+#include <fmt/format.h>
+
+#include <cmath>
+
+#include "base/valid_text.h"
+#include "commands/bisect/bisect_record.h"
+#include "report/json.h"
+#include "report/stored_runs.h"
+#include "report/text.h"
+#include "run/first_lines.h"
+#include "stats/failure_rate.h"
+
+namespace o2lab {
+
+namespace {
+
+/// Returns how many passes make a commit good. A bad commit that fails at `rate` passes so often with a
+/// probability below (1 - confidence) / 16. The divisor is the number of steps that a bisection of 2^16
+/// commits takes.
+int passes_needed(double rate, double confidence) {
+  constexpr double steps = 16;
+  return rate >= 1 ? 1 : static_cast<int>(std::ceil(std::log((1 - confidence) / steps) / std::log1p(-rate)));
+}
+
+}  // namespace
+
+void BisectStepStrategy::on_start(WorkerPool& pool) {
+  run_dir_ = pool.run_dir();
+  print_first_lines(pool, options_.run, {{.test = test_, .kernel = kernel_}});
+}
+
+std::optional<Trial> BisectStepStrategy::next_trial(const Trial*) {
+  if (code_) return std::nullopt;
+  return Trial{.test = test_, .repetition = started_++, .kernel = kernel_, .boots = true};
+}
+
+void BisectStepStrategy::on_result(const Trial& trial, CaseResult& result) {
+  if (result.verdict == Verdict::skip) return;  // interrupted
+  const auto line = symptom_in(options_.symptom, result, run_dir_);
+  const std::optional<CaseResult> retried = retried_attempts_of(result);
+  if (retried)
+    fmt::print("o2lab: trial {}: retried after: {}\n", trial.repetition + 1, main_failure_of(*retried));
+  const bool passed =
+      result.verdict == Verdict::pass && !(retried && symptom_in(options_.symptom, *retried, run_dir_));
+  const bool is_other_failure = result.verdict == Verdict::fail && !line;
+  fmt::print("o2lab: trial {}: {} after {}{}\n", trial.repetition + 1,
+             is_other_failure ? "another failure, neither good nor bad," : name_of(result.verdict),
+             human(result.waited()),
+             line                              ? ": " + one_line(*line)
+             : result.verdict == Verdict::pass ? ""
+                                               : ": " + result.reason());
+  passed_ += passed ? 1 : 0;
+  inconclusive_in_a_row_ = passed ? 0 : inconclusive_in_a_row_ + 1;
+  if (line)
+    code_ = kGitBisectBad;
+  else if (should_give_up(inconclusive_in_a_row_, passed_ > 0))
+    code_ = kCannotTell;
+  else if (passed_ >= passes_needed(options_.rate, options_.confidence))
+    code_ = kGitBisectGood;
+}
+
+Strategy::Conclusion BisectStepStrategy::conclude(WorkerPool& pool) {
+  pool.result().statistics["sampling"] = "outcome";
+  Conclusion out{.code = code_.value_or(kGitBisectAbort),
+                 .files = {{kReproductionName, dump({{"case", test_}})}},
+                 .print_summary = false};
+  if (code_ == kGitBisectGood)
+    out.text =
+        fmt::format("o2lab: good: {} passes, which something that fails at {:.3g} % would hardly give\n",
+                    passed_, 100 * options_.rate);
+  return out;
+}
+
+}  // namespace o2lab

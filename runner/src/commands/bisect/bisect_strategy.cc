@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/bisect/bisect_strategy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/error.h"
+#include "base/installed.h"
+#include "base/shell_words.h"
+#include "run/first_lines.h"
+#include "stats/failure_rate.h"
+
+namespace o2lab {
+
+BisectStrategy::BisectStrategy(const RegisteredCase& one, BisectLine line, BisectRecord record,
+                               BuildKernel build_kernel, const RunOptions& options, fs::path run_dir,
+                               const StopFd& stop)
+    : case_(one),
+      line_(std::move(line)),
+      record_(std::move(record)),
+      build_kernel_(std::move(build_kernel)),
+      options_(options),
+      run_dir_(std::move(run_dir)),
+      stop_(stop) {
+  choose_steps();
+  record_.save();
+}
+
+const StepKernel* BisectStrategy::build_first_kernel() {
+  const std::optional<size_t> step = build_next_step();
+  return step ? &kernels_.at(patches_at(*step)) : nullptr;
+}
+
+void BisectStrategy::on_start(WorkerPool& pool) {
+  RunOptions options = options_;
+  options.topology = request().topology;
+  print_first_lines(pool, options, {{.test = case_.full_name(), .kernel = pool.result().kernel.flavour}});
+}
+
+void BisectStrategy::choose_steps() {
+  const std::set<size_t> ends = line_.part_ends();
+  for (size_t patches = request().low; patches <= request().high; ++patches)
+    if (!request().parts_only || ends.count(patches) > 0 || patches == request().low ||
+        patches == request().high)
+      patch_counts_.push_back(patches);
+  replay_trials();
+  std::vector<std::string> needed_parts{case_.spec.from_part};
+  // A case is meant to fail without the part that it tests. Such a failure is not a regression.
+  if (!request().fix) needed_parts.push_back(case_.spec.part);
+  for (const std::string& part : needed_parts)
+    for (size_t step = 0; step < patch_counts_.size(); ++step)
+      if (patches_at(step) < line_.first_step_with(part) && search_->can_tell(step))
+        exclude_step(step, fmt::format("the case needs part {}", part));
+}
+
+/// Rebuilds the search from all trials, because the failure to look for may become clear only after several
+/// trials.
+void BisectStrategy::replay_trials() {
+  search_.emplace(NoisyBisect::Options{.last = patch_counts_.size() - 1,
+                                       .confidence = request().confidence,
+                                       .background = request().background,
+                                       .give_up = request().give_up});
+  const auto failures_at = [&](size_t step) {
+    std::vector<FailureSignature> out;
+    for (const BisectTrial& trial : record_.trials())
+      if (trial.failure && trial.step == patches_at(step)) out.push_back(*trial.failure);
+    return out;
+  };
+  const auto before = std::exchange(
+      sought_, sought_failure(request().symptom, failures_at(patch_counts_.size() - 1), failures_at(0)));
+  if (sought_ && (!before || words(before->signature) != words(sought_->signature)))
+    record_.log("the failure sought: " + words(sought_->signature));
+  for (const BisectTrial& trial : record_.trials()) {
+    const std::optional<size_t> step = step_of(trial.step);
+    if (const std::optional<bool> shows = shows_sought_failure(trial); step && shows)
+      search_->add_trial(*step, *shows);
+  }
+  for (const auto& [patches, reason] : record_.cannot_tell())
+    if (const auto step = step_of(patches)) search_->cannot_tell(*step);
+  for (const size_t patches : excluded_this_run_)
+    if (const auto step = step_of(patches)) search_->cannot_tell(*step);
+}
+
+/// Returns nothing after an infrastructure error, or if another failure or a retried attempt may have hidden
+/// the failure that is sought.
+std::optional<bool> BisectStrategy::shows_sought_failure(const BisectTrial& trial) const {
+  if (trial.verdict != "pass")
+    return trial.failure && sought_ ? sought_->is_in(*trial.failure) : std::nullopt;
+  if (trial.retried && sought_ && shows_failure(*trial.retried, sought_->signature)) return std::nullopt;
+  return false;
+}
+
+std::optional<size_t> BisectStrategy::step_of(size_t patches) const {
+  const auto at = std::find(patch_counts_.begin(), patch_counts_.end(), patches);
+  if (at == patch_counts_.end()) return std::nullopt;
+  const auto index = static_cast<size_t>(at - patch_counts_.begin());
+  return request().fix ? patch_counts_.size() - 1 - index : index;
+}
+
+void BisectStrategy::exclude_step(size_t step, const std::string& reason, Exclusion exclusion) {
+  search_->cannot_tell(step);
+  if (exclusion == Exclusion::permanent)
+    record_.cannot_tell(patches_at(step), reason);
+  else
+    excluded_this_run_.insert(
+        patches_at(step));  // the host may have been busy, so --resume tries the step again
+  record_.log(fmt::format("[    ] {}: cannot tell: {}", line_.name(patches_at(step)), reason));
+  record_.save();
+}
+
+/// Builds the most informative step, and skips steps that do not compile. Returns nothing if the search is
+/// over.
+std::optional<size_t> BisectStrategy::build_next_step() {
+  const std::set<size_t> ends = line_.part_ends();
+  // A step that is already built costs only a trial. Other steps also cost a build, and a step in the middle
+  // of a part may not compile at all.
+  const auto cost = [&](size_t step) {
+    const size_t patches = patches_at(step);
+    return kernels_.contains(patches) ? (current_step_ == step ? 1 : 1.2)
+           : ends.count(patches) > 0  ? 3.0
+                                      : 4.0;
+  };
+  for (auto step = search_->next(cost); step && !stop_.raised(); step = search_->next(cost)) {
+    const size_t patches = patches_at(*step);
+    current_step_.reset();
+    if (!kernels_.contains(patches)) fmt::print("o2lab: building {}\n", line_.name(patches));
+    std::fflush(stdout);
+    try {
+      // Show the progress of the first build only, because it may take many minutes.
+      if (!kernels_.contains(patches))
+        kernels_.emplace(patches, build_kernel_(patches, kernels_.empty() ? stdout : nullptr));
+      return current_step_ = step;
+    } catch (const Error& error) {
+      if (stop_.raised()) break;
+      if (error.kind() != ErrorKind::kernel) throw;
+      exclude_step(*step, error.what());
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<Trial> BisectStrategy::next_trial(const Trial*) {
+  const std::optional<size_t> step = build_next_step();
+  if (!step) return std::nullopt;
+  const size_t patches = patches_at(*step);
+  const StepKernel& kernel = kernels_.at(patches);
+  const size_t number = record_.trials().size();
+  return Trial{.test = case_.full_name(),
+               .repetition = static_cast<unsigned>(number),
+               .kernel = kernel.build,
+               .prefix = kernel.prefix,
+               .as = fmt::format("{}/{}.{}", case_.spec.name, patches, number + 1),
+               .side = static_cast<int>(*step)};
+}
+
+void BisectStrategy::on_result(const Trial& trial, CaseResult& result) {
+  const auto step = static_cast<size_t>(trial.side);
+  const size_t patches = patches_at(step);
+  result.name = case_.spec.name;
+  result.flavour = kernels_.at(patches).name;
+  if (stop_.raised() && !result.has_verdict()) return;
+  BisectTrial entry{
+      patches,    name_of(result.verdict),     result.verdict == Verdict::pass ? "" : result.reason(),
+      result.dir, to_seconds(result.waited()), {}};
+  if (result.verdict == Verdict::fail) entry.failure = signature_by(request().symptom, result, run_dir_);
+  if (const std::optional<CaseResult> retried = retried_attempts_of(result)) {
+    entry.retried = signature_by(request().symptom, *retried, run_dir_);
+    if (entry.reason.empty()) entry.reason = "after a retried attempt with: " + main_failure_of(*retried);
+  }
+  record_.add(entry);
+  replay_trials();
+  record_.save();
+  const bool is_conclusive = shows_sought_failure(entry).has_value();
+  record_.log(fmt::format("[{:>4}] {:<5} {:>7}  {}  {}", trial.repetition + 1, entry.verdict,
+                          human(result.waited()), line_.name(patches),
+                          is_conclusive
+                              ? "(" + progress_text() + ")" + (entry.retried ? " " + entry.reason : "")
+                          : entry.failure ? "another failure, which says nothing: " + entry.reason
+                                          : entry.reason));
+  if (stop_.raised()) return;
+  const NoisyBisect::Tally& tally = search_->tally(step);
+  InconclusiveStreak& streak = streaks_[step];
+  streak = is_conclusive ? InconclusiveStreak()
+                         : InconclusiveStreak{streak.trials + 1, streak.had_no_verdict || !entry.failure};
+  if (should_give_up(streak.trials, tally.passed + tally.failed > 0))
+    exclude_step(step, (entry.failure ? "it fails otherwise: " : "no verdict: ") + entry.reason,
+                 streak.had_no_verdict ? Exclusion::this_run : Exclusion::permanent);
+}
+
+std::string BisectStrategy::progress_text() const {
+  const NoisyBisect::Answer best = search_->best();
+  const NoisyBisect::Tally all = search_->tally_from(0);
+  if (best.found != NoisyBisect::Found::place)
+    return fmt::format("{} of {} failed", all.failed, all.failed + all.passed);
+  const size_t ends[] = {patches_at(best.passes), patches_at(best.fails)};
+  return fmt::format("likeliest: {}, {:.0f} %", line_.name(std::max(ends[0], ends[1])),
+                     100 * best.confidence);
+}
+
+std::string BisectStrategy::result_text(const NoisyBisect::Answer& answer) const {
+  using Found = NoisyBisect::Found;
+  const size_t trials = record_.trials().size();
+  switch (answer.found) {
+    case Found::nothing_yet:
+      return fmt::format("not found yet ({}, {} trials)", progress_text(), trials);
+    case Found::cannot_tell:
+      return fmt::format("the end that should fail, {}, cannot be tried",
+                         line_.name(patches_at(answer.fails)));
+    case Found::never_fails:
+      return fmt::format("not reproduced: {} passed {} times", line_.name(patches_at(answer.fails)),
+                         search_->tally(answer.fails).passed);
+    case Found::fails_everywhere:
+      if (is_good_end_inconclusive(answer))
+        return fmt::format(
+            "inconclusive: {} shows it, and the steps towards the good end fail in another way or have no verdict",
+            line_.name(patches_at(answer.fails)));
+      return fmt::format("fails all along, from {} on", line_.name(patches_at(answer.fails)));
+    case Found::place:
+      break;
+  }
+  const size_t passes = patches_at(answer.passes);
+  const size_t fails = patches_at(answer.fails);
+  const auto [first, last] = std::minmax(passes, fails);
+  FailureRate with, without;
+  const NoisyBisect::Tally failing_side = search_->tally_from(answer.fails);
+  const NoisyBisect::Tally all = search_->tally_from(0);
+  with = {failing_side.failed + failing_side.passed, failing_side.failed};
+  without = {all.failed + all.passed - with.ran, all.failed - failing_side.failed};
+  std::string what = line_.name(last);
+  if (last - first > 1)
+    what = fmt::format("one of the {} patches {} to {}", last - first, line_.name(first + 1), what);
+  return fmt::format(
+      "{} {} the failure, confidence {:.3g} %: with the patch {}, without it {} of {}; {} trials", what,
+      request().fix ? "fixed" : "introduced", std::min(99.9, 100 * answer.confidence),
+      request().fix ? fmt::format("{} of {} failed", without.failed, without.ran)
+                    : text_of(with, Sampling::outcome),
+      request().fix ? with.failed : without.failed, request().fix ? with.ran : without.ran, trials);
+}
+
+Strategy::Conclusion BisectStrategy::conclude_search(std::string& line) {
+  using Found = NoisyBisect::Found;
+  const NoisyBisect::Answer found = search_->answer();
+  const std::string text = result_text(found);
+  line = request().test + ": " + text;
+  record_.log(line);
+  if (found.found != Found::nothing_yet) record_.answer(text);
+  Conclusion out{.code = found.found == Found::place                                            ? 0
+                         : found.found == Found::cannot_tell || is_good_end_inconclusive(found) ? kCannotTell
+                                                                                                : 1};
+  if (found.found == Found::nothing_yet || !excluded_this_run_.empty())
+    out.remark = fmt::format("to go on: {} bisect --resume {}", typed_program(), shell_line({run_dir_}));
+  try {
+    record_.save();
+  } catch (const Error& error) {
+    fmt::print(stderr, "o2lab: {}\n", error.what());
+    out.code = 3;
+  }
+  return out;
+}
+
+Strategy::Conclusion BisectStrategy::conclude(WorkerPool& pool) {
+  RunResult& result = pool.result();
+  Conclusion out = conclude_search(result.answers.emplace_back());
+  result.kernel.flavour = request().kernel;
+  result.statistics["sampling"] = "outcome";
+  result.statistics["bisection"] = record_.json();
+  return out;
+}
+
+}  // namespace o2lab

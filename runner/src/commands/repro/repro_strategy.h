@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The strategy of `o2lab repro ID`: run the case of a bug on the kernel that has the bug ("bad"), and
+// optionally on the kernel that does not ("good").
+#pragma once
+
+#include <array>
+
+#include "commands/repro/repro_trial.h"
+#include "kernel/builds.h"
+#include "run/strategy.h"
+#include "worker/run_options.h"
+
+namespace o2lab {
+
+class ReproStrategy : public Strategy {
+ public:
+  struct Kernels {
+    std::string flavour;  ///< from bug.toml or --kernel
+    KernelBuild bad;
+    std::optional<KernelBuild> good;  ///< empty: run only the bad kernel
+  };
+  /// `fixed_runs` is the number of runs on each kernel; 0: run until the result is clear.
+  ReproStrategy(const RunOptions& options, Bug bug, Kernels kernels, int fixed_runs);
+  /// Returns the conclusion in one line.
+  std::string verdict() const { return trial_.verdict(); }
+
+  void on_start(WorkerPool& pool) override;
+  std::optional<Trial> next_trial(const Trial* last) override;
+  void on_result(const Trial& trial, CaseResult& result) override;
+  Conclusion conclude(WorkerPool& pool) override;
+
+ private:
+  const KernelBuild& kernel(bool bad) const { return bad ? kernels_.bad : kernels_.good.value(); }
+  nlohmann::json evidence(bool bad) const;
+
+  const RunOptions& options_;
+  const Kernels kernels_;
+  BugTrial trial_;
+  const int max_runs_;  ///< on each kernel
+  fs::path run_dir_;
+  std::array<int, 2> started_{};  ///< numbers of runs on the good and on the bad kernel
+};
+
+}  // namespace o2lab

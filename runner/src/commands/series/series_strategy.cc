@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "commands/series/series_strategy.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "base/valid_text.h"
+#include "cli/last_durations.h"
+#include "commands/series/matrix_svg.h"
+#include "kernel/kernel_ref.h"
+#include "report/setup_text.h"
+#include "report/summary_line.h"
+#include "run/first_lines.h"
+#include "run/kernel_choice.h"
+
+namespace o2lab {
+
+SeriesStrategy::SeriesStrategy(const SeriesOptions& options, const Rounds::Cases& cases,
+                               std::vector<ModulePrefix> prefixes, std::map<std::string, KernelBuild> builds)
+    : options_(options), progress_(options.progress_stream()), builds_(std::move(builds)) {
+  matrix_.prefixes = std::move(prefixes);
+  Rounds::Cases with_cells;
+  for (const RegisteredCase* one : cases) {
+    const std::string& flavour = flavour_in(one->spec, options_.run.flavour);
+    MatrixRow row{
+        one->full_name(), flavour, tested_part(builds_.at(flavour), one->spec), one->spec.from_part, {}};
+    rows_.push_back({one->spec.name});
+    row.cells.resize(matrix_.prefixes.size());
+    for (size_t i = 0; i < row.cells.size(); ++i) {
+      row.cells[i].reason = skip_reason(row, i);
+      if (row.cells[i].reason.empty()) rows_.back().pending.push_back(i);
+    }
+    if (!rows_.back().pending.empty()) with_cells.push_back(one);
+    matrix_.rows.push_back(std::move(row));
+  }
+  const auto expected = [this, duration_of = durations_by_name(last_durations(options_.run.results))](
+                            const RegisteredCase& one) {
+    return duration_of(one) * std::ssize(rows_[index_of(one.full_name())].pending);
+  };
+  order_.emplace(with_cells, Rounds::Options{.labs = options_.jobs, .expected = expected});
+}
+
+size_t SeriesStrategy::index_of(const std::string& test) const {
+  return static_cast<size_t>(std::ranges::find(matrix_.rows, test, &MatrixRow::name) - matrix_.rows.begin());
+}
+
+std::string SeriesStrategy::skip_reason(const MatrixRow& row, size_t prefix) const {
+  if (wanted(matrix_, row, prefix) == Wanted::nothing)
+    return fmt::format("part {} brings what it needs", row.from_part);
+  const std::string& part = matrix_.prefixes[prefix].part;
+  if (!options_.at.empty() && std::find(options_.at.begin(), options_.at.end(), part) == options_.at.end())
+    return "not among --at";
+  if (options_.edges && !is_edge(matrix_, row, prefix)) return "left out by --edges";
+  return {};
+}
+
+void SeriesStrategy::on_start(WorkerPool& pool) {
+  std::vector<Trial> trials;
+  for (size_t at = 0; at < rows_.size(); ++at)
+    if (!rows_[at].pending.empty())
+      trials.push_back({.test = matrix_.rows[at].name,
+                        .kernel = KernelRef(matrix_.rows[at].flavour).with_prefixes().name()});
+  print_first_lines(pool, options_.run, trials, progress_);
+  for (const ModulePrefix& prefix : matrix_.prefixes)
+    fmt::print(progress_, "  {:>6}  {}\n", prefix.part, prefix.title);
+}
+
+Trial SeriesStrategy::next_cell(size_t at) {
+  Row& row = rows_[at];
+  const size_t prefix = row.pending.front();
+  row.pending.pop_front();
+  row.paused = false;
+  return {.test = matrix_.rows[at].name,
+          .kernel = KernelRef(matrix_.rows[at].flavour).with_prefixes().name(),
+          .prefix = static_cast<int>(prefix),
+          .boots = options_.fresh,
+          .as = row.case_name + "/" + matrix_.prefixes[prefix].part,
+          .known_red = wanted(matrix_, matrix_.rows[at], prefix) == Wanted::red};
+}
+
+std::optional<Trial> SeriesStrategy::next_trial(const Trial* last) {
+  if (last != nullptr && rows_[index_of(last->test)].paused) return next_cell(index_of(last->test));
+  for (size_t at = 0; at < rows_.size(); ++at)
+    if (rows_[at].paused) return next_cell(at);  // the worker of this row has died
+  const std::optional<Rounds::Turn> turn = order_->next();
+  if (!turn) return std::nullopt;
+  return next_cell(index_of(turn->one->full_name()));
+}
+
+void SeriesStrategy::on_result(const Trial& trial, CaseResult& result) {
+  const size_t at = index_of(trial.test);
+  const auto prefix = static_cast<size_t>(trial.prefix);
+  rows_[at].paused = !rows_[at].pending.empty();
+  if (!rows_[at].paused) order_->ended(trial.test, 0, result.waited());
+  MatrixRow& row = matrix_.rows[at];
+  result.flavour = row.flavour;
+  row.cells[prefix] = cell_of(result);
+  result = judge_cell(matrix_, row, prefix, std::move(result));
+  const std::string wrong = problem(matrix_, row, prefix);
+  const MatrixCell& cell = row.cells[prefix];
+  fmt::print(progress_, "[{:>6}] {:<4} {:>8}  {}{}\n", matrix_.prefixes[prefix].part, name_of(cell.state),
+             human(cell.took), row.name,
+             !wrong.empty()                          ? "  WRONG: " + wrong
+             : cell.state == MatrixCell::State::skip ? "  " + cell.reason
+             : cell.state == MatrixCell::State::fail ? "  red, as it should be before part " + row.part
+                                                     : "");
+}
+
+Strategy::Conclusion SeriesStrategy::conclude(WorkerPool& pool) {
+  for (MatrixRow& row : matrix_.rows)
+    for (MatrixCell& cell : row.cells)
+      if (cell.state == MatrixCell::State::skip && cell.reason.empty()) cell.reason = pool.stop_reason();
+  std::vector<CaseResult>& results = pool.result().cases;
+  std::ranges::stable_sort(results, {}, [this](const CaseResult& one) {
+    return index_of(one.suite + "." + one.name.substr(0, one.name.rfind('/')));
+  });
+  const Counts counts = count(results);
+  const std::string json = json_text(matrix_json(matrix_), 2) + "\n";
+  if (options_.json) fmt::print("{}", json);
+  const bool wrong = !problems(matrix_).empty() || counts.failed > 0;
+  // Replace the per-case kernel lines by one line per flavour, because the matrix shows the prefix of each
+  // cell.
+  SetupLines setup = setup_lines(pool.result());
+  setup.kernels.clear();
+  for (const auto& [flavour, build] : builds_)
+    setup.kernels.push_back({kernel_label(flavour, describe(build)), ""});
+  return {.code = wrong                ? 1
+                  : counts.passed == 0 ? 4
+                                       : 0,
+          .files = {{"matrix.json", json}},
+          .html_section = matrix_html(matrix_),
+          .print_summary = false,
+          .text = fmt::format("\n{}{}run       {}\n{}\n", matrix_text(matrix_), setup_summary(setup),
+                              (pool.run_dir() / "index.html").native(), summary_line(counts)),
+          .out = progress_};
+}
+
+}  // namespace o2lab

@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "run/process_worker_pool.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+
+#include "base/child.h"
+#include "base/cpu_time.h"
+#include "base/process.h"
+#include "caseapi/case_spec.h"
+#include "worker/json_lines.h"
+
+namespace o2lab {
+
+struct ProcessWorkerPool::WorkerProcess {
+  WorkerProcess(int worker_number, UniqueFd end)
+      : number(worker_number), fd(std::move(end)), lines(fd.get()) {}
+  int number;
+  UniqueFd fd;
+  JsonLines lines;
+  UniqueFd errors;  ///< pipes the worker's stderr if ours is a terminal, to protect the activity line
+  pid_t pid = -1;
+  bool ready = false;
+  std::optional<Trial> current, last;
+  TimePoint since;
+  bool stuck = false;  ///< exceeded a time limit and was killed
+  std::string step;    ///< the last step that the case has reported
+};
+
+namespace {
+
+ExitStatus reap(pid_t pid) {
+  int status = 0;
+  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+  }
+  ExitStatus out;
+  if (WIFSIGNALED(status))
+    out.signal = WTERMSIG(status);
+  else
+    out.code = WEXITSTATUS(status);
+  return out;
+}
+
+double seconds_in(const nlohmann::json& totals, const char* key) {
+  return std::strtod(totals.value(key, "0").c_str(), nullptr);
+}
+
+std::array<UniqueFd, 2> socket_pair() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) fail_errno("socketpair");
+  return {UniqueFd(ends[0]), UniqueFd(ends[1])};
+}
+
+}  // namespace
+
+ProcessWorkerPool::ProcessWorkerPool(Main main, fs::path run_dir, const Limits& limits, const StopFd& stop)
+    : WorkerPool(std::move(run_dir), limits, stop), main_(std::move(main)) {
+  wall_offset_ns();  // computed before the fork, so that all workers convert timestamps alike
+  // Start a single worker first, so that errors in the input are reported only once.
+  start_worker();
+  while (!workers_.empty() && !ready_) poll_workers();
+  if (!ready_) throw first_error_.value_or(Error(ErrorKind::infra, "the first lab did not start"));
+}
+
+ProcessWorkerPool::~ProcessWorkerPool() {
+  // After finish(), no worker is left. After an exception, the supervisors of the workers clean up.
+  for (const auto& worker : workers_) {
+    ::kill(worker->pid, SIGTERM);
+    worker->fd.reset();
+    reap(worker->pid);
+  }
+}
+
+ProcessWorkerPool::WorkerProcess& ProcessWorkerPool::start_worker() {
+  std::array<UniqueFd, 2> messages = socket_pair();
+  std::array<UniqueFd, 2> errors;
+  if (::isatty(STDERR_FILENO) == 1) errors = socket_pair();
+  auto worker = std::make_unique<WorkerProcess>(limits_.first_worker + started_++, std::move(messages[0]));
+  worker->pid = fork_child([&] {
+    // otherwise those workers would miss the exit of the pool
+    for (const auto& other : workers_) other->fd.reset();
+    worker->fd.reset();
+    ::signal(SIGQUIT, SIG_DFL);  // for kill_stuck_workers(): shells make background jobs ignore SIGQUIT
+    if (errors[1]) ::dup2(errors[1].get(), STDERR_FILENO);
+    return main_(worker->number, messages[1].get());
+  });
+  worker->errors = std::move(errors[0]);
+  return *workers_.emplace_back(std::move(worker));
+}
+
+bool ProcessWorkerPool::assign_trial(WorkerProcess* worker) {
+  if (closing_) return false;
+  std::optional<Trial> trial =
+      request_trial(*strategy_, worker != nullptr && worker->last ? &*worker->last : nullptr);
+  if (!trial) return false;
+  if (worker == nullptr) worker = &start_worker();
+  worker->since = Clock::now();
+  worker->step.clear();
+  worker->lines.send({{"trial", *trial}});
+  worker->current = std::move(trial);
+  return true;
+}
+
+void ProcessWorkerPool::dispatch() {
+  for (const auto& worker : workers_)
+    if (!worker->current && !assign_trial(worker.get())) return;
+  // Replacements are limited, because supervisors are limited and restarting does not help if every worker
+  // dies.
+  constexpr int kMaxReplacements = 8;
+  while (std::ssize(workers_) < limits_.workers && started_ < limits_.workers + kMaxReplacements)
+    if (!assign_trial(nullptr)) return;
+  if (workers_.empty() && stop_reason().empty())
+    fatal_error_ = "the processes of the labs die one after another";
+}
+
+void ProcessWorkerPool::kill_stuck_workers() {
+  constexpr Duration kStopTimeout = 5min;
+  if (stop_.raised() && !stopped_at_) stopped_at_ = Clock::now();
+  for (const auto& worker : workers_) {
+    if (!worker->current || worker->stuck) continue;
+    const bool timed_out = stopped_at_ ? Clock::now() - *stopped_at_ > kStopTimeout
+                                       : limits_.trial_timeout > Duration::zero() &&
+                                             Clock::now() - worker->since > limits_.trial_timeout;
+    if (!timed_out) continue;
+    worker->stuck = true;
+    ::kill(worker->pid, SIGQUIT);  // the worker's supervisor kills any process that is left
+  }
+}
+
+void ProcessWorkerPool::poll_workers() {
+  kill_stuck_workers();
+  std::vector<WorkerProcess*> polled;
+  std::vector<pollfd> fds;
+  for (const auto& worker : workers_) {
+    polled.push_back(worker.get());
+    fds.push_back({worker->fd.get(), POLLIN, 0});
+    fds.push_back({worker->errors.get(), POLLIN, 0});
+  }
+  // Do not poll a stop that is already raised, because poll() would return at once each time. The workers see
+  // the stop themselves and send their results.
+  if (!stop_.raised()) fds.push_back({stop_.get(), POLLIN, 0});
+  if (!limits_.quiet && is_busy()) line_.show("at work: " + activity_text());
+  ::poll(fds.data(), fds.size(), 1000);
+  for (size_t i = 0; i < polled.size(); ++i) {
+    WorkerProcess& worker = *polled[i];
+    forward_stderr(worker);
+    if (fds[2 * i].revents == 0) continue;
+    const bool open = worker.lines.fill();
+    while (const auto message = worker.lines.next()) on_message(worker, *message);
+    if (!open) on_worker_exit(worker);
+  }
+}
+
+void ProcessWorkerPool::forward_stderr(WorkerProcess& worker) {
+  std::array<char, 4096> bytes{};
+  while (worker.errors) {
+    const ssize_t n = ::recv(worker.errors.get(), bytes.data(), bytes.size(), MSG_DONTWAIT);
+    if (n == 0) worker.errors.reset();
+    if (n <= 0) return;
+    line_.clear();
+    std::fwrite(bytes.data(), 1, static_cast<size_t>(n), stderr);
+  }
+}
+
+void ProcessWorkerPool::on_message(WorkerProcess& worker, const nlohmann::json& message) {
+  if (message.contains("doing")) {
+    worker.step = message.value("doing", "");
+  } else if (message.contains("ready")) {
+    worker.ready = true;
+    if (!std::exchange(ready_, true)) result_ = message["ready"].get<RunResult>();
+  } else if (message.contains("result")) {
+    if (const std::string error = message.value("broken", ""); !error.empty()) fatal_error_ = error;
+    on_trial_end(worker, message["result"].get<CaseResult>());
+    assign_trial(&worker);  // this worker goes first, because its nodes may be up for the next trial
+  } else if (message.contains("stays")) {
+    has_failure_ = true;
+  } else if (message.contains("totals")) {
+    runner_cpu_ += seconds_in(message["totals"], "runner_cpu_s");
+    qemu_cpu_ += seconds_in(message["totals"], "qemu_cpu_s");
+    if (message["totals"].contains("unwritten")) timeline_error_ = message["totals"].value("unwritten", "");
+  } else if (message.contains("error")) {
+    if (!first_error_)
+      first_error_.emplace(message.value("kind", ErrorKind::infra), message.value("error", ""));
+    if (ready_) fatal_error_ = fmt::format("lab {}: {}", worker.number, message.value("error", ""));
+  }
+}
+
+void ProcessWorkerPool::on_trial_end(WorkerProcess& worker, CaseResult result) {
+  line_.clear();
+  worker.last = std::exchange(worker.current, std::nullopt);
+  deliver_result(*strategy_, *worker.last, std::move(result));
+  line_.said();
+}
+
+void ProcessWorkerPool::on_worker_exit(WorkerProcess& worker) {
+  const ExitStatus status = reap(worker.pid);
+  forward_stderr(worker);
+  if (!worker.ready) {
+    if (ready_ && fatal_error_.empty() && !stop_.raised())
+      fatal_error_ = fmt::format("lab {} did not start: {}", worker.number, status.text());
+  } else if (worker.current &&
+             !(stop_.raised() &&
+               status.ok())) {  // a clean exit after a stop means that the trial never began
+    CaseResult result = result_without_run(find_case(worker.current->test)->spec);
+    if (!worker.current->as.empty()) result.name = worker.current->as;
+    result.lab = worker.number;
+    result.seed = result_.seed + worker.current->repetition;
+    // Results are stored by directory, so this result must not overwrite that of an earlier round.
+    if (std::error_code ignored; fs::exists(run_dir_ / result.folder() / "verdict.json", ignored))
+      result.dir = fmt::format("{}.lab{}", result.folder(), worker.number);
+    result.verdict = Verdict::error;
+    result.failure = FailureClass::infra;
+    result.started = worker.since;
+    result.messages.push_back({worker.stuck
+                                   ? fmt::format("lab {} did not come back from it in {} and was ended",
+                                                 worker.number, human(Clock::now() - worker.since))
+                                   : fmt::format("the process of lab {} ended in the middle of it: {}",
+                                                 worker.number, status.text()),
+                               "", 0, FindingKind::lab});
+    on_trial_end(worker, std::move(result));
+  }
+  std::erase_if(workers_, [&](const auto& one) { return one.get() == &worker; });
+}
+
+bool ProcessWorkerPool::is_busy() const {
+  return std::any_of(workers_.begin(), workers_.end(),
+                     [](const auto& worker) { return worker->current.has_value(); });
+}
+
+std::string ProcessWorkerPool::activity_text() const {
+  std::string out;
+  for (const auto& worker : workers_)
+    if (worker->current)
+      out += fmt::format("{}{}{} for {:.0f} s", out.empty() ? "" : ", ", worker->current->test,
+                         worker->current->label.empty() ? "" : " (" + worker->current->label + ")",
+                         to_seconds(Clock::now() - worker->since));
+  if (workers_.size() == 1 && !workers_.front()->step.empty()) out += ": " + workers_.front()->step;
+  return out;
+}
+
+void ProcessWorkerPool::run_until(Strategy& strategy, const std::function<bool()>& is_done) {
+  strategy_ = &strategy;
+  while (!is_done()) {
+    dispatch();
+    if (!is_busy()) break;
+    poll_workers();
+  }
+  line_.clear();
+}
+
+void ProcessWorkerPool::finish(Strategy& strategy) {
+  closing_ = true;
+  run(strategy);
+  for (const auto& worker : workers_) ::shutdown(worker->fd.get(), SHUT_WR);
+  const Deadline deadline = Deadline::in(60s);
+  while (!workers_.empty() && !deadline.passed()) poll_workers();
+  result_.duration = Clock::now() - result_.started;
+  // This process has no lab, so its clock is the host's clock.
+  result_.host["wall_s"] = fmt::format("{:.2f}", to_seconds(result_.duration));
+  result_.host["runner_cpu_s"] = fmt::format("{:.2f}", runner_cpu_ + to_seconds(own_cpu()));
+  result_.host["qemu_cpu_s"] = fmt::format("{:.2f}", qemu_cpu_);
+}
+
+}  // namespace o2lab
