@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The entry point: finds the command that the user typed and converts uncaught errors to exit codes.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,12 +17,17 @@ Command doctor_command, build_command, list_command, run_command, up_command, sh
     series_command, bisect_command, try_command, bench_command, plan_command, merge_command, repro_command,
     new_case_command, new_bug_command, report_command, history_command, compare_command, morning_command;
 
+/// Returns the exit code with which a command reports an error that usually has `code`.
+using ErrorExitCode = int(const std::vector<std::string>& args, int code);
+ErrorExitCode bisect_error_exit_code;
+
 namespace {
 
 struct CommandRow {
   const char* name;
   Command* run;
   const char* help;
+  ErrorExitCode* error_exit_code = nullptr;  ///< null: the usual exit codes
 };
 
 /// In the order of `o2lab --help`.
@@ -42,7 +48,8 @@ constexpr CommandRow kCommands[] = {
     {"cp", cp_command, "Copy files to and from nodes of a running lab"},
     {"ssh-config", ssh_config_command, "Configuration by which ssh and scp reach the nodes"},
     {"series", series_command, "Cases at every prefix of the patch series: which part turns what green"},
-    {"bisect", bisect_command, "Which patch brought a failure, or cured it; failures may be rare"},
+    {"bisect", bisect_command, "Which patch brought a failure, or cured it; failures may be rare",
+     bisect_error_exit_code},
     {"try", try_command, "What does a posted patch break or mend? An answer that can be mailed"},
     {"bench", bench_command, "The performance table, each figure a ratio taken in one run"},
     {"plan", plan_command,
@@ -80,6 +87,16 @@ int run_command_line(int argc, char** argv) {
   return 0;
 }
 
+/// Finds the command in unparsed arguments, because an error may come before they are parsed.
+int exit_code_for(const Error& error, const std::vector<std::string>& args) {
+  const int code = exit_code(error.kind());
+  const auto name = std::ranges::find_if(args, [](const std::string& arg) { return !arg.starts_with('-'); });
+  for (const CommandRow& row : kCommands)
+    if (name != args.end() && *name == row.name && row.error_exit_code != nullptr)
+      return row.error_exit_code(args, code);
+  return code;
+}
+
 }  // namespace
 }  // namespace o2lab
 
@@ -88,10 +105,7 @@ int main(int argc, char** argv) {
     return o2lab::run_command_line(argc, argv);
   } catch (const o2lab::Error& error) {
     fmt::print(stderr, "o2lab: {}\n", error.what());
-    // `git bisect run` would take 2 and 3 as verdicts on the commit.
-    char** const own_end = std::find(argv, argv + argc, std::string_view("--"));
-    const bool of_git = std::find(argv, own_end, std::string_view("--step")) != own_end;
-    return o2lab::exit_code(error.kind()) + (of_git ? 200 : 0);
+    return o2lab::exit_code_for(error, {argv + 1, argv + argc});
   } catch (const std::exception& error) {
     fmt::print(stderr, "o2lab: {}\n", error.what());
     return 3;

@@ -157,6 +157,7 @@ refused 'bisect: ends the wrong way round' 2 'a defect comes after --good and up
 refused 'bisect: no such end' 2 'nope: neither a part nor a patch' bisect --good nope "$any"
 refused 'bisect: nothing to resume' 2 'wants the directory of a bisection' bisect --resume "$tmp"
 refused 'bisect --step: bad usage is no verdict for git' 202 '--frobnicate' bisect --step --frobnicate
+refused 'bisect --step: nor is a bad GoogleTest flag' 202 '--gtest_frobnicate' bisect --step --gtest_frobnicate
 refused 'bisect --step: neither is an unknown case' 200 'name one case in full' bisect --step Nope
 refused 'bisect --step: nor a failure that nobody has described' 200 'by --verdict or --console how the failure shows' bisect --step "$any"
 refused 'bisect: a pattern that is none' 2 'not a valid regular expression' bisect --verdict '(' "$any"

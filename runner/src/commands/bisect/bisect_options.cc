@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// o2lab bisect: the command line.
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "bugs/bug.h"
 #include "commands/bisect/bisect.h"
+#include "commands/bisect/bisect_step_strategy.h"
 
 namespace o2lab {
 
@@ -91,6 +95,13 @@ int bisect_command(Args& args) {
   if (!has_topology) options.run.topology = default_topology(options, options.run);
   return supervised(
       [&](const StopFd& stop) { return (options.step ? run_bisect_step : run_bisect)(options, stop); });
+}
+
+int bisect_error_exit_code(const std::vector<std::string>& args, int code) {
+  // `git bisect run` would take the usual codes 2 and 3 as a verdict on the commit. The arguments are
+  // searched directly, because the error may be that they cannot be parsed.
+  const auto options_end = std::ranges::find(args, "--");
+  return std::find(args.begin(), options_end, "--step") != options_end ? kGitBisectAbort + code : code;
 }
 
 }  // namespace o2lab
