@@ -30,43 +30,45 @@ struct CommandRow {
   ErrorExitCode* error_exit_code = nullptr;  ///< null: the usual exit codes
 };
 
-/// In the order of `o2lab --help`.
+/// The commands, in the order in which `o2lab --help` lists them.
 constexpr CommandRow kCommands[] = {
-    {"doctor", doctor_command, "Say what this host can do, one line each with the remedy"},
-    {"build", build_command, "Build kernels and images for the nodes; prints where they are"},
-    {"list", list_command, "Cases with family, nodes, what each guards, last durations"},
+    {"doctor", doctor_command, "Check whether this host can run labs, and print a remedy for each problem"},
+    {"build", build_command, "Build kernels and images for the nodes, and print their paths"},
+    {"list", list_command, "List the cases with their suite, number of nodes, purpose and last duration"},
     {"run", run_command, "Run cases; all --gtest_… flags and GTEST_… variables work as GoogleTest documents"},
     {"up", up_command,
-     "Boot a lab and leave it running, `o2lab down` ends it; or run one command in it and end it"},
+     "Boot a lab and leave it running until `o2lab down`, or for the duration of one command"},
     {"shell", shell_command, "Open a root shell on a node of a running lab"},
     {"exec", exec_command, "Run a command on a node: o2lab exec node2 -- uname -r"},
-    {"status", status_command, "Labs that run, with their nodes"},
-    {"down", down_command, "End a lab that `o2lab up` left running"},
-    {"fault", fault_command, "Break a node, a link or a disk path of a running lab"},
-    {"heal", heal_command, "Take faults back: one by its number, or all"},
-    {"faults", faults_command, "The faults that hold in a running lab"},
+    {"status", status_command, "List the running labs and their nodes"},
+    {"down", down_command, "Shut down a lab that `o2lab up` left running"},
+    {"fault", fault_command, "Inject a fault into a node, a network link or a disk path of a running lab"},
+    {"heal", heal_command, "Remove one injected fault by its number, or all of them"},
+    {"faults", faults_command, "List the active faults of a running lab"},
     {"cp", cp_command, "Copy files to and from nodes of a running lab"},
-    {"ssh-config", ssh_config_command, "Configuration by which ssh and scp reach the nodes"},
-    {"series", series_command, "Cases at every prefix of the patch series: which part turns what green"},
-    {"bisect", bisect_command, "Which patch brought a failure, or cured it; failures may be rare",
+    {"ssh-config", ssh_config_command, "Print an ssh configuration for reaching the nodes with ssh and scp"},
+    {"series", series_command,
+     "Run cases with every prefix of the patch series, to show which part fixes which case"},
+    {"bisect", bisect_command, "Find the patch that introduced or fixed a failure, even an intermittent one",
      bisect_error_exit_code},
-    {"try", try_command, "What does a posted patch break or mend? An answer that can be mailed"},
-    {"bench", bench_command, "The performance table, each figure a ratio taken in one run"},
+    {"try", try_command, "Test what a posted patch breaks or fixes, and write a reply for the mailing list"},
+    {"bench", bench_command, "Benchmark the lab itself; each result is a ratio measured within one run"},
     {"plan", plan_command,
-     "Deal the cases of a night to shards by how long they have taken, for `o2lab run --plan`"},
-    {"merge", merge_command, "Shards and legs of a night as one run directory, and once in the history"},
+     "Distribute the cases of a nightly run over shards by their past durations, for `o2lab run --plan`"},
+    {"merge", merge_command,
+     "Merge the shards and legs of a nightly run into one run directory and one history entry"},
     {"repro", repro_command,
-     "A reported bug, on the kernel that has it, until it shows; or the case of a bundle, until it fails as it did"},
-    {"new-case", new_case_command, "Write cases/NAME.cc, a case that runs, to begin from"},
-    {"new-bug", new_bug_command, "Make cases/bugs/ID from a template: bug.toml and case.cc"},
+     "Reproduce a reported bug on a kernel that has it, or reproduce the failure in a bundle"},
+    {"new-case", new_case_command, "Create cases/NAME.cc from a template of a working case"},
+    {"new-bug", new_bug_command, "Create cases/bugs/ID from a template: bug.toml and case.cc"},
     {"report", report_command,
-     "Write the reports of a stored run anew (index.html, junit.xml, results.ktap), running nothing"},
+     "Regenerate the reports of a stored run (index.html, junit.xml, results.ktap)"},
     {"history", history_command,
-     "How a case went over all runs: verdicts, failure rate with its 95 % interval, times"},
+     "Show a case's verdicts, failure rate (with 95 % confidence interval) and times over all runs"},
     {"compare", compare_command,
-     "Two runs, or sets of runs: new failures, what was mended, and for each interval by how much its median moved, with a confidence interval"},
+     "Compare two runs or sets of runs: regressions, fixes, and the change in each measured time with a confidence interval"},
     {"morning", morning_command,
-     "What a night brought: new failures, what goes on, flakes, slower times, kernel reports; one page"},
+     "Write the nightly report: new and continuing failures, flaky cases, slowdowns and kernel reports"},
 };
 
 int run_command_line(int argc, char** argv) {
@@ -78,12 +80,13 @@ int run_command_line(int argc, char** argv) {
   std::vector<std::pair<const char*, const char*>> helps;
   for (const CommandRow& row : kCommands) helps.emplace_back(row.name, row.help);
   Args args(
-      "o2lab boots several QEMU nodes over one shared disk and judges cluster-filesystem kernel work.\n"
-      "Exit: 0 all passed, 1 a case failed, 2 bad usage or input, 3 the host could not carry the run, 4 nothing ran.",
+      "o2lab boots several QEMU nodes over one shared disk and tests cluster file systems on them.\n"
+      "Exit: 0 all passed, 1 a case failed, 2 bad usage or input, 3 host or infrastructure error, 4 nothing ran.",
       helps, *words, line);
   for (const CommandRow& row : kCommands)
     if (!words->empty() && words->front() == row.name) return row.run(args);
-  if (args.parse()) fail(ErrorKind::input, "the command stands first: see {} --help", typed_program());
+  if (args.parse())
+    fail(ErrorKind::input, "the command must be the first argument: see {} --help", typed_program());
   return 0;
 }
 

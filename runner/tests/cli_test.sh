@@ -155,11 +155,11 @@ refused 'bisect: no case' 2 'name one case' bisect
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
 refused 'bisect: ends the wrong way round' 2 'a defect comes after --good and up to --bad' bisect --good 01 --bad none "$any"
 refused 'bisect: no such end' 2 'nope: neither a part nor a patch' bisect --good nope "$any"
-refused 'bisect: nothing to resume' 2 'wants the directory of a bisection' bisect --resume "$tmp"
+refused 'bisect: nothing to resume' 2 'needs the run directory of a bisection' bisect --resume "$tmp"
 refused 'bisect --step: bad usage is no verdict for git' 202 '--frobnicate' bisect --step --frobnicate
 refused 'bisect --step: nor is a bad GoogleTest flag' 202 '--gtest_frobnicate' bisect --step --gtest_frobnicate
 refused 'bisect --step: neither is an unknown case' 200 'name one case in full' bisect --step Nope
-refused 'bisect --step: nor a failure that nobody has described' 200 'by --verdict or --console how the failure shows' bisect --step "$any"
+refused 'bisect --step: nor a failure that nobody has described' 200 'describe the failure with --verdict or --console' bisect --step "$any"
 refused 'bisect: a pattern that is none' 2 'not a valid regular expression' bisect --verdict '(' "$any"
 refused "morning: an unknown run" 2 "nope: neither a run directory nor the id of a stored run" morning --night nope
 mkdir "$tmp/part"
@@ -178,7 +178,7 @@ refused "series: lost patch" 2 "series:1: no such patch: 0001-lost.patch" series
 printf "%s\n" "# nothing" >"$tmp/series"
 refused "series: no patch at all" 2 "the series has no patch" series --series "$tmp/series"
 refused "series: --jobs 0" 2 "--jobs: .*0 not in range" series --jobs 0
-O2LAB_ROOT=$tmp/none refused "series: no checkout" 3 "kernel-config/build\\.sh: not there" series
+O2LAB_ROOT=$tmp/none refused "series: no checkout" 3 "kernel-config/build\\.sh: build script not found" series
 refused 'unknown flavour' 2 'no such flavour: use one of stock, lab, debug' run --kernel nope
 refused 'a version that Debian does not have' 2 "debian-5\\.10: no such version of Debian's kernel: use debian-7\\.3" run --kernel debian-5.10
 refused 'up: a variant of debian' 2 'has no variants: use debian or stock@05' up --kernel debian@05
@@ -223,9 +223,9 @@ bundle changed '{"name":"a","size":1,"sha256":"00"}'
 echo b >"$tmp/changed/a"
 refused 'repro: a piece that has changed' 2 'changed/a: modified or damaged' repro "$tmp/changed"
 bundle lacking '{"name":"build/kernel/lab/vmlinux","missing":"it was gone"}'
-refused 'repro: without a kernel' 2 'lacks build/kernel/lab/vmlinux, without which nothing runs: it was gone' repro "$tmp/lacking"
+refused 'repro: without a kernel' 2 'the required file build/kernel/lab/vmlinux is missing: it was gone' repro "$tmp/lacking"
 bundle stranger ''
-refused 'repro: a case that this program has not' 2 'this program has no case Nope\.Nope, and the bundle not its own program: it names none' \
+refused 'repro: a case that this program has not' 2 'this program has no case Nope\.Nope, and the bundle lacks its own program: the manifest lists none' \
   repro "$tmp/stranger"
 # If a bundle contains a program, that program runs the case.
 printf program >"$tmp/program"
@@ -239,7 +239,7 @@ check 'repro: and is told what this one was' grep -qx "its own: --accel tcg --re
 sed -i 's/"schema":1/"schema":9/' "$tmp/stranger/MANIFEST.json"
 refused 'repro: of another o2lab' 2 'incompatible version of o2lab: schema 9' repro "$tmp/stranger"
 check 'repro: nothing that was extracted is left' test -z "$(ls -A "${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/bundles" 2>/dev/null)"
-check 'repro --help: says whose program runs' grep -q 'program in it runs on this host' <(lab repro --help)
+check 'repro --help: says whose program runs' grep -q 'program in a bundle runs on this host' <(lab repro --help)
 refused '--bundles -1' 2 '--bundles' run --bundles -1
 
 topology 'unknown key' 'cluster\.colour: unknown key' '/^name/a colour = "red"'
@@ -435,7 +435,7 @@ check 'nightly units: no boot waits for a night' boot_waits_for_none
 # A bug is a directory with a bug.toml and a case.
 lab new-bug try-one >"$tmp/out"
 check 'new-bug makes a folder' test -s "$tree/cases/bugs/try-one/bug.toml" -a -s "$tree/cases/bugs/try-one/case.cc"
-refused 'new-bug: there already' 2 'try-one: is there already' new-bug try-one
+refused 'new-bug: there already' 2 'try-one: already exists' new-bug try-one
 refused 'new-bug: a name that is none' 2 'lower-case letters, digits and dashes' new-bug 'Try one'
 refused 'repro: the template as it is' 2 'try-one/bug\.toml:[0-9]+: case: Bug\.TryOne: there is no such case: .make runner.' repro try-one
 sed -i "s/Bug\.TryOne/$any/" "$tree/cases/bugs/try-one/bug.toml"
@@ -443,20 +443,20 @@ refused 'repro: a symptom that nobody has written' 2 'symptom\.verdict: still TO
 sed -i 's/^verdict = .*/verdict = "stuck"/' "$tree/cases/bugs/try-one/bug.toml"
 lab repro >"$tmp/out"
 check 'repro lists the bugs' grep -qx try-one "$tmp/out"
-check 'new-bug starts on the unpatched kernel' grep -q 'on debian: the unpatched kernel;' "$tmp/out"
+check 'new-bug starts on the unpatched kernel' grep -q 'kernels: debian; bad: the unpatched kernel;' "$tmp/out"
 sed -i 's/^# series_end/series_end/' "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a part of the series on debian' 2 "bad\\.series_end: has no effect on Debian's unpatched kernel" repro try-one
 sed -i '/^series_end/d' "$tree/cases/bugs/try-one/bug.toml"
 lab new-bug begun >"$tmp/out"
 refused 'repro: a bug that is being written' 2 'begun/bug\.toml:[0-9]+: case: Bug\.Begun' repro
 check 'repro: it hides no other' grep -qx try-one "$tmp/out"
-refused 'repro: nor keeps it from being tried' 2 '--kernel kasan: try-one shows on debian' repro try-one --kernel kasan
+refused 'repro: nor keeps it from being tried' 2 '--kernel kasan: try-one reproduces on debian' repro try-one --kernel kasan
 rm -r "$tree/cases/bugs/begun"
 refused 'repro: unknown bug' 2 'another: no such directory in cases/bugs' repro another
-refused 'repro: a kernel on which it does not show' 2 '--kernel kasan: try-one shows on debian' repro try-one --kernel kasan
-refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one shows on debian' repro try-one --kernel stokc
-refused 'repro: --all on such a kernel' 2 '--kernel kasan: no bug of cases/bugs shows on it' repro --all --kernel kasan
-refused 'repro: --all and a name' 2 'either --all or names' repro --all try-one
+refused 'repro: a kernel on which it does not show' 2 '--kernel kasan: try-one reproduces on debian' repro try-one --kernel kasan
+refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one reproduces on debian' repro try-one --kernel stokc
+refused 'repro: --all on such a kernel' 2 '--kernel kasan: no bug in cases/bugs reproduces on this kernel' repro --all --kernel kasan
+refused 'repro: --all and a name' 2 'either --all or bug IDs' repro --all try-one
 sed -i 's/^kernels = .*/kernels = "lab"/' "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a key of the wrong type' 2 'bug\.toml:[0-9]+: kernels: is a string; write a list' repro
 rm -r "$tree/cases"

@@ -83,7 +83,7 @@ terminal() {
   command=$(printf '%q ' "$O2LAB" run "$short" --naive-disk --clock real --accel tcg --bundles 1 --repeat 2 --results "$results")
   env -u GTEST_BRIEF "${env_of_lab[@]}" timeout -k 5 300 script -qec "$command" /dev/null >"$results.out" </dev/null || code=$?
   code_is 'terminal: exit 1' 1 "$code"
-  check 'terminal: the verdict' grep -q "case 1 of 2 over: $short: fail" "$results.out"
+  check 'terminal: the verdict' grep -q "finished case 1 of 2: $short: fail" "$results.out"
   check "terminal: none of GoogleTest's lines" test -z "$(grep -F '[ RUN' "$results.out")"
   check 'terminal: a message of the lab begins on a clear line' grep -qE $'(^|\r\e\\[K)o2lab: [^ ]*: no bundle' "$results.out"
   clean terminal
@@ -159,7 +159,7 @@ signals() {
     wait_exit 10
     code_is "SIG${signal%:*}: ends within 10 s with ${signal#*:}" "${signal#*:}" "$code"
     reports_written "SIG${signal%:*}"
-    check "SIG${signal%:*}: it says how to go on" grep -qF "to go on: $O2LAB run --resume $results/" "$results.err"
+    check "SIG${signal%:*}: it says how to go on" grep -qF "to resume: $O2LAB run --resume $results/" "$results.err"
     check "SIG${signal%:*}: junit.xml has an error" grep -q 'message="[^"]*did not finish: interrupted' "$results/latest/junit.xml"
     clean "SIG${signal%:*}"
   done

@@ -25,10 +25,11 @@ Rounds::Cases comparable_cases(const RunArguments& options) {
     if (reason.empty())
       cases.push_back(one);
     else
-      fmt::print("o2lab: {} is left out: {}\n", one->full_name(), reason);
+      fmt::print("o2lab: {} is skipped: {}\n", one->full_name(), reason);
   }
   if (cases.empty())
-    fail(ErrorKind::input, "no case is left to compare {} and {} by", options.run.flavour, options.against);
+    fail(ErrorKind::input, "none of the selected cases can run on both {} and {}", options.run.flavour,
+         options.against);
   return cases;
 }
 

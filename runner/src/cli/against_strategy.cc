@@ -24,14 +24,14 @@ AgainstStrategy::AgainstStrategy(const RunArguments& options, Rounds::Cases case
   const bool until_confident = options.until_confident > 0;
   for (const RegisteredCase* one : cases_)
     comparisons_.emplace(one->full_name(), KernelComparison(comparison_options()));
-  rounds_.emplace(cases_, Rounds::Options{.labs = workers,
-                                          .rounds = 2 * static_cast<unsigned>(options.repeat),
-                                          .expected = durations_by_name(last_durations(options.run.results)),
-                                          .answered = [this, until_confident](const RegisteredCase& one) {
-                                            return until_confident &&
-                                                   (comparisons_.at(one.full_name()).answered() ||
-                                                    findings_differ(one.full_name()));
-                                          }});
+  rounds_.emplace(cases_,
+                  Rounds::Options{.workers = workers,
+                                  .rounds = 2 * static_cast<unsigned>(options.repeat),
+                                  .expected_duration = durations_by_name(last_durations(options.run.results)),
+                                  .is_settled = [this, until_confident](const RegisteredCase& one) {
+                                    return until_confident && (comparisons_.at(one.full_name()).answered() ||
+                                                               findings_differ(one.full_name()));
+                                  }});
 }
 
 void AgainstStrategy::on_start(WorkerPool& pool) {
@@ -58,11 +58,11 @@ bool AgainstStrategy::findings_differ(const std::string& test) const {
 }
 
 std::optional<Trial> AgainstStrategy::next_trial(const Trial*) {
-  const std::optional<Rounds::Turn> turn = rounds_->next();
-  if (!turn) return std::nullopt;
-  const unsigned pair = turn->round / 2, half = turn->round % 2;
+  const std::optional<Rounds::Slot> slot = rounds_->next();
+  if (!slot) return std::nullopt;
+  const unsigned pair = slot->round / 2, half = slot->round % 2;
   // Boot the nodes: trials from one checkpoint would start from the same random state and not be independent.
-  return Trial{.test = turn->one->full_name(),
+  return Trial{.test = slot->one->full_name(),
                .repetition = pair,
                .kernel = kernels_.at(kernel_for_trial(options_.run.seed, pair, half)),
                .boots = true,
@@ -71,7 +71,7 @@ std::optional<Trial> AgainstStrategy::next_trial(const Trial*) {
 
 void AgainstStrategy::on_result(const Trial& trial, CaseResult& result) {
   const auto half = static_cast<unsigned>(trial.side);
-  rounds_->ended(trial.test, 2 * trial.repetition + half, result.waited());
+  rounds_->on_end(trial.test, 2 * trial.repetition + half, result.waited());
   result.flavour = trial.kernel;  // a result from a dead worker has no kernel yet
   comparisons_.at(trial.test)
       .add(trial.repetition, kernel_for_trial(options_.run.seed, trial.repetition, half), result);
@@ -130,7 +130,7 @@ std::vector<std::string> AgainstStrategy::summary_lines(std::vector<std::string>
   const std::vector<std::string> findings = finding_lines(findings_, kernels_);
   for (size_t i = 0; i < std::min(findings.size(), kMaxFindings); ++i) out.push_back(findings[i]);
   if (findings.size() > kMaxFindings)
-    out.push_back(fmt::format("and {} more findings; against.json has all", findings.size() - kMaxFindings));
+    out.push_back(fmt::format("and {} more findings; see against.json", findings.size() - kMaxFindings));
   return out;
 }
 

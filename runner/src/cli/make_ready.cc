@@ -20,19 +20,19 @@ namespace o2lab {
 
 namespace {
 
-constexpr uint64_t kFirstBuild = 2ULL << 30;  ///< bytes in the cache
-constexpr const char* kImage = "default";     ///< no run can start without it
+constexpr uint64_t kFirstBuildBytes = 2ULL << 30;    ///< free space that the cache needs
+constexpr const char* kImageOfEveryRun = "default";  ///< every run needs this image
 
 void announce_first_build(const RunOptions& run, const std::string& image) {
   if (kernel_is_built(run.repository, KernelRef(run.flavour).base().name()) &&
       image_is_built(run.repository, image))
     return;
   const fs::path cache = cache_dir();
-  if (const uint64_t free = free_bytes(cache); free < kFirstBuild)
+  if (const uint64_t free = free_bytes(cache); free < kFirstBuildBytes)
     fail(ErrorKind::environment,
-         "{}: no space: {} MiB free, a first run needs {} MiB: free some, or set XDG_CACHE_HOME",
-         cache.native(), free >> 20, kFirstBuild >> 20);
-  fmt::print(stderr, "o2lab: building what the nodes boot, in {}\n", cache.native());
+         "{}: no space: {} MiB free, a first run needs {} MiB: free some space, or set XDG_CACHE_HOME",
+         cache.native(), free >> 20, kFirstBuildBytes >> 20);
+  fmt::print(stderr, "o2lab: building the kernel and the root image of the nodes in {}\n", cache.native());
 }
 
 }  // namespace
@@ -71,7 +71,7 @@ void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopF
                           : kernel_is_built(run.repository, kernel))
       build_kernel(run.repository, kernel, stop, stderr);
   }
-  images.erase(kImage);
+  images.erase(kImageOfEveryRun);
   for (const std::string& image : images)
     if (image_is_built(run.repository, image)) build_image(run.repository, image, stop, stderr);
 }

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Prepares a run: checks the host, and builds the kernels and images that are missing.
 #pragma once
 
 #include "cli/selection.h"
 
 namespace o2lab {
 
-/// Throws an environment error if this host cannot run nodes; then calls build_for_run().
+/// Throws an environment error if this host cannot run nodes. Then calls build_for_run().
 void make_ready(const RunOptions& run, const StopFd& stop, const std::string& image = "default");
 
-/// For an installed program: builds the kernel and the image of the run if they are missing or old. In a
-/// checkout, make does this.
+/// In an installed program, builds the kernel and the image of the run if they are missing or out of date. In
+/// a checkout, make does this.
 void build_for_run(const RunOptions& run, const StopFd& stop, const std::string& image = "default");
 
-/// Builds Debian's unpatched kernels that the selected cases name. An installed program also builds their
-/// further kernels and images that take seconds.
-/// Those are variants of the run's kernel, and new versions of what was built before. Without the others,
-/// cases are skipped.
+/// Builds the unpatched Debian kernels that the selected cases name. An installed program also does the other
+/// builds for these cases that take only seconds: variants of the run's kernel, and updates of existing
+/// kernels and images. Cases that need anything else are skipped.
 void build_for_cases(const RunOptions& run, const CaseChoice& cases, const StopFd& stop);
 
 }  // namespace o2lab

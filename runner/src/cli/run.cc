@@ -36,7 +36,7 @@ bool has_ended(const Journal& progress) {
 }  // namespace
 
 WorkerPool::Limits limits_of(const RunArguments& options) {
-  return {.workers = labs_at_once(options.jobs, options.run.accel),
+  return {.workers = parallel_workers(options.jobs, options.run.accel),
           .trial_timeout = kDefaultTrialTimeout + options.limit.value_or(Duration::zero())};
 }
 
@@ -48,7 +48,7 @@ int run_cases(const RunArguments& given, const StopFd& stop) {
     return run_remote(*host, options, stop);
   if (!options.against.empty()) return run_against(options, stop);
   if (!options.plan.empty() && options.patterns.empty()) {
-    fmt::print(stderr, "o2lab: the plan has no case of leg {} for shard {}\n", options.leg,
+    fmt::print(stderr, "o2lab: the plan has no case in leg {} for shard {}\n", options.leg,
                options.line.shard.index);
     return 4;
   }

@@ -64,11 +64,11 @@ void RunStrategy::on_start(WorkerPool& pool) {
 void RunStrategy::run(WorkerPool& pool) {
   run_by_gtest({.cases = wanted_cases(options_),
                 .skip_reason = [this](const CaseSpec& spec) { return why_skipped(options_.run, spec); },
-                .chosen = [&](const Rounds::Cases& cases) { schedule_cases(pool, cases); },
-                .answered = [this](const RegisteredCase& one) { return is_rate_known(one); },
+                .on_selected = [&](const Rounds::Cases& cases) { schedule_cases(pool, cases); },
+                .is_settled = [this](const RegisteredCase& one) { return is_rate_known(one); },
                 .rounds = repeat_,
                 .until_fail = options_.until_fail,
-                .prints = wants_gtest_lines(options_.line.args)},
+                .print_gtest_lines = wants_gtest_lines(options_.line.args)},
                pool, *this);
 }
 
@@ -82,25 +82,25 @@ void RunStrategy::schedule_cases(WorkerPool& pool, const Rounds::Cases& cases) {
   total_ = static_cast<int>(cases.size()) * repeat_;
   finished_ = static_cast<int>(kept_.size());
   rounds_.emplace(
-      cases, Rounds::Options{.labs = limits_.workers,
+      cases, Rounds::Options{.workers = limits_.workers,
                              .rounds = static_cast<unsigned>(repeat_),
-                             .expected = expected_durations(options_),
+                             .expected_duration = expected_durations(options_),
                              .fits = fits_,
-                             .answered = [this](const RegisteredCase& one) { return is_rate_known(one); },
-                             .kept =
+                             .is_settled = [this](const RegisteredCase& one) { return is_rate_known(one); },
+                             .has_result =
                                  [this](const RegisteredCase& one, unsigned round) {
                                    return kept_.contains({one.full_name(), round});
                                  }});
 }
 
 std::optional<Trial> RunStrategy::next_trial(const Trial*) {
-  const std::optional<Rounds::Turn> turn = rounds_->next();
-  if (!turn) return std::nullopt;
-  return Trial{.test = turn->one->full_name(), .repetition = turn->round};
+  const std::optional<Rounds::Slot> slot = rounds_->next();
+  if (!slot) return std::nullopt;
+  return Trial{.test = slot->one->full_name(), .repetition = slot->round};
 }
 
 void RunStrategy::on_result(const Trial& trial, CaseResult& result) {
-  rounds_->ended(trial.test, trial.repetition, result.waited());
+  rounds_->on_end(trial.test, trial.repetition, result.waited());
   expected_.judge(result);
   if (rate_ && result.verdict != Verdict::skip) rate_->add(result);
   if (options_.until_fail && result.failed()) rounds_->stop();
@@ -112,9 +112,10 @@ void RunStrategy::print_progress(const CaseResult& result) {
   const std::string ended =
       fmt::format("{}: {} after {}", result.full_name(), name_of(result.verdict), human(result.waited()));
   ++finished_;
-  if (options_.until_fail || rate_) return fmt::print(stderr, "o2lab: case {} over: {}\n", finished_, ended);
+  if (options_.until_fail || rate_)
+    return fmt::print(stderr, "o2lab: finished case {}: {}\n", finished_, ended);
   const std::optional<Duration> left = finished_ < total_ ? rounds_->time_left() : std::nullopt;
-  fmt::print(stderr, "o2lab: case {} of {} over: {}{}\n", finished_, total_, ended,
+  fmt::print(stderr, "o2lab: finished case {} of {}: {}{}\n", finished_, total_, ended,
              left ? fmt::format("; about {} left", roughly(*left)) : "");
 }
 
@@ -128,13 +129,13 @@ Strategy::Conclusion RunStrategy::conclude(WorkerPool& pool) {
   const ptrdiff_t ran =
       std::ranges::count_if(result.cases, [](const CaseResult& one) { return one.verdict != Verdict::skip; });
   if (result.unfinished.empty() && !options_.until_fail && !rate_ && ran < total_)
-    result.unfinished = fmt::format("it has {} of {} results", ran, total_);
+    result.unfinished = fmt::format("only {} of {} results are present", ran, total_);
   result.unmet = unmet_conditions(result, options_.no_skips && result.unfinished.empty());
   Conclusion out;
   out.remark = hint_for_passed_script(options_.run, options_.named, result.cases);
   if (!result.unmet.empty()) out.remark = result.unmet.front();
   if (pool.interrupted())
-    out.remark = fmt::format("to go on: {} run --resume {}", typed_program(), shell_line({pool.run_dir()}));
+    out.remark = fmt::format("to resume: {} run --resume {}", typed_program(), shell_line({pool.run_dir()}));
   return out;
 }
 

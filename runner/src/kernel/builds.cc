@@ -9,11 +9,11 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
-#include <sstream>
 
 #include "base/error.h"
 #include "base/installed.h"
 #include "base/shell_words.h"
+#include "base/strings.h"
 #include "kernel/kernel_ref.h"
 
 namespace o2lab {
@@ -22,29 +22,28 @@ namespace {
 
 constexpr std::array kFlavours{"stock", "lab", "debug", "kasan", "gcov"};
 
-[[noreturn]] void refuse_closed(const fs::path& path) {
+[[noreturn]] void fail_permission_denied(const fs::path& path) {
   fail(
       ErrorKind::environment,
-      "{}: Permission denied: another user built it, in a cache that is closed to you: build in a checkout of your own, or both with one XDG_CACHE_HOME",
+      "{}: Permission denied: the build is in another user's cache: build in your own checkout, or share one XDG_CACHE_HOME",
       path.native());
 }
 
-/// A path that this user may not read counts as existing; loading it reports the problem.
-bool is_there(const fs::path& path) {
+/// A path that this user may not read counts as existing, so that loading it reports the permission error.
+bool exists_or_is_denied(const fs::path& path) {
   std::error_code error;
   return fs::exists(path, error) || error == std::errc::permission_denied;
 }
 
-void refuse_unknown(const fs::path& repository, const std::string& flavour) {
-  if (const std::string wrong = flavour_problem(repository, flavour); !wrong.empty())
-    fail(ErrorKind::input, "--kernel {}: {}", flavour, wrong);
+void require_known_flavour(const fs::path& repository, const std::string& flavour) {
+  if (const std::string error = flavour_problem(repository, flavour); !error.empty())
+    fail(ErrorKind::input, "--kernel {}: {}", flavour, error);
 }
 
-/// The Linux versions in kernel-config/versions.
+/// Returns the Linux versions that kernel-config/versions lists.
 std::vector<std::string> debian_versions(const fs::path& repository) {
   std::vector<std::string> out;
-  std::istringstream lines(read_file_or_empty(repository / "kernel-config/versions"));
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& line : split_lines(read_file_or_empty(repository / "kernel-config/versions"))) {
     const std::string version = line.substr(0, line.find(' '));
     if (!version.empty() && version[0] != '#' && std::ranges::count(out, version) == 0)
       out.push_back(version);
@@ -61,23 +60,23 @@ std::string debian_name_error(const fs::path& repository, const KernelRef& kerne
   return fmt::format("no such version of Debian's kernel: use debian-{}", fmt::join(versions, ", debian-"));
 }
 
-fs::path readable(const fs::path& file, const std::string& remedy) {
+fs::path require_readable_file(const fs::path& file, const std::string& remedy) {
   if (::access(file.c_str(), R_OK) == 0) return file;
-  if (errno == EACCES) refuse_closed(file);
+  if (errno == EACCES) fail_permission_denied(file);
   fail(ErrorKind::environment, "{}: cannot be read: {}", file.native(), remedy);
 }
 
-fs::path resolved(const fs::path& link, const std::string& remedy) {
+fs::path resolve_build_link(const fs::path& link, const std::string& remedy) {
   std::error_code error;
   fs::path dir = fs::canonical(link, error);
-  if (error == std::errc::permission_denied) refuse_closed(link);
+  if (error == std::errc::permission_denied) fail_permission_denied(link);
   if (error) fail(ErrorKind::environment, "{}: not built: {}", link.native(), remedy);
   return dir;
 }
 
 nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
   try {
-    return nlohmann::json::parse(read_file(readable(file, remedy)));
+    return nlohmann::json::parse(read_file(require_readable_file(file, remedy)));
   } catch (const nlohmann::json::exception& error) {
     fail(ErrorKind::environment, "{}: {}: {}", file.native(), error.what(), remedy);
   }
@@ -87,9 +86,9 @@ nlohmann::json load_json(const fs::path& file, const std::string& remedy) {
 
 std::string flavour_problem(const fs::path& repository, const std::string& flavour) {
   const KernelRef kernel(flavour);
-  const bool is_path = flavour.find('/') != std::string::npos;
+  const bool is_path = contains(flavour, "/");
   // KERNEL_LINK of kernel-config/build.sh can give a build any name.
-  if (is_there(kernel.dir(repository) / "vmlinux")) return "";
+  if (exists_or_is_denied(kernel.dir(repository) / "vmlinux")) return "";
   const std::string base = kernel.base().name();
   if (std::find(kFlavours.begin(), kFlavours.end(), base) != kFlavours.end()) return "";
   if (kernel.base().is_debian() || kernel.has_debian_version_suffix())
@@ -109,19 +108,19 @@ std::string flavour_problem(const fs::path& repository, const std::string& flavo
 }
 
 bool kernel_is_built(const fs::path& repository, const std::string& flavour) {
-  refuse_unknown(repository, flavour);
-  return is_there(KernelRef(flavour).dir(repository) / "vmlinux");
+  require_known_flavour(repository, flavour);
+  return exists_or_is_denied(KernelRef(flavour).dir(repository) / "vmlinux");
 }
 
 std::string default_kernel(const fs::path& repository) {
   if (is_installed()) {
-    // A source of one's own has no ready-made kernel.
+    // The flavour stock needs Debian's prebuilt kernel, so it cannot be built from a user's tree.
     const char* source = std::getenv("KERNEL_SRC");
     std::error_code error;
     return source != nullptr && fs::exists(source, error) ? "lab" : "stock";
   }
   const fs::path builds = KernelRef::links_dir(repository);
-  return !is_there(builds / "stock") && is_there(builds / "lab") ? "lab" : "stock";
+  return !exists_or_is_denied(builds / "stock") && exists_or_is_denied(builds / "lab") ? "lab" : "stock";
 }
 
 std::string source_of(const KernelBuild& build) {
@@ -134,7 +133,7 @@ bool has_patches(const KernelBuild& build) {
 }
 
 bool image_is_built(const fs::path& repository, const std::string& flavour) {
-  return is_there(repository / "build/image" / flavour / "image.json");
+  return exists_or_is_denied(repository / "build/image" / flavour / "image.json");
 }
 
 bool is_since(const KernelBuild& build, const std::string& version) {
@@ -156,20 +155,20 @@ std::string lacks_part(const KernelBuild& build, const std::string& part) {
     return std::find(list.begin(), list.end(), json(part)) != list.end();
   };
   if (lists("parts") || lists("found_parts")) return {};
-  const bool bare = info.value("patches", json::array()).empty();
-  const bool own_tree = info.value("source", json::object()).value("kind", "") != "debian";
-  if (bare ? own_tree : info.value("parts", json::array()).empty()) {
-    // Missing in older builds, and for a series without headings.
+  const bool is_unpatched = info.value("patches", json::array()).empty();
+  const bool is_user_tree = info.value("source", json::object()).value("kind", "") != "debian";
+  if (is_unpatched ? is_user_tree : info.value("parts", json::array()).empty()) {
+    // Older builds do not record found_parts, and neither do builds of a series without part headings.
     if (!info.contains("found_parts")) return {};
     return fmt::format("needs part {} of the series, which the source of kernel {} does not have", part,
                        build.flavour);
   }
   return fmt::format("needs part {} of the series; kernel {} was built without {}", part, build.flavour,
-                     bare ? "a patch" : "it");
+                     is_unpatched ? "a patch" : "it");
 }
 
 KernelBuild load_kernel(const fs::path& repository, const std::string& flavour) {
-  refuse_unknown(repository, flavour);
+  require_known_flavour(repository, flavour);
   return read_kernel(KernelRef(flavour).dir(repository), flavour,
                      fmt::format("run `{}`", command_for_kernel(flavour)));
 }
@@ -177,14 +176,15 @@ KernelBuild load_kernel(const fs::path& repository, const std::string& flavour) 
 KernelBuild read_kernel(const fs::path& dir, const std::string& flavour, const std::string& remedy) {
   KernelBuild build;
   build.flavour = flavour;
-  build.dir = resolved(dir, remedy);
-  build.boot = readable(build.dir / (fs::exists(build.dir / "bzImage") ? "bzImage" : "vmlinux"), remedy);
-  build.modules = readable(build.dir / "modules.erofs", remedy);
-  if (fs::exists(build.dir / "initrd")) build.initrd = readable(build.dir / "initrd", remedy);
+  build.dir = resolve_build_link(dir, remedy);
+  build.boot =
+      require_readable_file(build.dir / (fs::exists(build.dir / "bzImage") ? "bzImage" : "vmlinux"), remedy);
+  build.modules = require_readable_file(build.dir / "modules.erofs", remedy);
+  if (fs::exists(build.dir / "initrd")) build.initrd = require_readable_file(build.dir / "initrd", remedy);
   build.info = load_json(build.dir / "build.json", remedy);
   build.has_prefixes = fs::exists(build.dir / "prefixes.json");
   build.least_memory_mib = build.info.value("memory_mib", 0U);
-  build.release = read_file(readable(build.dir / "release", remedy));
+  build.release = read_file(require_readable_file(build.dir / "release", remedy));
   while (!build.release.empty() && build.release.back() == '\n') build.release.pop_back();
   return build;
 }
@@ -193,8 +193,8 @@ ImageBuild load_image(const fs::path& repository, const std::string& flavour) {
   const std::string remedy = fmt::format("run `{}`", command_for_image(flavour));
   ImageBuild build;
   build.flavour = flavour;
-  build.dir = resolved(repository / "build/image" / flavour, remedy);
-  build.root = readable(build.dir / "root.erofs", remedy);
+  build.dir = resolve_build_link(repository / "build/image" / flavour, remedy);
+  build.root = require_readable_file(build.dir / "root.erofs", remedy);
   build.info = load_json(build.dir / "image.json", remedy);
   return build;
 }

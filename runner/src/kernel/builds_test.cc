@@ -21,7 +21,7 @@ KernelBuild build(const char* kind, const json& patches, const json& parts = jso
   return out;
 }
 
-TEST(Builds, AKernelWithoutThePartOfACaseSaysSo) {
+TEST(Builds, ReportsAMissingPart) {
   const json patch = {{{"name", "0001-x.patch"}}};
   EXPECT_THAT(lacks_part(build("debian", json::array()), "10"),
               HasSubstr("needs part 10 of the series; kernel mine was built without a patch"));
@@ -29,11 +29,11 @@ TEST(Builds, AKernelWithoutThePartOfACaseSaysSo) {
   EXPECT_THAT(lacks_part(build("tree", patch, {"00", "01"}), "10"), HasSubstr("was built without it"));
 }
 
-TEST(Builds, AKernelThatHasThePartOrMayHaveItRunsTheCase) {
+TEST(Builds, AcceptsAKernelThatHasOrMayHaveThePart) {
   const json patch = {{{"name", "0001-x.patch"}}};
   EXPECT_THAT(lacks_part(build("debian", patch, {"00", "10"}), "10"), IsEmpty());
-  EXPECT_THAT(lacks_part(build("debian", json::array()), ""), IsEmpty()) << "the case asks for none";
-  EXPECT_THAT(lacks_part(build("tree", json::array()), "10"), IsEmpty()) << "it may be in the tree";
+  EXPECT_THAT(lacks_part(build("debian", json::array()), ""), IsEmpty()) << "the case needs no part";
+  EXPECT_THAT(lacks_part(build("tree", json::array()), "10"), IsEmpty()) << "the tree may have the part";
   EXPECT_THAT(lacks_part(build("debian", patch), "10"), IsEmpty()) << "a series without headings";
   KernelBuild merged = build("tree", json::array());
   merged.info["found_parts"] = {"00", "10"};
@@ -43,7 +43,7 @@ TEST(Builds, AKernelThatHasThePartOrMayHaveItRunsTheCase) {
   EXPECT_THAT(lacks_part(old, "10"), IsEmpty()) << "an older build";
 }
 
-TEST(Builds, ATreeOfOnesOwnTellsThatItHasNotThePart) {
+TEST(Builds, ReportsThatAUserTreeLacksThePart) {
   for (const json& patches : {json::array(), json{{{"name", "0001-x.patch"}}}}) {
     KernelBuild plain = build("tree", patches);
     plain.info["found_parts"] = json::array();
@@ -53,27 +53,25 @@ TEST(Builds, ATreeOfOnesOwnTellsThatItHasNotThePart) {
   }
 }
 
-TEST(Builds, OneThatAnotherUserKeepsToThemselvesSaysSo) {
+TEST(Builds, ReportsABuildInTheUnreadableCacheOfAnotherUser) {
   if (::geteuid() != 0) GTEST_SKIP() << "only root can become another user";
   const TemporaryDir dir(testing::TempDir());
-  const fs::path closed = dir.path() / "closed";
-  fs::create_directories(closed / "kernel");
-  write_file(closed / "kernel/vmlinux", "x");
+  const fs::path private_dir = dir.path() / "closed";
+  fs::create_directories(private_dir / "kernel");
+  write_file(private_dir / "kernel/vmlinux", "x");
   fs::create_directories(dir.path() / "build/kernel");
-  fs::create_directory_symlink(closed / "kernel", dir.path() / "build/kernel/stock");
+  fs::create_directory_symlink(private_dir / "kernel", dir.path() / "build/kernel/stock");
   fs::permissions(dir.path(), fs::perms(0755));
-  fs::permissions(closed, fs::perms::owner_all);
-  std::string said;
+  fs::permissions(private_dir, fs::perms::owner_all);
+  std::string message;
   ASSERT_EQ(::seteuid(65534), 0);
   try {
     load_kernel(dir.path(), default_kernel(dir.path()));
   } catch (const std::exception& error) {
-    said = error.what();
+    message = error.what();
   }
   ASSERT_EQ(::seteuid(0), 0);
-  EXPECT_THAT(
-      said,
-      HasSubstr("kernel/stock: Permission denied: another user built it, in a cache that is closed to you"));
+  EXPECT_THAT(message, HasSubstr("kernel/stock: Permission denied: the build is in another user's cache"));
 }
 
 }  // namespace builds_test

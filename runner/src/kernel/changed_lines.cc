@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <map>
 #include <set>
-#include <sstream>
 
 #include "base/strings.h"
 
@@ -13,12 +12,11 @@ namespace o2lab {
 
 namespace {
 
-/// The lines of a C file without comments, and with empty strings.
+/// The lines of a C file, with comments and the contents of string literals removed.
 class SourceCode {
  public:
   explicit SourceCode(const std::string& text) {
-    std::istringstream in(text);
-    for (std::string line; std::getline(in, line);) lines_.push_back(without_comments(line));
+    for (const std::string& line : split_lines(text)) lines_.push_back(without_comments(line));
     find_surroundings();
   }
 
@@ -33,8 +31,9 @@ class SourceCode {
 
   ChangedLine describe(const std::string& file, int line) const {
     const Surroundings& around = surroundings_.at(static_cast<size_t>(line - 1));
-    return {file,         line,       around.statement, around.head == 0 ? "" : name_in(at(around.head)),
-            around.entry, around.head};
+    return {
+        file,         line,       around.statement, around.head == 0 ? "" : function_name_in(at(around.head)),
+        around.entry, around.head};
   }
 
  private:
@@ -43,31 +42,32 @@ class SourceCode {
     int statement = 0, entry = 0, head = 0;
   };
 
-  /// One pass for all lines: a search backwards from each line would take quadratic time in a long table.
+  /// Handles all lines in one pass. Searching backwards from each line would take quadratic time in a long
+  /// table.
   void find_surroundings() {
     Surroundings around;
-    int last_name = 0;  // since the last empty line
+    int last_name = 0;  // the last line with a function name since the last empty line
     for (int line = 1; has(line); ++line) {
-      if (line == 1 || !goes_on(line - 1)) around.statement = line;
+      if (line == 1 || !continues_on_next_line(line - 1)) around.statement = line;
       if (at(line).starts_with('{') || at(line).starts_with('}')) {
         around.head = at(line).starts_with('{') ? last_name : 0;
         around.entry = around.head == 0 ? 0 : line;
       }
       surroundings_.push_back(around);
       if (is_empty(line)) last_name = 0;
-      if (!name_in(at(line)).empty()) last_name = line;
+      if (!function_name_in(at(line)).empty()) last_name = line;
     }
   }
 
   const std::string& at(int line) const { return lines_.at(static_cast<size_t>(line - 1)); }
 
-  /// Whether the statement on this line continues on the next one.
-  bool goes_on(int line) const {
+  /// True if the statement on this line continues on the next line.
+  bool continues_on_next_line(int line) const {
     const std::string text = trimmed(at(line));
     return !text.empty() && std::string_view(",(=&|+-*/?<>\"").find(text.back()) != std::string_view::npos;
   }
 
-  static std::string name_in(const std::string& head) {
+  static std::string function_name_in(const std::string& head) {
     const auto in_name = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; };
     const size_t end = head.find('(');
     if (end == std::string::npos || !in_name(head[0])) return {};
@@ -103,15 +103,15 @@ class SourceCode {
 };
 
 struct DiffHunk {
-  int first = 0, count = 1;  ///< on the new side; without lines, `first` is the line before the gap
+  /// lines on the new side; if `count` is 0, `first` is the line before the removed ones
+  int first = 0, count = 1;
   bool removes_code = false;
 };
 
 std::map<std::string, std::vector<DiffHunk>> hunks_of(const std::string& diff) {
   std::map<std::string, std::vector<DiffHunk>> out;
-  std::istringstream in(diff);
   std::vector<DiffHunk>* hunks = nullptr;
-  for (std::string line; std::getline(in, line);) {
+  for (const std::string& line : split_lines(diff)) {
     if (line.starts_with("+++ ")) {
       const bool is_c = line.starts_with("+++ b/") && (line.ends_with(".c") || line.ends_with(".h"));
       hunks = is_c ? &out[line.substr(6)] : nullptr;
@@ -140,7 +140,8 @@ std::vector<ChangedLine> changed_lines(const std::string& diff,
       for (int line = hunk.first; line < hunk.first + hunk.count; ++line)
         if (source.has(line) && source.is_code(line)) lines.insert(line);
       if (lines.size() > before || !hunk.removes_code) continue;
-      // Either neighbour alone may lie outside the branch that has lost the lines.
+      // The hunk only removes code. Take both neighbours, because one of them may be outside the branch that
+      // lost the lines.
       const int above = hunk.count == 0 ? hunk.first : hunk.first - 1;
       for (auto [line, step] : {std::pair(above, -1), std::pair(above + 1, 1)}) {
         while (source.has(line) && source.is_empty(line)) line += step;

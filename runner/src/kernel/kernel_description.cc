@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// describe(): the text by which every command and report tells the user which kernel ran.
+// Implements describe(), the text with which every command and report tells the user which kernel ran.
 #include <fmt/ranges.h>
 
 #include <map>
@@ -19,7 +19,7 @@ std::string source_description(const KernelBuild& build, const nlohmann::json& s
   return fmt::format("Linux {} from {}", version, fs::path(source.value("path", "")).filename().native());
 }
 
-/// One text for each origin of patches, in the order in which the build applies them.
+/// Returns one text for each origin of patches, in the order in which the build applies them.
 std::vector<std::string> patch_groups(const nlohmann::json& info) {
   constexpr size_t kMaxNamed = 2;
   std::map<std::string, std::vector<std::string>> by_origin;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/pattern.h"
+#include "base/strings.h"
 
 namespace o2lab {
 
@@ -19,8 +20,8 @@ bool is_known_variant(const fs::path& repository, const std::string& variant) {
   std::error_code error;
   return always_known.whole(variant) ||
          fs::exists(repository / "kernel-config/planted" / (variant + ".patch"), error) ||
-         read_file_or_empty(repository / "kernel-config/patches/series")
-                 .find(fmt::format("\n# part {}:", variant)) != std::string::npos;
+         contains(read_file_or_empty(repository / "kernel-config/patches/series"),
+                  fmt::format("\n# part {}:", variant));
 }
 
 }  // namespace

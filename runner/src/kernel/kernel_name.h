@@ -9,15 +9,15 @@
 
 namespace o2lab {
 
-/// The name of the kernel that has the source and flavour of `build`, and no patch.
+/// Returns the name of the kernel that has the source and flavour of `build`, but no patches.
 std::string unpatched_name_of(const KernelBuild& build);
-/// Whether `name` in a user's file means this build. Besides the name of the build, debian-VERSION means any
-/// unpatched stock build of that version, and stock@none means every debian-VERSION.
+/// True if `name` in a user's file refers to this build. Besides the build's own name, debian-VERSION refers
+/// to any unpatched stock build of that version, and stock@none refers to every debian-VERSION.
 bool names_kernel(const std::string& name, const KernelBuild& build);
 
-/// Returns why no kernel can have this name, with the remedy; empty if one can, built or not. Unlike
-/// flavour_problem(), it also checks the NAME of FLAVOUR@NAME. It knows a KERNEL_LINK name, or a named part
-/// of a user's series, only after that kernel has been built.
+/// Returns an error text with a remedy if no kernel can have this name; otherwise an empty string. Unlike
+/// flavour_error(), this function also checks the variant. A KERNEL_LINK name, or a named part of a user's
+/// series, is accepted only after that kernel has been built.
 std::string kernel_name_error(const fs::path& repository, const std::string& name);
 
 }  // namespace o2lab

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Builds what nodes boot, by the scripts that `make kernel` and `make image` use. If nothing has changed
-// since the last build, this takes about a second and prints nothing.
+// Builds the kernels and root images of the nodes with the scripts that `make kernel` and `make image` use.
+// If nothing has changed since the last build, a call takes about a second and prints nothing.
 #pragma once
 
 #include <cstdio>
@@ -10,11 +10,11 @@
 
 namespace o2lab {
 
-/// `kernel`: FLAVOUR, FLAVOUR@NAME or debian as for `make kernel`. KERNEL_SRC and SERIES apply as there.
-/// Throws as run_build_script().
+/// `kernel` is a name as in kernel_ref.h. The variables KERNEL_SRC and SERIES apply as for `make kernel`.
+/// Throws like run_build_script().
 void build_kernel(const fs::path& repository, const std::string& kernel, const StopFd& stop,
                   std::FILE* progress);
-/// `image`: the name of an images/NAME.packages. RELEASE applies as for `make image`.
+/// `image` is the NAME of a file images/NAME.packages. The variable RELEASE applies as for `make image`.
 void build_image(const fs::path& repository, const std::string& image, const StopFd& stop,
                  std::FILE* progress);
 

@@ -10,13 +10,11 @@
 namespace o2lab {
 
 Posting read_posting(const fs::path& repository, const std::vector<std::string>& inputs, const fs::path& into,
-                     const StopFd& stop, std::FILE* remarks) {
+                     const StopFd& stop) {
   std::vector<std::string> command{"kernel-config/mail.sh", "--into", into};
   command.insert(command.end(), inputs.begin(), inputs.end());
   Posting out;
-  const std::string output = run_patch_script(repository, command, {}, stop, nullptr);
-  out.dir = result_line_of(output);
-  if (remarks != nullptr) fmt::print(remarks, "{}", output.substr(0, output.rfind(out.dir.native())));
+  out.dir = result_line_of(run_patch_script(repository, command, {}, stop, nullptr));
   const nlohmann::json about = nlohmann::json::parse(read_file(out.dir / "about.json"));
   about.at("title").get_to(out.title);
   about.at("message_id").get_to(out.message_id);
@@ -29,12 +27,12 @@ Posting read_posting(const fs::path& repository, const std::vector<std::string>&
   about.at("posting").get_to(out.posting);
   for (const nlohmann::json& patch : about.at("patches"))
     out.titles.push_back(patch.value(patch.value("title", "").empty() ? "file" : "title", ""));
-  // What git format-patch leaves in a cover letter that nobody has filled in.
+  // This is the placeholder that git format-patch writes into a cover letter.
   if (out.title.empty() || out.title == "*** SUBJECT HERE ***") out.title = out.titles.front();
   return out;
 }
 
-bool boot_the_same(const fs::path& one, const fs::path& other) {
+bool have_same_binaries(const fs::path& one, const fs::path& other) {
   const auto same = [&](const char* file) {
     return read_file_or_empty(one / file) == read_file_or_empty(other / file);
   };

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Describes a posting: a patch or patch series as it was sent to a mailing list.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -9,48 +10,49 @@
 
 namespace o2lab {
 
-/// A patch of the input that is not applied.
+/// A mail or file of the input whose patch is not applied.
 struct LeftOutMail {
   std::string subject, message_id;
   std::string reason;  ///< older_version, sent_again, backport, other_patch, duplicate or no_diff
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(LeftOutMail, subject, message_id, reason)
 
-/// What the mails post: about.json of kernel-config/mail.sh.
+/// The contents of about.json, which kernel-config/mail.sh writes.
 struct Posting {
   std::string title, message_id;
   int version = 1;
   std::vector<int> older_versions;
   int replies_with_diff = 0;
-  std::string missing;               ///< "2-3 of 6"
-  std::string posting;               ///< the same for all mails of a series; empty for a single patch
-  std::vector<std::string> titles;   ///< of the patches; for a bare diff the name of its file
-  std::vector<std::string> remarks;  ///< sentences on what else was left out, replaced or reordered
+  std::string missing;              ///< the parts of the series that are not in the input, such as "2-3 of 6"
+  std::string posting;              ///< an ID that all mails of a series share; empty for a single patch
+  std::vector<std::string> titles;  ///< the subject of each patch, or the file name for a bare diff
+  /// sentences about anything else that was omitted, replaced or reordered
+  std::vector<std::string> remarks;
   std::vector<LeftOutMail> left_out;
-  fs::path dir;
+  fs::path dir;  ///< holds the extracted patches
 };
 
-/// Reads files and folders, and leaves their patches below `into`; `remarks` is told what is left out or
-/// missing. Throws an input error with cause and remedy.
+/// Extracts the patches from the files and directories in `inputs` into a directory below `into`. Throws an
+/// input error with cause and remedy.
 Posting read_posting(const fs::path& repository, const std::vector<std::string>& inputs, const fs::path& into,
-                     const StopFd& stop, std::FILE* remarks = nullptr);
+                     const StopFd& stop);
 
-/// How a series fits a base: applied.json of kernel-config/try.sh.
+/// The result of applying a posting to a base kernel: applied.json, which kernel-config/try.sh writes.
 struct PatchFit {
-  std::string outcome = "applies";  ///< or fails, in_already, no_change, needs_whole
-  size_t patch = 0;                 ///< the one that fails, from 1
+  std::string outcome = "applies";  ///< applies, fails, in_already, no_change or needs_whole
+  size_t patch = 0;                 ///< number of the patch that does not apply, from 1
   std::string reason;
   int offset = 0, fuzz = 0;
-  bool loose_blanks = false;  ///< it applies only if tabs and blanks count as the same
-  std::string made_for;       ///< "localalloc.c (5df34561c551)", if the base has another such file
-  std::vector<std::string> paths;
-  std::vector<std::string> outside;   ///< paths that are in no module of the cluster
-  std::vector<std::string> left_out;  ///< paths that are not compiled
+  bool loose_blanks = false;  ///< the patch applies only if tabs and spaces count as equal
+  std::string made_for;       ///< a file of which the base has another version: "localalloc.c (5df34561c551)"
+  std::vector<std::string> paths;     ///< the files that the patches change
+  std::vector<std::string> outside;   ///< changed files that belong to no cluster module
+  std::vector<std::string> left_out;  ///< changed files that are not compiled
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(PatchFit, outcome, patch, reason, offset, fuzz, loose_blanks, made_for,
                                    paths, outside, left_out)
 
-/// Whether the nodes would boot the same bytes from these two folders of build/kernel.
-bool boot_the_same(const fs::path& one, const fs::path& other);
+/// True if two kernel build directories have identical kernel images and modules.
+bool have_same_binaries(const fs::path& one, const fs::path& other);
 
 }  // namespace o2lab

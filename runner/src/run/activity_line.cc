@@ -11,7 +11,7 @@ namespace o2lab {
 
 namespace {
 
-constexpr Duration kBetweenLines = 60s;
+constexpr Duration kLineInterval = 60s;
 
 size_t terminal_columns() {
   if (::isatty(STDERR_FILENO) == 0) return 0;
@@ -34,7 +34,7 @@ void ActivityLine::show(const std::string& text, TimePoint now) {
     // shortened text takes three bytes.
     print_(fmt::format("\r{}\x1b[K", shorten("o2lab: " + text, columns_ > 4 ? columns_ - 4 : 1)));
     shown_ = true;
-  } else if (now - last_ >= kBetweenLines) {
+  } else if (now - last_ >= kLineInterval) {
     print_(fmt::format("o2lab: {}\n", shorten(text, 300)));
     last_ = now;
   }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// A status line that shows the user what a long-running command is doing.
 #pragma once
 
 #include <functional>

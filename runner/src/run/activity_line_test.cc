@@ -11,7 +11,7 @@ namespace activity_line_test {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-TEST(ActivityLine, IsOneLineAMinuteWhereThereIsNoTerminal) {
+TEST(ActivityLine, PrintsOneLinePerMinuteWithoutATerminal) {
   std::vector<std::string> printed;
   ActivityLine line(0, [&](const std::string& text) { printed.push_back(text); });
   const TimePoint start = Clock::now();
@@ -22,7 +22,7 @@ TEST(ActivityLine, IsOneLineAMinuteWhereThereIsNoTerminal) {
   EXPECT_THAT(printed, ElementsAre("o2lab: 60 s\n", "o2lab: 120 s\n"));
 }
 
-TEST(ActivityLine, IsSilentWhileOthersSpeak) {
+TEST(ActivityLine, PrintsNothingWhileThereIsOtherOutput) {
   std::vector<std::string> printed;
   ActivityLine line(0, [&](const std::string& text) { printed.push_back(text); });
   const TimePoint start = Clock::now();
@@ -33,7 +33,7 @@ TEST(ActivityLine, IsSilentWhileOthersSpeak) {
   EXPECT_THAT(printed, IsEmpty());
 }
 
-TEST(ActivityLine, IsWrittenOverOnATerminalAndLeavesNothing) {
+TEST(ActivityLine, OverwritesTheLineOnATerminalAndErasesItAtTheEnd) {
   std::vector<std::string> printed;
   {
     ActivityLine line(20, [&](const std::string& text) { printed.push_back(text); });

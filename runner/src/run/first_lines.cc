@@ -15,7 +15,8 @@ namespace o2lab {
 
 namespace {
 
-/// Moves the lines for the first line of the run out of `lines`: those of all cases, else the most used one.
+/// Removes and returns the entries that go into the first line: the entries that apply to all cases, or else
+/// the most frequent entry.
 std::vector<std::string> take_main_lines(std::vector<SetupLines::Line>& lines) {
   std::vector<std::string> out;
   while (!lines.empty() && (out.empty() || lines.front().cases.empty())) {
@@ -80,7 +81,7 @@ void print_first_lines(WorkerPool& pool, const RunOptions& options, const std::v
       if (const RegisteredCase* one = find_case(trial.test))
         planned.cases.push_back(preview.result_of(*one, trial));
     } catch (const Error&) {
-      continue;  // the trial fails by the same error, and its result reports it
+      continue;  // the trial will fail with the same error, and its result reports it
     }
   }
   fmt::print(out, "{}", first_lines(pool.run_dir(), planned));

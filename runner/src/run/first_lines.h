@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a command prints before its first trial: the run directory, the kernel, and the cluster set-up.
+// The lines that a command prints before its first trial: the run directory, the kernel and the cluster
+// set-up.
 #pragma once
 
 #include <cstdio>
@@ -13,8 +14,8 @@
 
 namespace o2lab {
 
-/// "o2lab: DIR, kernel NAME (DESCRIPTION), SET-UP, ACCELERATOR", and one more line for each kernel or set-up
-/// that only some of `run.cases` use.
+/// Returns "o2lab: DIR, kernel NAME (DESCRIPTION), SET-UP, ACCELERATOR", and one more line for each kernel or
+/// set-up that only some of `run.cases` use.
 std::string first_lines(const fs::path& run_dir, const RunResult& run);
 
 /// Prints first_lines() for a run that will have these trials. One trial for each case and kernel is enough.

@@ -47,7 +47,7 @@ TEST(FirstLines, NameKernelFileSystemStackAndTimeouts) {
             "o2lab: r, kernel stock (" + kPatched + "), " + kO2cb + ", tcg\n");
 }
 
-TEST(FirstLines, NameTheKernelOfAScriptInsteadOfThatOfTheRun) {
+TEST(FirstLines, KernelOfAScriptReplacesTheKernelOfTheRun) {
   const RunResult run = run_of({case_on("a", "debian", kUnpatched)});
   for (const std::string& text : {first_lines("r", run), console_summary(run, "r")}) {
     EXPECT_THAT(text, HasSubstr("debian (" + kUnpatched + ")"));

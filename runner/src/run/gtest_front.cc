@@ -33,50 +33,52 @@ void show_in_gtest(const CaseResult& result, const CaseSpec& spec) {
   }
 }
 
-/// Learns which cases GoogleTest will run, after filters and sharding, and waits for each result.
+/// Finds out which cases GoogleTest will run after filtering and sharding, and waits for each result.
 class GtestRounds : public testing::EmptyTestEventListener {
  public:
-  GtestRounds(const GtestFront& front, WorkerPool& pool, Strategy& strategy)
-      : front_(front), pool_(pool), strategy_(strategy), results_(pool.result().cases) {}
+  GtestRounds(const GtestRun& gtest_run, WorkerPool& pool, Strategy& strategy)
+      : gtest_run_(gtest_run), pool_(pool), strategy_(strategy), results_(pool.result().cases) {}
 
   void OnTestIterationStart(const testing::UnitTest& all, int) override {
-    if (std::exchange(begun_, true)) return;
+    if (std::exchange(started_, true)) return;
     for (int s = 0; s < all.total_test_suite_count(); ++s)
       for (int t = 0; t < all.GetTestSuite(s)->total_test_count(); ++t) {
         const testing::TestInfo& test = *all.GetTestSuite(s)->GetTestInfo(t);
-        if (test.should_run() && front_.skip_reason(case_of(test).spec).empty())
-          chosen_.push_back(&case_of(test));
+        if (test.should_run() && gtest_run_.skip_reason(case_of(test).spec).empty())
+          selected_.push_back(&case_of(test));
       }
-    front_.chosen(chosen_);
+    gtest_run_.on_selected(selected_);
   }
   void OnTestStart(const testing::TestInfo& test) override {
     const RegisteredCase& one = case_of(test);
-    if (std::find(chosen_.begin(), chosen_.end(), &one) != chosen_.end())
-      pool_.run_until(strategy_, [&] { return !waiting(one).empty() || front_.answered(one); });
+    if (std::find(selected_.begin(), selected_.end(), &one) != selected_.end())
+      pool_.run_until(strategy_,
+                      [&] { return !unreported_results(one).empty() || gtest_run_.is_settled(one); });
   }
 
-  /// The body of a test: its next result, or why there is none.
+  /// Serves as the body of a test: reports the next result of the case, or a skip if there is none.
   void show(const RegisteredCase& one) {
-    if (waiting(one).empty()) {
-      std::string reason = front_.skip_reason(one.spec);
-      if (reason.empty() && front_.answered(one)) GTEST_SKIP() << "the question is answered";
+    if (unreported_results(one).empty()) {
+      std::string reason = gtest_run_.skip_reason(one.spec);
+      if (reason.empty() && gtest_run_.is_settled(one))
+        GTEST_SKIP() << "the failure rate is known well enough";
       if (!pool_.stop_reason().empty()) reason = pool_.stop_reason();
       CaseResult skipped = result_without_run(one.spec);
       skipped.verdict = Verdict::skip;
       skipped.messages.push_back({reason, one.spec.file, one.spec.line});
       pool_.add(std::move(skipped));
     }
-    std::deque<size_t>& there = waiting(one);
-    shown_.push_back(there.front());
-    there.pop_front();
+    std::deque<size_t>& indices = unreported_results(one);
+    shown_.push_back(indices.front());
+    indices.pop_front();
     failed_ = failed_ || results_[shown_.back()].failed();
     show_in_gtest(results_[shown_.back()], one.spec);
   }
 
   bool wants_another_round() {
-    return pool_.stop_reason().empty() && !(failed_ && front_.until_fail) &&
-           std::any_of(chosen_.begin(), chosen_.end(), [&](const RegisteredCase* one) {
-             return !front_.answered(*one) || !waiting(*one).empty();
+    return pool_.stop_reason().empty() && !(failed_ && gtest_run_.until_fail) &&
+           std::any_of(selected_.begin(), selected_.end(), [&](const RegisteredCase* one) {
+             return !gtest_run_.is_settled(*one) || !unreported_results(*one).empty();
            });
   }
 
@@ -96,21 +98,21 @@ class GtestRounds : public testing::EmptyTestEventListener {
   static const RegisteredCase& case_of(const testing::TestInfo& test) {
     return *find_case(fmt::format("{}.{}", test.test_suite_name(), test.name()));
   }
-  /// The results of a case that GoogleTest has not shown yet.
-  std::deque<size_t>& waiting(const RegisteredCase& one) {
-    for (; seen_ < results_.size(); ++seen_) waiting_[results_[seen_].full_name()].push_back(seen_);
-    return waiting_[one.full_name()];
+  /// Returns the indices of the results of a case that GoogleTest has not shown yet.
+  std::deque<size_t>& unreported_results(const RegisteredCase& one) {
+    for (; seen_ < results_.size(); ++seen_) unreported_[results_[seen_].full_name()].push_back(seen_);
+    return unreported_[one.full_name()];
   }
 
-  const GtestFront& front_;
+  const GtestRun& gtest_run_;
   WorkerPool& pool_;
   Strategy& strategy_;
   std::vector<CaseResult>& results_;
-  std::vector<const RegisteredCase*> chosen_;
-  std::map<std::string, std::deque<size_t>> waiting_;
+  std::vector<const RegisteredCase*> selected_;
+  std::map<std::string, std::deque<size_t>> unreported_;
   size_t seen_ = 0;
   std::vector<size_t> shown_;
-  bool begun_ = false, failed_ = false;
+  bool started_ = false, failed_ = false;
 };
 
 class LabTest : public testing::Test {
@@ -125,21 +127,21 @@ class LabTest : public testing::Test {
 
 }  // namespace
 
-void run_by_gtest(const GtestFront& front, WorkerPool& pool, Strategy& strategy) {
-  testing::GTEST_FLAG(repeat) = 1;          // its own loop would not stop after Ctrl-C
-  testing::GTEST_FLAG(print_time) = false;  // it would print how long it waited, not how long the case took
+void run_by_gtest(const GtestRun& gtest_run, WorkerPool& pool, Strategy& strategy) {
+  testing::GTEST_FLAG(repeat) = 1;          // GoogleTest's loop would not stop after Ctrl-C
+  testing::GTEST_FLAG(print_time) = false;  // that would be the waiting time, not the duration of the case
   testing::TestEventListeners& listeners = testing::UnitTest::GetInstance()->listeners();
-  auto* rounds = std::make_unique<GtestRounds>(front, pool, strategy).release();  // owned by GoogleTest
-  // The printer must be last: it then prints "[ RUN ]" after the wait, which keeps the lines of a case
+  auto* rounds = std::make_unique<GtestRounds>(gtest_run, pool, strategy).release();  // owned by GoogleTest
+  // The printer must be last: then it prints "[ RUN ]" after the wait, which keeps the lines of a case
   // together.
   std::unique_ptr<testing::TestEventListener> printer(listeners.Release(listeners.default_result_printer()));
   listeners.Append(rounds);
-  if (printer && front.prints) listeners.Append(printer.release());
-  for (const RegisteredCase* one : front.cases)
+  if (printer && gtest_run.print_gtest_lines) listeners.Append(printer.release());
+  for (const RegisteredCase* one : gtest_run.cases)
     register_test(one->spec, [rounds, one]() -> testing::Test* {
       return new LabTest(*rounds, *one);  // NOLINT: GoogleTest takes ownership
     });
-  for (int round = 0; round < front.rounds && pool.stop_reason().empty(); ++round) {
+  for (int round = 0; round < gtest_run.rounds && pool.stop_reason().empty(); ++round) {
     // The results decide the verdict, as GoogleTest does not know which failures are expected.
     static_cast<void>(RUN_ALL_TESTS() == 0);
     if (!rounds->wants_another_round()) break;

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Makes GoogleTest the front end of `o2lab run`, so that its filters, sharding variables and output formats
+// work.
 #pragma once
 
 #include <functional>
@@ -10,24 +12,24 @@
 
 namespace o2lab {
 
-/// A run whose cases GoogleTest chooses and prints, so that all its flags and sharding variables work.
-struct GtestFront {
-  std::vector<const RegisteredCase*> cases;  ///< GoogleTest does not know the others
+/// The cases and callbacks of a run in which GoogleTest selects the cases and prints their results.
+struct GtestRun {
+  std::vector<const RegisteredCase*> cases;  ///< the cases to register with GoogleTest
   /// Returns why a case cannot run here (its kernel is not built, …); empty if it can.
   std::function<std::string(const CaseSpec&)> skip_reason;
-  /// Called once, with the cases that GoogleTest has chosen and that can run.
-  std::function<void(const std::vector<const RegisteredCase*>&)> chosen;
-  /// Returns true if enough is known about a case. The run ends when that holds for all.
-  std::function<bool(const RegisteredCase&)> answered;
+  /// Called once, with the cases that GoogleTest has selected and that can run.
+  std::function<void(const std::vector<const RegisteredCase*>&)> on_selected;
+  /// Returns true if a case needs no further rounds. The run ends when that holds for all cases.
+  std::function<bool(const RegisteredCase&)> is_settled;
   int rounds = 1;
-  bool until_fail = false;  ///< stop after the first round with a failure
-  bool prints = true;       ///< GoogleTest's lines, "[ RUN      ] …"
+  bool until_fail = false;        ///< stop after the first round with a failure
+  bool print_gtest_lines = true;  ///< print GoogleTest's own lines, such as "[ RUN      ] …"
 };
 
-/// Has the labs work for the question while GoogleTest waits for the result of each case in turn; results
-/// that the run has already come first. Adds the skipped cases, and leaves the results in GoogleTest's order.
-/// Call testing::InitGoogleTest() first.
-void run_by_gtest(const GtestFront& front, WorkerPool& pool, Strategy& strategy);
+/// Runs the trials of the strategy while GoogleTest waits for the result of each case in turn. Results from
+/// before --resume are used first. Adds results for the skipped cases, and sorts all results into
+/// GoogleTest's order. Call testing::InitGoogleTest() first.
+void run_by_gtest(const GtestRun& gtest_run, WorkerPool& pool, Strategy& strategy);
 
 /// Lists the cases in GoogleTest's format, and returns the exit code.
 int list_by_gtest(const std::vector<const RegisteredCase*>& cases);

@@ -7,17 +7,18 @@
 namespace o2lab {
 
 void ensure_kernel_built(const fs::path& repository, const std::string& kernel, const StopFd& stop,
-                         std::FILE* say) {
-  // On the other host of --connect, a kernel is a folder that was sent, not a link to a build of that host.
+                         std::FILE* progress) {
+  // On the remote host of --connect, a kernel is a copied directory and not a link. It must not be rebuilt
+  // there.
   std::error_code error;
-  const bool was_sent = fs::is_directory(fs::symlink_status(KernelRef(kernel).dir(repository), error));
-  if (KernelRef(kernel).is_built_on_demand() && !was_sent && flavour_problem(repository, kernel).empty())
-    build_kernel(repository, kernel, stop, say);
+  const bool is_copy = fs::is_directory(fs::symlink_status(KernelRef(kernel).dir(repository), error));
+  if (KernelRef(kernel).is_built_on_demand() && !is_copy && flavour_problem(repository, kernel).empty())
+    build_kernel(repository, kernel, stop, progress);
   load_kernel(repository, kernel);
 }
 
 std::string lacks(const fs::path& repository, const std::string& kernel, const CaseSpec& spec) {
-  if (!spec.kernels.empty()) return "gives its nodes several kernels";
+  if (!spec.kernels.empty()) return "the case runs different kernels on its nodes";
   return lacks_part(load_kernel(repository, kernel), spec.from_part);
 }
 

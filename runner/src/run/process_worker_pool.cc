@@ -67,7 +67,7 @@ ProcessWorkerPool::ProcessWorkerPool(Main main, fs::path run_dir, const Limits& 
   // Start a single worker first, so that errors in the input are reported only once.
   start_worker();
   while (!workers_.empty() && !ready_) poll_workers();
-  if (!ready_) throw first_error_.value_or(Error(ErrorKind::infra, "the first lab did not start"));
+  if (!ready_) throw first_error_.value_or(Error(ErrorKind::infra, "the first worker process did not start"));
 }
 
 ProcessWorkerPool::~ProcessWorkerPool() {
@@ -85,7 +85,7 @@ ProcessWorkerPool::WorkerProcess& ProcessWorkerPool::start_worker() {
   if (::isatty(STDERR_FILENO) == 1) errors = socket_pair();
   auto worker = std::make_unique<WorkerProcess>(limits_.first_worker + started_++, std::move(messages[0]));
   worker->pid = fork_child([&] {
-    // otherwise those workers would miss the exit of the pool
+    // Close the sockets of the other workers, or they would not notice when the pool exits.
     for (const auto& other : workers_) other->fd.reset();
     worker->fd.reset();
     ::signal(SIGQUIT, SIG_DFL);  // for kill_stuck_workers(): shells make background jobs ignore SIGQUIT
@@ -117,8 +117,7 @@ void ProcessWorkerPool::dispatch() {
   constexpr int kMaxReplacements = 8;
   while (std::ssize(workers_) < limits_.workers && started_ < limits_.workers + kMaxReplacements)
     if (!assign_trial(nullptr)) return;
-  if (workers_.empty() && stop_reason().empty())
-    fatal_error_ = "the processes of the labs die one after another";
+  if (workers_.empty() && stop_reason().empty()) fatal_error_ = "the worker processes keep dying";
 }
 
 void ProcessWorkerPool::kill_stuck_workers() {
@@ -147,7 +146,7 @@ void ProcessWorkerPool::poll_workers() {
   // Do not poll a stop that is already raised, because poll() would return at once each time. The workers see
   // the stop themselves and send their results.
   if (!stop_.raised()) fds.push_back({stop_.get(), POLLIN, 0});
-  if (!limits_.quiet && is_busy()) line_.show("at work: " + activity_text());
+  if (!limits_.quiet && is_busy()) line_.show("running: " + activity_text());
   ::poll(fds.data(), fds.size(), 1000);
   for (size_t i = 0; i < polled.size(); ++i) {
     WorkerProcess& worker = *polled[i];
@@ -205,10 +204,10 @@ void ProcessWorkerPool::on_worker_exit(WorkerProcess& worker) {
   forward_stderr(worker);
   if (!worker.ready) {
     if (ready_ && fatal_error_.empty() && !stop_.raised())
-      fatal_error_ = fmt::format("lab {} did not start: {}", worker.number, status.text());
-  } else if (worker.current &&
-             !(stop_.raised() &&
-               status.ok())) {  // a clean exit after a stop means that the trial never began
+      fatal_error_ =
+          fmt::format("the worker process of lab {} did not start: {}", worker.number, status.text());
+  } else if (worker.current && !(stop_.raised() && status.ok())) {
+    // A clean exit after a stop means that the trial never began. Any other exit fails the trial.
     CaseResult result = result_without_run(find_case(worker.current->test)->spec);
     if (!worker.current->as.empty()) result.name = worker.current->as;
     result.lab = worker.number;

@@ -158,7 +158,7 @@ TEST_F(ProcessPoolTest, RunEndsIfEveryWorkerDies) {
   ListStrategy strategy{};
   strategy.pending.assign(50, {.test = "ProcessPoolTest.Dies"});
   EXPECT_EQ(run(strategy).size(), 9U);
-  EXPECT_THAT(pool_->fatal_error(), HasSubstr("die one after another"));
+  EXPECT_THAT(pool_->fatal_error(), HasSubstr("keep dying"));
 }
 
 TEST_F(ProcessPoolTest, StopAtFailureStartsNoFurtherTrial) {
@@ -171,7 +171,7 @@ TEST_F(ProcessPoolTest, StopAtFailureStartsNoFurtherTrial) {
 TEST_F(ProcessPoolTest, FatalErrorStartsNoFurtherTrial) {
   ListStrategy strategy{"Breaks", "Passes"};
   EXPECT_EQ(run(strategy).size(), 1U);
-  EXPECT_EQ(pool_->stop_reason(), "the lab broke: no space");
+  EXPECT_EQ(pool_->stop_reason(), "infrastructure error: no space");
 }
 
 TEST_F(ProcessPoolTest, ErrorOfTheStrategyEndsTheRunAndKeepsTheResults) {

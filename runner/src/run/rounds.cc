@@ -6,78 +6,82 @@
 
 namespace o2lab {
 
-Duration Rounds::length(const RegisteredCase* one) const {
-  if (const auto here = took_.find(one); here != took_.end()) return here->second;
-  return options_.expected ? options_.expected(*one) : Duration::zero();
+Duration Rounds::duration_of(const RegisteredCase* one) const {
+  if (const auto measured = durations_.find(one); measured != durations_.end()) return measured->second;
+  return options_.expected_duration ? options_.expected_duration(*one) : Duration::zero();
 }
 
 void Rounds::refill() {
-  // A trial that was still running may open an answered question again.
-  const auto answered = [this](const RegisteredCase* one) {
-    return options_.answered && options_.answered(*one);
+  // A case that was settled can become unsettled again, by the result of a trial that was still running.
+  const auto is_settled = [this](const RegisteredCase* one) {
+    return options_.is_settled && options_.is_settled(*one);
   };
-  std::erase_if(waiting_, answered);
-  const auto place = [this](const RegisteredCase* one) {
-    const Duration known = options_.expected ? options_.expected(*one) : Duration::zero();
+  std::erase_if(waiting_, is_settled);
+  const auto sort_key = [this](const RegisteredCase* one) {
+    const Duration known = options_.expected_duration ? options_.expected_duration(*one) : Duration::zero();
     return std::tuple(known != Duration::zero(), -known, !one->spec.takes_long, -one->spec.nodes);
   };
-  for (; waiting_.empty() && begun_ < options_.rounds && !std::ranges::all_of(cases_, answered); ++begun_) {
-    std::copy_if(cases_.begin(), cases_.end(), std::back_inserter(waiting_),
-                 [&](const RegisteredCase* one) { return !is_kept(one, begun_) && !answered(one); });
-    std::stable_sort(waiting_.begin(), waiting_.end(),
-                     [&](const RegisteredCase* a, const RegisteredCase* b) { return place(a) < place(b); });
+  for (; waiting_.empty() && started_rounds_ < options_.rounds && !std::ranges::all_of(cases_, is_settled);
+       ++started_rounds_) {
+    std::copy_if(cases_.begin(), cases_.end(), std::back_inserter(waiting_), [&](const RegisteredCase* one) {
+      return !has_result(one, started_rounds_) && !is_settled(one);
+    });
+    std::stable_sort(waiting_.begin(), waiting_.end(), [&](const RegisteredCase* a, const RegisteredCase* b) {
+      return sort_key(a) < sort_key(b);
+    });
   }
 }
 
-std::optional<Rounds::Turn> Rounds::next() {
+std::optional<Rounds::Slot> Rounds::next() {
   refill();
-  Cases beside;
-  int short_ones = 0;
+  Cases running_cases;
+  int short_count = 0;
   for (const Running& one : running_) {
-    beside.push_back(one.turn.one);
-    short_ones += one.is_short ? 1 : 0;
+    running_cases.push_back(one.slot.one);
+    short_count += one.is_short ? 1 : 0;
   }
-  const bool is_short = short_ones < options_.labs / 3;
+  const bool is_short = short_count < options_.workers / 3;
   for (size_t i = 0; i < waiting_.size(); ++i) {
     const RegisteredCase* one = waiting_[is_short ? waiting_.size() - 1 - i : i];
-    if (options_.fits && !options_.fits(beside, *one)) continue;
+    if (options_.fits && !options_.fits(running_cases, *one)) continue;
     std::erase(waiting_, one);
-    running_.push_back({{one, begun_ - 1}, Clock::now(), is_short});
-    if (!began_) began_ = running_.back().since;
-    return running_.back().turn;
+    running_.push_back({{one, started_rounds_ - 1}, Clock::now(), is_short});
+    if (!first_start_) first_start_ = running_.back().since;
+    return running_.back().slot;
   }
   return std::nullopt;
 }
 
-void Rounds::ended(const std::string& test, unsigned round, Duration took) {
+void Rounds::on_end(const std::string& test, unsigned round, Duration took) {
   const auto at = std::find_if(running_.begin(), running_.end(), [&](const Running& one) {
-    return one.turn.round == round && one.turn.one->full_name() == test;
+    return one.slot.round == round && one.slot.one->full_name() == test;
   });
   if (at == running_.end()) return;
-  worked_ += Clock::now() - at->since;
-  took_[at->turn.one] = took;
+  busy_time_ += Clock::now() - at->since;
+  durations_[at->slot.one] = took;
   running_.erase(at);
 }
 
-double Rounds::labs_at_work() const {
-  if (!began_) return options_.labs;
-  Duration worked = worked_;
-  for (const Running& one : running_) worked += Clock::now() - one.since;
-  const double passed = to_seconds(Clock::now() - *began_);
-  return passed > 0 ? std::clamp(to_seconds(worked) / passed, 1.0, double(options_.labs)) : options_.labs;
+double Rounds::average_busy_workers() const {
+  if (!first_start_) return options_.workers;
+  Duration busy_time = busy_time_;
+  for (const Running& one : running_) busy_time += Clock::now() - one.since;
+  const double elapsed = to_seconds(Clock::now() - *first_start_);
+  return elapsed > 0 ? std::clamp(to_seconds(busy_time) / elapsed, 1.0, double(options_.workers))
+                     : options_.workers;
 }
 
 std::optional<Duration> Rounds::time_left() const {
   Duration known = Duration::zero();
   int known_cases = 0;
   for (const RegisteredCase* one : cases_) {
-    known += length(one);
-    known_cases += length(one) == Duration::zero() ? 0 : 1;
+    known += duration_of(one);
+    known_cases += duration_of(one) == Duration::zero() ? 0 : 1;
   }
   if (known_cases == 0) return std::nullopt;
   // A case of unknown duration counts as an average one.
   const auto guess = [&](const RegisteredCase* one) {
-    return length(one) == Duration::zero() ? known / known_cases : length(one);
+    return duration_of(one) == Duration::zero() ? known / known_cases : duration_of(one);
   };
   Duration sum = Duration::zero();
   Duration longest = Duration::zero();
@@ -87,17 +91,17 @@ std::optional<Duration> Rounds::time_left() const {
   };
   for (const RegisteredCase* one : waiting_) add(guess(one));
   bool further_rounds = false;
-  for (unsigned round = begun_; round < options_.rounds; ++round)
+  for (unsigned round = started_rounds_; round < options_.rounds; ++round)
     for (const RegisteredCase* one : cases_) {
-      if (is_kept(one, round)) continue;
+      if (has_result(one, round)) continue;
       add(guess(one));
       further_rounds = true;
     }
-  // Cases of further rounds can run beside the longest one.
+  // Cases of further rounds can run in parallel to the longest one.
   if (further_rounds) longest = Duration::zero();
   for (const Running& one : running_)
-    add(std::max(Duration::zero(), guess(one.turn.one) - (Clock::now() - one.since)));
-  return std::max(longest, std::chrono::duration_cast<Duration>(sum / labs_at_work()));
+    add(std::max(Duration::zero(), guess(one.slot.one) - (Clock::now() - one.since)));
+  return std::max(longest, std::chrono::duration_cast<Duration>(sum / average_busy_workers()));
 }
 
 }  // namespace o2lab

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Decides the order in which the cases of a run start.
 #pragma once
 
 #include <functional>
@@ -11,40 +12,43 @@
 
 namespace o2lab {
 
-/// The order in which labs take a list of cases, round after round. Most labs take the longest case, so that
-/// no long case starts when everything else is done; a third take the shortest. Long cases mostly wait, while
-/// short ones keep a core busy: with one kind at a time, the host would first be idle and later overloaded.
+/// Schedules a list of cases on the workers, round after round. Most workers take the longest remaining case,
+/// so that no long case starts when everything else is done. A third of the workers take the shortest. Long
+/// cases are mostly idle, while short ones keep a core busy; without the mix, the host would first be idle
+/// and later overloaded.
 class Rounds {
  public:
   using Cases = std::vector<const RegisteredCase*>;
   using Fits = std::function<bool(const Cases& running, const RegisteredCase&)>;
-  /// Each function may be empty.
+  /// Each callback may be empty.
   struct Options {
-    int labs = 1;
+    int workers = 1;
     unsigned rounds = 1;
-    /// Duration of a case, zero if unknown. Cases of unknown duration come first; of these, the ones marked
-    /// as long, then those with more nodes.
-    std::function<Duration(const RegisteredCase&)> expected = {};
-    /// True if the case may start beside the running ones. Others overtake it meanwhile.
+    /// Returns the expected duration of a case, or zero if it is unknown. Cases of unknown duration start
+    /// first: those marked TakesLong(), then those with more nodes.
+    std::function<Duration(const RegisteredCase&)> expected_duration = {};
+    /// Returns true if the case may start in parallel to the running ones. Otherwise, other cases overtake
+    /// it.
     Fits fits = {};
-    /// True if enough is known about the case, so that it need not run again.
-    std::function<bool(const RegisteredCase&)> answered = {};
-    /// True if that round of the case, from 0, has a result from before.
-    std::function<bool(const RegisteredCase&, unsigned round)> kept = {};
+    /// Returns true if the case needs no further rounds.
+    std::function<bool(const RegisteredCase&)> is_settled = {};
+    /// Returns true if this round of the case, counted from 0, has a result from before --resume.
+    std::function<bool(const RegisteredCase&, unsigned round)> has_result = {};
   };
-  struct Turn {
+  struct Slot {
     const RegisteredCase* one;
     unsigned round;  ///< from 0
   };
 
   Rounds(Cases cases, Options options) : options_(std::move(options)), cases_(std::move(cases)) {}
 
-  /// Returns what a free lab runs next; nothing if all has begun, or nothing fits now.
-  std::optional<Turn> next();
-  /// Takes the end of a turn of this case, and how long that took.
-  void ended(const std::string& test, unsigned round, Duration took);
-  /// Begins no further round.
-  void stop() { options_.rounds = begun_; }
+  /// Returns what an idle worker runs next. Returns nothing if everything has started, or if no case fits
+  /// now.
+  std::optional<Slot> next();
+  /// Records that a round of this case has ended, and how long it took.
+  void on_end(const std::string& test, unsigned round, Duration took);
+  /// Starts no further round. The current round still completes.
+  void stop() { options_.rounds = started_rounds_; }
 
   /// Estimates the remaining time from the durations of cases in this and earlier runs; empty if none is
   /// known.
@@ -52,26 +56,27 @@ class Rounds {
 
  private:
   struct Running {
-    Turn turn;
+    Slot slot;
     TimePoint since;
     bool is_short;
   };
   void refill();
-  Duration length(const RegisteredCase* one) const;
-  bool is_kept(const RegisteredCase* one, unsigned round) const {
-    return options_.kept && options_.kept(*one, round);
+  Duration duration_of(const RegisteredCase* one) const;
+  bool has_result(const RegisteredCase* one, unsigned round) const {
+    return options_.has_result && options_.has_result(*one, round);
   }
-  /// Average number of labs that were running a case so far; less than `labs` if the host cannot carry more.
-  double labs_at_work() const;
+  /// Returns the average number of busy workers so far. It is below `workers` if the host lacks the
+  /// resources.
+  double average_busy_workers() const;
 
   Options options_;
   const Cases cases_;
-  Cases waiting_;  ///< of the last round that has begun, longest first
-  unsigned begun_ = 0;
+  Cases waiting_;  ///< the cases of the current round that have not started, longest first
+  unsigned started_rounds_ = 0;
   std::vector<Running> running_;
-  std::map<const RegisteredCase*, Duration> took_;  ///< last duration in this run
-  std::optional<TimePoint> began_;                  ///< start of the first turn
-  Duration worked_{};                               ///< time that all labs spent on ended turns
+  std::map<const RegisteredCase*, Duration> durations_;  ///< the latest duration of each case in this run
+  std::optional<TimePoint> first_start_;                 ///< when the first trial started
+  Duration busy_time_{};                                 ///< the sum of the durations of all ended trials
 };
 
 }  // namespace o2lab

@@ -23,99 +23,99 @@ Duration by_name(const RegisteredCase& one) {
   return Duration::zero();
 }
 
-/// "NAME ROUND" of the next turn, or "none".
+/// Returns "NAME ROUND" of the next trial, or "none".
 std::string next(Rounds& rounds) {
-  const auto turn = rounds.next();
-  return turn ? fmt::format("{} {}", turn->one->spec.name, turn->round) : "none";
+  const auto slot = rounds.next();
+  return slot ? fmt::format("{} {}", slot->one->spec.name, slot->round) : "none";
 }
 
-std::vector<std::string> rest_of(Rounds& rounds) {
+std::vector<std::string> remaining(Rounds& rounds) {
   std::vector<std::string> out;
-  for (std::string turn = next(rounds); turn != "none"; turn = next(rounds)) out.push_back(turn);
+  for (std::string slot = next(rounds); slot != "none"; slot = next(rounds)) out.push_back(slot);
   return out;
 }
 
 const RegisteredCase kShort = make("short"), kLong = make("long"), kFresh = make("fresh", 2),
                      kFive = make("five", 5);
 
-TEST(Rounds, TakeTheLongestFirstAndUnknownOnesBeforeThem) {
-  Rounds rounds({&kShort, &kFresh, &kLong, &kFive}, {.expected = by_name});
-  EXPECT_THAT(rest_of(rounds), ElementsAre("five 0", "fresh 0", "long 0", "short 0"));
+TEST(Rounds, StartCasesOfUnknownDurationFirstThenTheLongest) {
+  Rounds rounds({&kShort, &kFresh, &kLong, &kFive}, {.expected_duration = by_name});
+  EXPECT_THAT(remaining(rounds), ElementsAre("five 0", "fresh 0", "long 0", "short 0"));
 }
 
-TEST(Rounds, OfUnknownOnesBeginWithWhatIsSaidToTakeLong) {
-  RegisteredCase said = make("said", 2);
-  said.spec.takes_long = true;
-  Rounds rounds({&kFive, &kFresh, &said}, {.expected = by_name});
-  EXPECT_THAT(rest_of(rounds), ElementsAre("said 0", "five 0", "fresh 0"));
+TEST(Rounds, AmongUnknownDurationsTakesLongGoesFirst) {
+  RegisteredCase marked = make("marked", 2);
+  marked.spec.takes_long = true;
+  Rounds rounds({&kFive, &kFresh, &marked}, {.expected_duration = by_name});
+  EXPECT_THAT(remaining(rounds), ElementsAre("marked 0", "five 0", "fresh 0"));
 }
 
-TEST(Rounds, AThirdOfTheLabsTakeTheShortest) {
-  Rounds rounds({&kLong, &kShort, &kFresh, &kFive}, {.labs = 3, .expected = by_name});
+TEST(Rounds, AThirdOfTheWorkersTakeTheShortestCase) {
+  Rounds rounds({&kLong, &kShort, &kFresh, &kFive}, {.workers = 3, .expected_duration = by_name});
   EXPECT_EQ(next(rounds), "short 0");
   EXPECT_EQ(next(rounds), "five 0");
-  rounds.ended("S.short", 0, 2s);
-  EXPECT_THAT(rest_of(rounds), ElementsAre("long 0", "fresh 0"));
+  rounds.on_end("S.short", 0, 2s);
+  EXPECT_THAT(remaining(rounds), ElementsAre("long 0", "fresh 0"));
 }
 
-TEST(Rounds, WhatFitsPassesWhatDoesNot) {
+TEST(Rounds, CaseThatFitsOvertakesOneThatDoesNot) {
   const auto long_alone = [](const Rounds::Cases& running, const RegisteredCase& one) {
     return &one != &kLong || running.empty();
   };
-  Rounds rounds({&kShort, &kLong, &kFive}, {.expected = by_name, .fits = long_alone});
-  EXPECT_THAT(rest_of(rounds), ElementsAre("five 0", "short 0"));
-  rounds.ended("S.five", 0, 1s);
+  Rounds rounds({&kShort, &kLong, &kFive}, {.expected_duration = by_name, .fits = long_alone});
+  EXPECT_THAT(remaining(rounds), ElementsAre("five 0", "short 0"));
+  rounds.on_end("S.five", 0, 1s);
   EXPECT_EQ(next(rounds), "none");
-  rounds.ended("S.short", 0, 1s);
+  rounds.on_end("S.short", 0, 1s);
   EXPECT_EQ(next(rounds), "long 0");
 }
 
-TEST(Rounds, LeaveOutWhatIsKept) {
+TEST(Rounds, SkipRoundsThatAlreadyHaveAResult) {
   const auto kept = [](const RegisteredCase& one, unsigned round) {
     return round == 0 || (&one == &kLong && round == 2);
   };
-  Rounds rounds({&kShort, &kLong}, {.rounds = 3, .expected = by_name, .kept = kept});
-  EXPECT_THAT(rest_of(rounds), ElementsAre("long 1", "short 1", "short 2"));
+  Rounds rounds({&kShort, &kLong}, {.rounds = 3, .expected_duration = by_name, .has_result = kept});
+  EXPECT_THAT(remaining(rounds), ElementsAre("long 1", "short 1", "short 2"));
 }
 
-TEST(Rounds, GoOnWithThoseCasesWhoseQuestionIsOpen) {
-  std::set<const RegisteredCase*> answered;
+TEST(Rounds, RepeatOnlyUnsettledCases) {
+  std::set<const RegisteredCase*> settled;
   Rounds rounds({&kShort, &kLong},
-                {.rounds = 1000000, .expected = by_name, .answered = [&](const RegisteredCase& one) {
-                   return answered.contains(&one);
-                 }});
+                {.rounds = 1000000,
+                 .expected_duration = by_name,
+                 .is_settled = [&](const RegisteredCase& one) { return settled.contains(&one); }});
   EXPECT_EQ(next(rounds), "long 0");
-  answered.insert(&kShort);
+  settled.insert(&kShort);
   EXPECT_EQ(next(rounds), "long 1");
-  answered.insert(&kLong);
+  settled.insert(&kLong);
   EXPECT_EQ(next(rounds), "none");
-  answered.erase(&kShort);
-  EXPECT_EQ(next(rounds), "short 2") << "a late result has opened it again";
+  settled.erase(&kShort);
+  EXPECT_EQ(next(rounds), "short 2") << "a late result has unsettled the case";
 }
 
-TEST(Rounds, AStopLetsTheRoundEnd) {
-  Rounds rounds({&kShort, &kLong}, {.rounds = 5, .expected = by_name});
+TEST(Rounds, StopCompletesTheCurrentRound) {
+  Rounds rounds({&kShort, &kLong}, {.rounds = 5, .expected_duration = by_name});
   EXPECT_EQ(next(rounds), "long 0");
   rounds.stop();
-  EXPECT_THAT(rest_of(rounds), ElementsAre("short 0"));
+  EXPECT_THAT(remaining(rounds), ElementsAre("short 0"));
 }
 
-TEST(Rounds, TellHowLongTheRestWillTake) {
+TEST(Rounds, EstimateTheRemainingTime) {
   Rounds rounds({&kFive, &kFresh}, {.rounds = 3});
   EXPECT_EQ(next(rounds), "five 0");
   EXPECT_EQ(rounds.time_left(), std::nullopt) << "nothing is known yet";
-  rounds.ended("S.five", 0, 10s);
-  EXPECT_EQ(rounds.time_left(), 50s) << "five like the one that took 10 s";
+  rounds.on_end("S.five", 0, 10s);
+  EXPECT_EQ(rounds.time_left(), 50s) << "five more trials of 10 s";
 }
 
-TEST(Rounds, TheRestTakesLongerWhereTheHostCarriesFewerLabs) {
+TEST(Rounds, EstimateGrowsIfFewerCasesFitInParallel) {
   Rounds rounds({&kFive, &kFresh},
-                {.labs = 2, .rounds = 10, .fits = [](const auto& running, const RegisteredCase&) {
+                {.workers = 2, .rounds = 10, .fits = [](const auto& running, const RegisteredCase&) {
                    return running.empty();
                  }});
-  EXPECT_THAT(rest_of(rounds), ElementsAre("five 0"));
-  rounds.ended("S.five", 0, 10s);
-  EXPECT_EQ(rounds.time_left(), 190s) << "nineteen of 10 s, one after another";
+  EXPECT_THAT(remaining(rounds), ElementsAre("five 0"));
+  rounds.on_end("S.five", 0, 10s);
+  EXPECT_EQ(rounds.time_left(), 190s) << "nineteen trials of 10 s, one after another";
 }
 
 }  // namespace rounds_test

@@ -96,7 +96,7 @@ int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits
   if (events_error.empty()) events_error = pool.timeline_error();
   if (!events_error.empty())
     run.write_errors.push_back(
-        fmt::format("{}: not complete: {}", (run.dir / "events.jsonl").native(), events_error));
+        fmt::format("{}: the file is incomplete: {}", (run.dir / "events.jsonl").native(), events_error));
   const int code = publish(run, conclusion, pool.interrupted() ? "" : pool.fatal_error());
   // With exit code 3, reports may be missing. The journal then stays open, so that --resume writes them.
   if (run.result.unfinished.empty() && code != 3) journal.end();

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Executes a whole run for a command, from starting the workers to writing the reports.
 #pragma once
 
 #include "run/strategy.h"
@@ -10,9 +11,9 @@ namespace o2lab {
 /// Return value of a command that the user interrupted. The program then exits with 128 + the signal.
 inline constexpr int kInterrupted = 130;
 
-/// Has a question answered: makes the run directory, starts the labs, gives them its trials, writes the
-/// reports, prints the answer. Returns the exit code: kInterrupted, 3 if the host could not carry the run,
-/// else that of the answer. Throws what is wrong with `options` before any node starts.
+/// Creates the run directory, starts the workers, runs the trials of the strategy, writes the reports and
+/// prints the conclusion. Returns kInterrupted, or 3 after an infrastructure error, or else the exit code of
+/// the conclusion. Throws errors in `options` before any node starts.
 int run_trials(Strategy& strategy, RunOptions options, WorkerPool::Limits limits, const StopFd& stop);
 
 /// Writes the reports of a run that has ended before, prints its summary, and returns its exit code.

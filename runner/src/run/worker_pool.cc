@@ -44,7 +44,7 @@ void WorkerPool::add(CaseResult result) {
 
 std::string WorkerPool::stop_reason() const {
   if (stop_.raised()) return "interrupted";
-  if (!fatal_error_.empty()) return "the lab broke: " + fatal_error_;
+  if (!fatal_error_.empty()) return "infrastructure error: " + fatal_error_;
   return has_failure_ && limits_.stop_at_failure ? "a case has failed and the run ends at the first failure"
                                                  : "";
 }

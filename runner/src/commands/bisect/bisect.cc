@@ -26,7 +26,7 @@ const RegisteredCase& only_case_matching(const std::string& name) {
   for (const RegisteredCase& one : all_cases()) {
     if (!pattern_matches(name, one.full_name())) continue;
     if (out != nullptr)
-      fail(ErrorKind::input, "{}: more than one case has such a name: a bisection is of one", name);
+      fail(ErrorKind::input, "{}: more than one case matches: name exactly one case to bisect", name);
     out = &one;
   }
   if (out == nullptr) refuse_case_name(name);
@@ -90,32 +90,33 @@ int run_bisect(const BisectOptions& options, const StopFd& stop) {
 
   std::optional<BisectRecord> record;
   if (!options.resume.empty()) record = BisectRecord::read(options.resume);
-  const RegisteredCase& one = only_case_matching(record ? record->asked().test : options.patterns.front());
-  const std::string series = record ? record->asked().series : options.series;
-  const std::string kernel = record ? record->asked().kernel : flavour_in(one.spec, run.flavour);
+  const RegisteredCase& one = only_case_matching(record ? record->request().test : options.patterns.front());
+  const std::string series = record ? record->request().series : options.series;
+  const std::string kernel = record ? record->request().kernel : flavour_in(one.spec, run.flavour);
   const KernelBuilder builder(run.repository, stop,
-                              record ? std::optional(record->asked().source) : std::nullopt);
+                              record ? std::optional(record->request().source) : std::nullopt);
   BisectLine line = BisectLine::read(builder, series, kernel);
   BisectLinks links(run.repository);
   if (record) {
-    if (!line.has_key(record->asked().key))
-      fail(ErrorKind::input, "{}: {} has other patches now: begin anew", options.resume, series);
+    if (!line.has_key(record->request().key))
+      fail(ErrorKind::input, "{}: {} has other patches now: start a new bisection", options.resume, series);
     record->move_to(run_dir);
   } else {
     record.emplace(run_dir, new_bisect_request(options, one, kernel, line));
   }
-  const BisectRequest request = record->asked();
+  const BisectRequest request = record->request();
   line.end_at(request.high);
   if (!one.spec.kernels.empty())
-    fail(ErrorKind::input, "{}: gives its nodes several kernels, so there is none to bisect", request.test);
+    fail(ErrorKind::input, "{}: cannot be bisected, because it runs different kernels on its nodes",
+         request.test);
   require_image(run, request.topology, one.spec);
 
   fs::create_directories(run_dir);
   // Update the link `latest` now, because the user may interrupt the builds before any node runs.
   link_latest(run.results, run_dir.filename());
-  record->log(fmt::format("{}: {} in {} to {}, {:.4g} % sure; {}", request.test,
-                          request.fix ? "fix" : "defect", line.name(request.low), line.name(request.high),
-                          100 * request.confidence, run_dir.native()));
+  record->log(fmt::format("{}: searching for the {} from {} to {}, with {:.4g} % confidence; {}",
+                          request.test, request.fix ? "fix" : "defect", line.name(request.low),
+                          line.name(request.high), 100 * request.confidence, run_dir.native()));
   const auto build_step = [&](size_t patches, std::FILE* progress) {
     const KernelRef link = links.add(std::to_string(patches));
     builder.build_first_patches(kernel, line.patches(), patches, run_dir / "bisect", link, progress);

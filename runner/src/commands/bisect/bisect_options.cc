@@ -12,10 +12,10 @@ namespace o2lab {
 
 namespace {
 
-std::string wrong_in_pattern(const std::string& text) {
+std::string pattern_option_error(const std::string& text) {
   if (text.empty()) return "is empty";
-  const std::string wrong = pattern_error(text);
-  return wrong.empty() ? wrong : text + " " + wrong;
+  const std::string error = pattern_error(text);
+  return error.empty() ? error : text + " " + error;
 }
 
 }  // namespace
@@ -24,63 +24,67 @@ static void add_bisect_options(Args& args, BisectOptions& options) {
   args.add("CASE", options.patterns, "The case that fails").takes(1, 1);
   args.add(
       "--series", options.series,
-      "Series file, folder that holds one, mbox, or folder of *.patch files, each a step; default: SERIES, else kernel-config/patches/series");
-  args.add("--find", options.find, "What is sought: the defect, or the fix of one")
+      "Patches to bisect: a series file, a directory with a series file or with *.patch files, or an mbox; default: SERIES, else kernel-config/patches/series");
+  args.add("--find", options.find,
+           "Search for the patch that introduced the failure (defect) or that fixed it (fix)")
       .one_of({"defect", "fix"})
       .shows_default();
   args.add(
       "--good", options.good,
-      "End where the case passes: a part (its end), a patch (or how its name begins), a number of patches, or none; default: none, of a fix the whole series");
-  args.add("--bad", options.bad, "End where it fails, alike; default: the whole series, of a fix none");
+      "The end at which the case passes: a part (its last patch), a patch (or a prefix of its name), a number of patches, or none; default: none, or the whole series with --find fix");
+  args.add(
+      "--bad", options.bad,
+      "The end at which the case fails, written like --good; default: the whole series, or none with --find fix");
   args.add(
           "--verdict", options.symptom.verdict,
-          "How the failure shows: a line of what the verdict of the case says, as in bug.toml; default: as the end that should fail has it")
-      .checked_by(wrong_in_pattern, "REGEX");
-  args.add("--console", options.symptom.console, "The same on the console of any node")
-      .checked_by(wrong_in_pattern, "REGEX");
-  args.flag("--parts", options.parts_only, "Only the ends of parts are steps");
-  args.add("--confidence", options.confidence, "That the answer is right")
+          "Identify the failure by a line of the case's failure messages, as in bug.toml; default: the failure at the bad end")
+      .checked_by(pattern_option_error, "REGEX");
+  args.add("--console", options.symptom.console, "Identify the failure by a line on the console of any node")
+      .checked_by(pattern_option_error, "REGEX");
+  args.flag("--parts", options.parts_only, "Test only at the ends of parts");
+  args.add("--confidence", options.confidence, "Required probability that the result is right")
       .from(0.5, 0.999999)
       .shows_default();
-  args.add("--background", options.background, "Failure rate of the case where what is sought is not at work")
+  args.add("--background", options.background, "Failure rate of the case on a good kernel")
       .from(0.0, 0.9)
       .shows_default();
   args.add("--give-up", options.give_up,
-           "After so many passes and no failure of the end that should fail, it is not reproduced")
+           "Report \"not reproduced\" if the bad end passes this many times without failing")
       .from(1, 1000000)
       .shows_default();
   args.add(
           "--resume", options.resume,
-          "Go on with the bisection of this run directory, in a new one; the source of the case must be as it was")
+          "Continue the bisection of this run directory in a new directory; the source of the case must be unchanged")
       .existing_folder();
-  args.add("--seed", options.run.seed, "Seed of everything random; each trial takes the next one");
+  args.add("--seed", options.run.seed, "Random seed of the first trial; each further trial adds 1");
   const Args::Option step = args.flag(
       "--step", options.step,
-      "Judge the kernel tree in the current directory, as `git bisect run` asks: build it, run the case until it fails as --verdict or --console says, or has passed often enough");
-  args.add("--rate", options.rate, "With --step: failure rate at the bad end, which says how often is enough")
+      "Judge the kernel tree in the current directory, for `git bisect run`: build it, then run the case until a failure matches --verdict or --console, or until it has passed often enough");
+  args.add("--rate", options.rate,
+           "With --step: failure rate at the bad end, which determines how many passes are enough")
       .needs(step)
       .from(0.001, 1.0)
       .shows_default();
   args.footer(
-      "Each trial counts by Bayes' rule: a failure says that the patch sought is at or before the step that was\n"
-      "tried (one failure is enough, without --background), a pass that it is more likely after it, by as much as\n"
-      "the failure rate measured so far allows. The end that should fail is tried until it has failed three times;\n"
-      "from then on each trial goes where it tells the most for its cost. The bisection ends when one place is as\n"
-      "sure as --confidence says, however low the failure rate: about 110 trials of 30 patches at a rate of 20 %.\n"
-      "Only the failure sought counts: by --verdict or --console, else the one that the end that should fail has three\n"
-      "times first. Another failure, or one of the lab, is neither good nor bad. A step that has no other, or does not\n"
-      "build, or lacks the part that the case is for, cannot tell: it is gone round, and the answer then names\n"
-      "the patches that it could not tell apart.\n"
-      "Trials of one step share nodes; the modules are loaded anew for each.\n"
-      "\n"
-      "The run directory holds bisect.log, a line a trial, and bisect.json, from which --resume goes on.\n"
-      "Exit: 0 found, 1 not (it never failed, or did everywhere), 125 the end that should fail cannot be tried.\n"
-      "With --step: 0 good, 1 bad, 125 does not build, or only fails otherwise, above 127 the bisection must stop.\n"
-      "\n"
-      "  o2lab bisect Membership.RejoinUnderTheSameNumber\n"
-      "  o2lab bisect Locking.QuorumLockIsSafeAgainstTheIdleTimer --find fix --kernel debug\n"
-      "  o2lab bisect Disk.HeartbeatWritesFail --series ~/patches --good 0003 --confidence 0.999\n"
-      "  git bisect run o2lab bisect --step Disk.HeartbeatWritesFail --rate 0.3 --verdict 'waited .* for the end of node2'");
+      R"(The search is Bayesian, so it also finds intermittent failures. A failure means that the culprit is at or
+before the tested step (without --background, one failure proves it). A pass makes a later culprit more
+likely, according to the failure rate measured so far. The bad end runs until it has failed three times.
+After that, each trial tests the step that gives the most information for its cost. The search ends when one
+patch reaches --confidence. For 30 patches and a failure rate of 20 %, that takes about 110 trials.
+
+Only one failure counts: the one that matches --verdict or --console, or else the first one that occurs three
+times at the bad end. Other failures and infrastructure errors are inconclusive. A step is skipped if it has
+only such results, does not compile, or lacks the part that the case needs. The result then lists all patches
+that could be the culprit. Trials of one step share their nodes; each trial reloads the modules.
+
+The run directory has bisect.log, with one line per trial, and bisect.json, from which --resume continues.
+Exit: 0 found, 1 not found (the case never failed, or failed at every step), 125 the bad end cannot be tested.
+With --step: 0 good, 1 bad, 125 does not compile or has only other failures, above 127 git must stop.
+
+  o2lab bisect Membership.RejoinUnderTheSameNumber
+  o2lab bisect Locking.QuorumLockIsSafeAgainstTheIdleTimer --find fix --kernel debug
+  o2lab bisect Disk.HeartbeatWritesFail --series ~/patches --good 0003 --confidence 0.999
+  git bisect run o2lab bisect --step Disk.HeartbeatWritesFail --rate 0.3 --verdict 'waited .* for the end of node2')");
 }
 
 int bisect_command(Args& args) {

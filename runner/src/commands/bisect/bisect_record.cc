@@ -15,22 +15,22 @@ namespace o2lab {
 
 nlohmann::json BisectRecord::json() const {
   nlohmann::json out{{"asked",
-                      {{"case", asked_.test},
-                       {"kernel", asked_.kernel},
-                       {"topology", asked_.topology},
-                       {"source", asked_.source},
-                       {"series", asked_.series},
-                       {"key", asked_.key},
-                       {"find", asked_.fix ? "fix" : "defect"},
-                       {"low", asked_.low},
-                       {"high", asked_.high},
-                       {"parts_only", asked_.parts_only},
-                       {"confidence", asked_.confidence},
-                       {"background", asked_.background},
-                       {"give_up", asked_.give_up},
-                       {"console", asked_.symptom.console},
-                       {"verdict", asked_.symptom.verdict},
-                       {"seed", asked_.seed}}},
+                      {{"case", request_.test},
+                       {"kernel", request_.kernel},
+                       {"topology", request_.topology},
+                       {"source", request_.source},
+                       {"series", request_.series},
+                       {"key", request_.key},
+                       {"find", request_.fix ? "fix" : "defect"},
+                       {"low", request_.low},
+                       {"high", request_.high},
+                       {"parts_only", request_.parts_only},
+                       {"confidence", request_.confidence},
+                       {"background", request_.background},
+                       {"give_up", request_.give_up},
+                       {"console", request_.symptom.console},
+                       {"verdict", request_.symptom.verdict},
+                       {"seed", request_.seed}}},
                      {"trials", nlohmann::json::array()},
                      {"cannot_tell", nlohmann::json::array()}};
   for (const BisectTrial& trial : trials_) {
@@ -42,9 +42,9 @@ nlohmann::json BisectRecord::json() const {
     if (trial.failure) out["trials"].back()["failure"] = *trial.failure;
     if (trial.retried) out["trials"].back()["retried"] = *trial.retried;
   }
-  for (const auto& [step, why] : cannot_tell_)
-    out["cannot_tell"].push_back({{"patches", step}, {"why", why}});
-  if (!answer_.empty()) out["answer"] = answer_;
+  for (const auto& [step, reason] : skipped_steps_)
+    out["cannot_tell"].push_back({{"patches", step}, {"why", reason}});
+  if (!result_.empty()) out["answer"] = result_;
   return out;
 }
 
@@ -52,27 +52,27 @@ BisectRecord BisectRecord::read(const fs::path& run_dir) {
   const fs::path file = run_dir / "bisect.json";
   std::error_code error;
   if (!fs::exists(file, error))
-    fail(ErrorKind::input, "{}: not there: --resume wants the directory of a bisection", file.native());
+    fail(ErrorKind::input, "{}: not found: --resume needs the run directory of a bisection", file.native());
   try {
     const nlohmann::json in = nlohmann::json::parse(read_file(file));
     const nlohmann::json& a = in.at("asked");
-    BisectRequest asked;
-    asked.test = a.at("case");
-    asked.kernel = a.at("kernel");
-    asked.topology = a.at("topology");
-    asked.source = a.at("source");
-    asked.series = a.at("series");
-    asked.key = a.at("key");
-    asked.fix = a.at("find") == "fix";
-    asked.low = a.at("low");
-    asked.high = a.at("high");
-    asked.parts_only = a.at("parts_only");
-    asked.confidence = a.at("confidence");
-    asked.background = a.at("background");
-    asked.give_up = a.at("give_up");
-    asked.symptom = {a.at("console"), a.at("verdict")};
-    asked.seed = a.at("seed");
-    BisectRecord out(run_dir, asked);
+    BisectRequest request;
+    request.test = a.at("case");
+    request.kernel = a.at("kernel");
+    request.topology = a.at("topology");
+    request.source = a.at("source");
+    request.series = a.at("series");
+    request.key = a.at("key");
+    request.fix = a.at("find") == "fix";
+    request.low = a.at("low");
+    request.high = a.at("high");
+    request.parts_only = a.at("parts_only");
+    request.confidence = a.at("confidence");
+    request.background = a.at("background");
+    request.give_up = a.at("give_up");
+    request.symptom = {a.at("console"), a.at("verdict")};
+    request.seed = a.at("seed");
+    BisectRecord out(run_dir, request);
     for (const nlohmann::json& t : in.at("trials")) {
       BisectTrial trial{t.at("patches"), t.at("verdict"), t.at("reason"),
                         t.at("folder"),  t.at("seconds"), {}};
@@ -80,16 +80,17 @@ BisectRecord BisectRecord::read(const fs::path& run_dir) {
       if (t.contains("retried")) trial.retried = t.at("retried").get<FailureSignature>();
       out.add(trial);
     }
-    for (const nlohmann::json& c : in.at("cannot_tell")) out.cannot_tell(c.at("patches"), c.at("why"));
+    for (const nlohmann::json& c : in.at("cannot_tell")) out.skip_step(c.at("patches"), c.at("why"));
     return out;
-  } catch (const nlohmann::json::exception& bad) {
-    fail(ErrorKind::input, "{}: not a bisect.json of this program: {}", file.native(), bad.what());
+  } catch (const nlohmann::json::exception& invalid) {
+    fail(ErrorKind::input, "{}: not a valid bisect.json: {}", file.native(), invalid.what());
   }
 }
 
 bool BisectRecord::has_trial_nearer_good_end(size_t patches) const {
-  return std::ranges::any_of(
-      trials_, [&](const BisectTrial& one) { return asked_.fix ? one.step > patches : one.step < patches; });
+  return std::ranges::any_of(trials_, [&](const BisectTrial& one) {
+    return request_.fix ? one.step > patches : one.step < patches;
+  });
 }
 
 void BisectRecord::save() const {

@@ -36,7 +36,7 @@ std::string build_commit(const BisectOptions& options, const std::string& flavou
     return link;
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::kernel) throw;
-    fmt::print("o2lab: cannot tell: {}\n", error.what());
+    fmt::print("o2lab: skipping this commit: {}\n", error.what());
     return {};
   }
 }
@@ -46,13 +46,13 @@ int judge_commit(const BisectOptions& options, const StopFd& stop) {
   // git asks about one commit at a time, so there is no failure of the bad end to compare with.
   const Symptom& symptom = options.symptom;
   if (symptom == Symptom())
-    fail(ErrorKind::input, "o2lab bisect --step: say by --verdict or --console how the failure shows");
+    fail(ErrorKind::input, "o2lab bisect --step: describe the failure with --verdict or --console");
   require_host(options.run.results);
   require_image(options.run, options.run.topology, one.spec);
   BisectLinks links(options.run.repository);
   const std::string link =
       build_commit(options, flavour_in(one.spec, options.run.flavour), links.add("step").name(), stop);
-  if (link.empty()) return kCannotTell;
+  if (link.empty()) return kBisectInconclusive;
   RunOptions run_options = options.run;
   run_options.flavour = link;
   run_options.shrink = 0;

@@ -57,7 +57,7 @@ void BisectStepStrategy::on_result(const Trial& trial, CaseResult& result) {
   if (line)
     code_ = kGitBisectBad;
   else if (should_give_up(inconclusive_in_a_row_, passed_ > 0))
-    code_ = kCannotTell;
+    code_ = kBisectInconclusive;
   else if (passed_ >= passes_needed(options_.rate, options_.confidence))
     code_ = kGitBisectGood;
 }
@@ -68,9 +68,8 @@ Strategy::Conclusion BisectStepStrategy::conclude(WorkerPool& pool) {
                  .files = {{kReproductionName, dump({{"case", test_}})}},
                  .print_summary = false};
   if (code_ == kGitBisectGood)
-    out.text =
-        fmt::format("o2lab: good: {} passes, which something that fails at {:.3g} % would hardly give\n",
-                    passed_, 100 * options_.rate);
+    out.text = fmt::format("o2lab: good: {} passes, which is very unlikely at a failure rate of {:.3g} %\n",
+                           passed_, 100 * options_.rate);
   return out;
 }
 

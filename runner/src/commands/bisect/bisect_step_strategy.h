@@ -7,7 +7,7 @@
 
 namespace o2lab {
 
-// Exit codes as git-bisect(1) defines them; see also kCannotTell.
+// Exit codes as git-bisect(1) defines them; see also kBisectInconclusive.
 inline constexpr int kGitBisectGood = 0;
 inline constexpr int kGitBisectBad = 1;
 inline constexpr int kGitBisectAbort = 200;  ///< above 127: git stops without judging the commit

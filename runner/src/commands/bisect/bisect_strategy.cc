@@ -72,13 +72,13 @@ void BisectStrategy::replay_trials() {
   const auto before = std::exchange(
       sought_, sought_failure(request().symptom, failures_at(patch_counts_.size() - 1), failures_at(0)));
   if (sought_ && (!before || words(before->signature) != words(sought_->signature)))
-    record_.log("the failure sought: " + words(sought_->signature));
+    record_.log("searching for this failure: " + words(sought_->signature));
   for (const BisectTrial& trial : record_.trials()) {
     const std::optional<size_t> step = step_of(trial.step);
     if (const std::optional<bool> shows = shows_sought_failure(trial); step && shows)
       search_->add_trial(*step, *shows);
   }
-  for (const auto& [patches, reason] : record_.cannot_tell())
+  for (const auto& [patches, reason] : record_.skipped_steps())
     if (const auto step = step_of(patches)) search_->cannot_tell(*step);
   for (const size_t patches : excluded_this_run_)
     if (const auto step = step_of(patches)) search_->cannot_tell(*step);
@@ -102,12 +102,13 @@ std::optional<size_t> BisectStrategy::step_of(size_t patches) const {
 
 void BisectStrategy::exclude_step(size_t step, const std::string& reason, Exclusion exclusion) {
   search_->cannot_tell(step);
+  // A step without verdicts is not stored as skipped: the host may have been busy, so --resume tries it
+  // again.
   if (exclusion == Exclusion::permanent)
-    record_.cannot_tell(patches_at(step), reason);
+    record_.skip_step(patches_at(step), reason);
   else
-    excluded_this_run_.insert(
-        patches_at(step));  // the host may have been busy, so --resume tries the step again
-  record_.log(fmt::format("[    ] {}: cannot tell: {}", line_.name(patches_at(step)), reason));
+    excluded_this_run_.insert(patches_at(step));
+  record_.log(fmt::format("[    ] {}: skipped: {}", line_.name(patches_at(step)), reason));
   record_.save();
 }
 
@@ -178,7 +179,7 @@ void BisectStrategy::on_result(const Trial& trial, CaseResult& result) {
                           human(result.waited()), line_.name(patches),
                           is_conclusive
                               ? "(" + progress_text() + ")" + (entry.retried ? " " + entry.reason : "")
-                          : entry.failure ? "another failure, which says nothing: " + entry.reason
+                          : entry.failure ? "inconclusive, a different failure: " + entry.reason
                                           : entry.reason));
   if (stop_.raised()) return;
   const NoisyBisect::Tally& tally = search_->tally(step);
@@ -186,7 +187,7 @@ void BisectStrategy::on_result(const Trial& trial, CaseResult& result) {
   streak = is_conclusive ? InconclusiveStreak()
                          : InconclusiveStreak{streak.trials + 1, streak.had_no_verdict || !entry.failure};
   if (should_give_up(streak.trials, tally.passed + tally.failed > 0))
-    exclude_step(step, (entry.failure ? "it fails otherwise: " : "no verdict: ") + entry.reason,
+    exclude_step(step, (entry.failure ? "a different failure: " : "no verdict: ") + entry.reason,
                  streak.had_no_verdict ? Exclusion::this_run : Exclusion::permanent);
 }
 
@@ -196,7 +197,7 @@ std::string BisectStrategy::progress_text() const {
   if (best.found != NoisyBisect::Found::place)
     return fmt::format("{} of {} failed", all.failed, all.failed + all.passed);
   const size_t ends[] = {patches_at(best.passes), patches_at(best.fails)};
-  return fmt::format("likeliest: {}, {:.0f} %", line_.name(std::max(ends[0], ends[1])),
+  return fmt::format("most likely: {}, {:.0f} %", line_.name(std::max(ends[0], ends[1])),
                      100 * best.confidence);
 }
 
@@ -207,17 +208,16 @@ std::string BisectStrategy::result_text(const NoisyBisect::Answer& answer) const
     case Found::nothing_yet:
       return fmt::format("not found yet ({}, {} trials)", progress_text(), trials);
     case Found::cannot_tell:
-      return fmt::format("the end that should fail, {}, cannot be tried",
-                         line_.name(patches_at(answer.fails)));
+      return fmt::format("the bad end, {}, cannot be tested", line_.name(patches_at(answer.fails)));
     case Found::never_fails:
       return fmt::format("not reproduced: {} passed {} times", line_.name(patches_at(answer.fails)),
                          search_->tally(answer.fails).passed);
     case Found::fails_everywhere:
       if (is_good_end_inconclusive(answer))
         return fmt::format(
-            "inconclusive: {} shows it, and the steps towards the good end fail in another way or have no verdict",
+            "inconclusive: {} reproduces the failure, but the steps towards the good end fail in another way or have no verdict",
             line_.name(patches_at(answer.fails)));
-      return fmt::format("fails all along, from {} on", line_.name(patches_at(answer.fails)));
+      return fmt::format("fails at every step, from {} on", line_.name(patches_at(answer.fails)));
     case Found::place:
       break;
   }
@@ -246,12 +246,13 @@ Strategy::Conclusion BisectStrategy::conclude_search(std::string& line) {
   const std::string text = result_text(found);
   line = request().test + ": " + text;
   record_.log(line);
-  if (found.found != Found::nothing_yet) record_.answer(text);
-  Conclusion out{.code = found.found == Found::place                                            ? 0
-                         : found.found == Found::cannot_tell || is_good_end_inconclusive(found) ? kCannotTell
-                                                                                                : 1};
+  if (found.found != Found::nothing_yet) record_.set_result(text);
+  Conclusion out{.code = found.found == Found::place ? 0
+                         : found.found == Found::cannot_tell || is_good_end_inconclusive(found)
+                             ? kBisectInconclusive
+                             : 1};
   if (found.found == Found::nothing_yet || !excluded_this_run_.empty())
-    out.remark = fmt::format("to go on: {} bisect --resume {}", typed_program(), shell_line({run_dir_}));
+    out.remark = fmt::format("to resume: {} bisect --resume {}", typed_program(), shell_line({run_dir_}));
   try {
     record_.save();
   } catch (const Error& error) {

@@ -54,7 +54,7 @@ class BisectStrategy : public Strategy {
     bool had_no_verdict = false;  ///< at least one of them had no verdict
   };
 
-  const BisectRequest& request() const { return record_.asked(); }
+  const BisectRequest& request() const { return record_.request(); }
   size_t patches_at(size_t step) const {
     return patch_counts_.at(request().fix ? patch_counts_.size() - 1 - step : step);
   }

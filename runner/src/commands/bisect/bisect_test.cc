@@ -36,9 +36,9 @@ class BisectLineTest : public testing::Test {
 
 TEST(BisectRecord, KnowsWhetherTheGoodSideOfAStepWasTried) {
   for (const bool fix : {false, true}) {
-    BisectRequest asked;
-    asked.fix = fix;
-    BisectRecord record("/nowhere", asked);
+    BisectRequest request;
+    request.fix = fix;
+    BisectRecord record("/nowhere", request);
     record.add({3, "fail", "another failure", "", 1});
     EXPECT_EQ(record.has_trial_nearer_good_end(5), !fix);
     EXPECT_EQ(record.has_trial_nearer_good_end(0), fix);
@@ -46,13 +46,13 @@ TEST(BisectRecord, KnowsWhetherTheGoodSideOfAStepWasTried) {
   }
 }
 
-TEST_F(BisectLineTest, AFolderOfPatchesIsALineByName) {
+TEST_F(BisectLineTest, SortsADirectoryOfPatchesByName) {
   const BisectLine patches = line();
   EXPECT_EQ(patches.size(), 4u);
   EXPECT_EQ(patches.name(0), "none");
   EXPECT_EQ(patches.name(2), "0002-b.patch");
   EXPECT_THAT(patches.part_ends(), ElementsAre(0, 4));
-  EXPECT_EQ(patches.first_step_with("10"), 0u) << "without parts nobody can tell";
+  EXPECT_EQ(patches.first_step_with("10"), 0u) << "a series without parts excludes no step";
   EXPECT_EQ(patches.find("0"), 0u) << "not 0001-a.patch";
 }
 
@@ -72,12 +72,12 @@ TEST_F(BisectLineTest, RemovesOwnLinksAndThoseOfDeadBisections) {
   EXPECT_TRUE(fs::is_symlink(of_user));
 }
 
-TEST_F(BisectLineTest, ACoverLetterIsNoPatch) {
+TEST_F(BisectLineTest, IgnoresTheCoverLetter) {
   write_file(dir_ / "0000-cover-letter.patch", "Subject: [PATCH 0/4]\n---\n a.c | 2 +-\n-- \n2.39.5\n");
   EXPECT_EQ(line().patch(1), "0001-a.patch");
 }
 
-TEST_F(BisectLineTest, AnMboxIsALineByItsParts) {
+TEST_F(BisectLineTest, SortsAnMboxByPatchNumber) {
   std::string mbox;
   for (const char* subject : {"2/2] second", "1/2] first"})
     mbox += fmt::format("From x Mon Sep 17 00:00:00 2001\nSubject: [PATCH {}\n\n{}\n", subject,
@@ -95,7 +95,7 @@ TEST_F(BisectLineTest, PatchesAfterTheEndAreNotBuilt) {
   EXPECT_THAT(patches.part_ends(), ElementsAre(0, 2));
 }
 
-TEST_F(BisectLineTest, ASeriesHasItsOrderAndParts) {
+TEST_F(BisectLineTest, ReadsOrderAndPartsFromASeriesFile) {
   write_file(
       dir_ / "series",
       "# a comment\n# part x: first\n0002-b.patch # why\n\n0001-a.patch\n# part y: second\n0003-c.patch\n");
@@ -115,14 +115,14 @@ TEST_F(BisectLineTest, ASeriesHasItsOrderAndParts) {
   EXPECT_THROW(series.find("5"), Error);
 }
 
-TEST_F(BisectLineTest, KeyChangesWithWhatIsInThePatches) {
+TEST_F(BisectLineTest, KeyDependsOnTheContentsOfThePatches) {
   const std::string before = line().key();
   EXPECT_EQ(line().key(), before);
   write_file(dir_ / "0003-c.patch", "--- a/c\n+++ b/c\n@@ -1 +1 @@\n-a\n+other\n");
   EXPECT_NE(line().key(), before);
 }
 
-TEST_F(BisectLineTest, KnowsTheKeyThatEarlierReleasesGaveAFolder) {
+TEST_F(BisectLineTest, AcceptsTheKeyThatEarlierReleasesStoredForADirectory) {
   write_file(dir_ / "0000-cover-letter.patch", "Subject: [PATCH 0/4] all\n\nwhy\n");
   std::string all;
   for (const char* name : {"0001-a.patch", "0002-b.patch", "0003-c.patch", "0004-d.patch"})
@@ -132,51 +132,51 @@ TEST_F(BisectLineTest, KnowsTheKeyThatEarlierReleasesGaveAFolder) {
   EXPECT_FALSE(line().has_key("4-0"));
 }
 
-TEST_F(BisectLineTest, NothingToBisectIsRefused) {
+TEST_F(BisectLineTest, RejectsAnEmptySeries) {
   write_file(dir_ / "series", "# nothing\n");
   EXPECT_THROW(line(), Error);
 }
 
-TEST_F(BisectLineTest, ARecordIsReadAsItWasWritten) {
-  BisectRequest asked;
-  asked.test = "Fencing.Hung";
-  asked.kernel = "debug";
-  asked.topology = "two-node";
-  asked.source = "/some/tree";
-  asked.series = "/some/series";
-  asked.key = "4-00";
-  asked.fix = true;
-  asked.low = 1;
-  asked.high = 4;
-  asked.confidence = 0.97;
-  asked.symptom.verdict = "it broke";
-  asked.seed = 77;
-  BisectRecord record(dir_, asked);
+TEST_F(BisectLineTest, RecordSurvivesSavingAndReading) {
+  BisectRequest request;
+  request.test = "Fencing.Hung";
+  request.kernel = "debug";
+  request.topology = "two-node";
+  request.source = "/some/tree";
+  request.series = "/some/series";
+  request.key = "4-00";
+  request.fix = true;
+  request.low = 1;
+  request.high = 4;
+  request.confidence = 0.97;
+  request.symptom.verdict = "it broke";
+  request.seed = 77;
+  BisectRecord record(dir_, request);
   record.add({4, "fail", "KERNEL: it broke", "cases/x", 2.5, FailureSignature{"KERNEL", "it broke", ""}});
   record.add({2, "pass", "", "cases/y", 1.5});
-  record.cannot_tell(3, "compiling failed");
+  record.skip_step(3, "compiling failed");
   record.save();
   const BisectRecord again = BisectRecord::read(dir_);
   EXPECT_EQ(again.json(), record.json());
-  EXPECT_EQ(again.asked().confidence, 0.97);
-  EXPECT_TRUE(again.asked().fix);
-  EXPECT_EQ(again.asked().symptom, asked.symptom);
-  EXPECT_EQ(again.asked().topology, asked.topology);
-  EXPECT_EQ(again.asked().source, asked.source);
+  EXPECT_EQ(again.request().confidence, 0.97);
+  EXPECT_TRUE(again.request().fix);
+  EXPECT_EQ(again.request().symptom, request.symptom);
+  EXPECT_EQ(again.request().topology, request.topology);
+  EXPECT_EQ(again.request().source, request.source);
   ASSERT_EQ(again.trials().size(), 2u);
   EXPECT_EQ(again.trials()[0].failure, record.trials()[0].failure);
   EXPECT_FALSE(again.trials()[1].failure);
-  EXPECT_EQ(again.cannot_tell().at(3), "compiling failed");
+  EXPECT_EQ(again.skipped_steps().at(3), "compiling failed");
   EXPECT_FALSE(fs::exists(dir_ / "bisect.json.part"));
 }
 
-TEST_F(BisectLineTest, ADirectoryWithoutARecordIsNoBisection) {
+TEST_F(BisectLineTest, RejectsADirectoryWithoutARecord) {
   try {
     BisectRecord::read(dir_);
     FAIL() << "not refused";
   } catch (const Error& error) {
     EXPECT_EQ(error.kind(), ErrorKind::input);
-    EXPECT_THAT(error.what(), HasSubstr("--resume wants the directory of a bisection"));
+    EXPECT_THAT(error.what(), HasSubstr("--resume needs the run directory of a bisection"));
   }
 }
 

@@ -35,7 +35,7 @@ class BundleStrategy : public Strategy {
   const RunOptions& options_;
   const unsigned max_runs_;
   unsigned started_ = 0;
-  ReproTrial tally_;
+  BundleReproduction tally_;
 };
 
 }  // namespace o2lab

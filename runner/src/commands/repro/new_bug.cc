@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// o2lab new-bug: creates the folder for a reported bug.
+// o2lab new-bug: creates the directory for a reported bug from a template.
 #include <fmt/format.h>
 
 #include "base/error.h"
@@ -14,29 +14,29 @@ namespace o2lab {
 namespace {
 
 struct NewBugOptions {
-  std::vector<std::string> ids;  ///< one
-  std::string script;            ///< with the steps; empty: a C++ case
+  std::vector<std::string> ids;  ///< has exactly one element
+  std::string script;            ///< a bash script with the steps of the report; empty: create a C++ case
 };
 
 constexpr const char* kToml = R"(# SPDX-License-Identifier: GPL-2.0-or-later
 # One line: what goes wrong for whom.
 title = "TODO"
-# Where it was reported and where it was mended: list, commit, CVE.
+# Where the bug was reported and fixed: mailing list, commit, CVE.
 source = ["TODO"]
-# The case that makes it happen: case.cc beside this file, or one of cases/ that is there already.
+# The case that reproduces the bug: case.cc in this directory, or an existing case.
 case = "Bug.@CASE@"
 # Kernels on which it reproduces; the first is the default. debian, debian-6.1 and debian-7.3 are Debian's
 # unpatched kernels. stock, lab, debug and kasan have the lab's fixes and membership patches, which may hide it.
 kernels = ["debian"]
-# The newest Linux that has it, if later ones do not: linux = "6.1"
+# If later Linux versions do not have the bug, the newest version that does: linux = "6.1"
 
-# At least one of them: a regular expression (ECMAScript) that one line must match, on any node's console or
-# in what the verdict of the case says. A run that fails without it is not this bug.
+# Set at least one of these regular expressions (ECMAScript). `console` must match a line on any node's console,
+# `verdict` a line of the case's failure messages. A failure that matches neither is not this bug.
 [symptom]
 # console = "BUG: unable to handle"
 verdict = "TODO"
 
-# The kernel with the bug and the kernel without it. Each is the kernel named above plus patches of this folder,
+# The kernel with the bug and the kernel without it. Each is the kernel named above plus patches of this directory,
 # such as a fix or the revert of one. Start with an empty [bad], which is the unpatched kernel. The source is in
 # ~/.cache/o2lab/kernel/src; patches are for `patch -p1` there, within fs/ocfs2.
 [bad]
@@ -48,7 +48,7 @@ verdict = "TODO"
 # [good]
 # patches = ["fix.patch"]
 
-# How often it shows on the bad kernel, and how long one run takes without KVM.
+# The fraction of runs that reproduce the bug on the bad kernel, and how long one run takes without KVM.
 [expect]
 rate = 1.0
 one_run = "60 s"
@@ -62,9 +62,9 @@ constexpr const char* kCaseTemplate = R"(// SPDX-License-Identifier: GPL-2.0-or-
 namespace o2lab {
 namespace {
 
-// Green on a kernel without the bug: it runs in every night, too. What `lab` offers: caseapi/lab.h.
+// This case must pass on a kernel without the bug, because nightly runs include it. See caseapi/lab.h for `lab`.
 LAB_CASE(Bug, @CASE@, Nightly(), Nodes(3),
-         Guards("TODO: what is broken in the world when this case is red")) {
+         Guards("TODO: what is broken for users when this case fails")) {
   FAIL() << "TODO: the steps of the report";
 }
 
@@ -72,14 +72,14 @@ LAB_CASE(Bug, @CASE@, Nightly(), Nodes(3),
 }  // namespace o2lab
 )";
 
-std::string filled(std::string text, const std::string& name) {
+std::string with_case_name(std::string text, const std::string& name) {
   constexpr std::string_view mark = "@CASE@";
   for (size_t at = text.find(mark); at != std::string::npos; at = text.find(mark))
     text.replace(at, mark.size(), name);
   return text;
 }
 
-/// Copies the files beside the script that it uses, and names those that cannot be copied.
+/// Copies the files that the script uses from its directory, and reports each file that cannot be copied.
 void copy_script_files(const fs::path& script, std::string_view steps, const fs::path& dir) {
   for (const ScriptFile& used : files_beside(script, steps)) {
     std::error_code error;
@@ -101,7 +101,7 @@ static int run_new_bug(const NewBugOptions& options) {
   const std::string& id = options.ids.front();
   require_new_name("new-bug", id);
   const fs::path dir = folder_for_new_cases(repository_root()) / "bugs" / id;
-  if (fs::exists(dir)) fail(ErrorKind::input, "{}: is there already", dir.native());
+  if (fs::exists(dir)) fail(ErrorKind::input, "{}: already exists", dir.native());
   std::string steps;
   if (!options.script.empty()) {
     steps = read_text(options.script);
@@ -110,15 +110,15 @@ static int run_new_bug(const NewBugOptions& options) {
   std::error_code error;
   fs::create_directories(dir, error);
   if (error) fail(ErrorKind::environment, "{}: cannot be created: {}", dir.native(), error.message());
-  write_file(dir / "bug.toml", filled(kToml, camel_case(id)));
+  write_file(dir / "bug.toml", with_case_name(kToml, camel_case(id)));
   if (options.script.empty())
-    write_file(dir / "case.cc", filled(kCaseTemplate, camel_case(id)));
+    write_file(dir / "case.cc", with_case_name(kCaseTemplate, camel_case(id)));
   else
     write_file(dir / "steps.sh", steps, 0755);
   if (!options.script.empty()) copy_script_files(options.script, steps, dir);
   fmt::print(
-      "{0}/bug.toml\n{0}/{2}\nFill in what says TODO, then: {3}{4} repro {1}\n"
-      "With a fix beside them: {4} repro {1} --both\n",
+      "{0}/bug.toml\n{0}/{2}\nFill in each TODO, then run: {3}{4} repro {1}\n"
+      "After adding a fix to [good]: {4} repro {1} --both\n",
       dir.native(), id, options.script.empty() ? "case.cc" : "steps.sh",
       options.script.empty() && !is_installed() ? "make runner && " : "", typed_program());
   return 0;
@@ -126,7 +126,9 @@ static int run_new_bug(const NewBugOptions& options) {
 
 int new_bug_command(Args& args) {
   NewBugOptions options;
-  args.add("ID", options.ids, "Name of the folder: small letters, digits and dashes").required().takes(1, 1);
+  args.add("ID", options.ids, "Name of the bug's directory: lower-case letters, digits and dashes")
+      .required()
+      .takes(1, 1);
   args.add("--from-script", options.script, "Steps of the report as a bash script: copied to steps.sh")
       .existing_file();
   if (!args.parse()) return 0;

@@ -21,12 +21,12 @@ namespace o2lab {
 namespace {
 
 struct ReproOptions {
-  std::vector<std::string> patterns;  ///< bugs, or one bundle
+  std::vector<std::string> patterns;  ///< IDs of bugs, or the path of one bundle
   RunOptions run = default_run_options();
   bool all = false;
   bool both = false;       ///< also run the kernel without the bug
   std::string bug_kernel;  ///< flavour; empty: the first that bug.toml names
-  int bug_runs = 0;        ///< 0: until the bug shows
+  int bug_runs = 0;        ///< 0: until the bug reproduces
   int jobs = 1;
 };
 
@@ -45,7 +45,7 @@ KernelBuild build_bug_kernel(const KernelBuilder& builder, const Bug& bug, const
   return load_kernel(builder.repository(), link.name());
 }
 
-ReproAnswer reproduce_bug(const ReproOptions& options, const Bug& reported, const StopFd& stop) {
+ReproResult reproduce_bug(const ReproOptions& options, const Bug& reported, const StopFd& stop) {
   const std::string flavour = options.bug_kernel.empty() ? reported.kernels.front() : options.bug_kernel;
   const Bug bug = bug_on_kernel(reported, flavour);
   fmt::print("o2lab: {}: {}\n", bug.id, bug.title);
@@ -64,17 +64,17 @@ ReproAnswer reproduce_bug(const ReproOptions& options, const Bug& reported, cons
   return {code, strategy.verdict()};
 }
 
-/// Lists all bugs. An incomplete one does not hide the others.
+/// Lists all bugs. An invalid bug.toml is reported and skipped.
 int list_bugs(const fs::path& repository) {
   int code = 0;
   for (const std::string& id : bug_ids(repository)) {
     try {
       Bug bug = load_bug(repository, id);
       bug = bug_on_kernel(bug, bug.kernels.front());
-      fmt::print("{}\n  {}\n  on {}: {}; not on {}; about {:.3g} % of runs of {} each, by {}\n", id,
-                 bug.title, fmt::join(bug.kernels, ", "), bug.bad.what(),
-                 bug.has_good ? bug.good.what() : "any that is known", 100 * bug.rate, human(bug.one_run),
-                 bug.case_name);
+      fmt::print(
+          "{}\n  {}\n  kernels: {}; bad: {}; good: {}; reproduces in about {:.3g} % of runs of {} each, with {}\n",
+          id, bug.title, fmt::join(bug.kernels, ", "), bug.bad.what(),
+          bug.has_good ? bug.good.what() : "none known", 100 * bug.rate, human(bug.one_run), bug.case_name);
     } catch (const Error& error) {
       fmt::print(stderr, "o2lab: {}\n", error.what());
       code = exit_code(error.kind());
@@ -83,25 +83,25 @@ int list_bugs(const fs::path& repository) {
   return code;
 }
 
-bool shows_on(const Bug& bug, const std::string& kernel) {
+bool reproduces_on(const Bug& bug, const std::string& kernel) {
   return kernel.empty() || std::find(bug.kernels.begin(), bug.kernels.end(), kernel) != bug.kernels.end();
 }
 
-/// Checks all bugs before the first kernel is built. With --all, an incomplete one does not hide the others.
+/// Checks all bugs before the first kernel is built. With --all, an invalid bug.toml is reported and skipped.
 std::vector<Bug> wanted_bugs(const ReproOptions& options) {
   const fs::path& repository = options.run.repository;
   std::vector<Bug> out;
   for (const std::string& id : options.all ? bug_ids(repository) : options.patterns) {
     try {
       Bug bug = load_bug(repository, id);
-      if (shows_on(bug, options.bug_kernel) || (!options.all && can_run_on(bug, options.bug_kernel)))
+      if (reproduces_on(bug, options.bug_kernel) || (!options.all && can_run_on(bug, options.bug_kernel)))
         out.push_back(std::move(bug));
       else if (!options.all)
-        fail(ErrorKind::input, "--kernel {}: {} shows on {}, says {}", options.bug_kernel, bug.id,
-             fmt::join(bug.kernels, ", "), bug.file.native());
+        fail(ErrorKind::input, "--kernel {}: {} reproduces on {}, according to {}", options.bug_kernel,
+             bug.id, fmt::join(bug.kernels, ", "), bug.file.native());
     } catch (const Error& error) {
       if (!options.all) throw;
-      fmt::print(stderr, "o2lab: left out: {}\n", error.what());
+      fmt::print(stderr, "o2lab: skipping a bug: {}\n", error.what());
     }
   }
   return out;
@@ -114,11 +114,11 @@ static int run_repro(const ReproOptions& options, const StopFd& stop) {
     return repro_bundle(options.patterns.front(), options.run,
                         options.bug_runs > 0 ? options.bug_runs : kDefaultBundleRuns, stop);
   if (options.all && !options.patterns.empty())
-    fail(ErrorKind::input, "repro: either --all or names, not both");
+    fail(ErrorKind::input, "repro: give either --all or bug IDs, not both");
   if (options.patterns.empty() && !options.all) return list_bugs(options.run.repository);
   const std::vector<Bug> wanted = wanted_bugs(options);
   if (wanted.empty())
-    fail(ErrorKind::input, "--kernel {}: no bug of cases/bugs shows on it", options.bug_kernel);
+    fail(ErrorKind::input, "--kernel {}: no bug in cases/bugs reproduces on this kernel", options.bug_kernel);
   make_ready(options.run, stop);
   return repro_each(
       wanted, [&](const Bug& bug) { return reproduce_bug(options, bug, stop); },
@@ -129,35 +129,37 @@ int repro_command(Args& args) {
   ReproOptions options;
   args.add(
       "ID|BUNDLE", options.patterns,
-      "Folders of cases/bugs/ (none: list them); or one bundle.tar.zst of a failed case, or the folder it was extracted to");
-  args.flag("--all", options.all, "Every bug, each on the kernel that has it and the one that has not");
+      "Directories in cases/bugs/ (none: list them), or the bundle.tar.zst of a failed case, or an extracted bundle");
+  args.flag("--all", options.all, "Run every bug, as with --both");
   args.flag("--both", options.both,
-            "Also run the kernel that does not have it, in turns with the one that has");
+            "Also run the kernel without the bug, alternating with the kernel that has it");
   args.add(
       "--kernel", options.bug_kernel,
-      "A kernel that bug.toml names; default: the first. In place of stock also debian or debian-7.3, Debian's unpatched kernel. With --all: only bugs that name it");
-  args.add("--repeat", options.bug_runs,
-           "Run N times whatever shows, to measure the rate; default: until the bug shows, at most as "
-           "often as gives 99 % at the rate that bug.toml expects (3 times at least); so often the other "
-           "kernel "
-           "must be clean. Of a bundle: until it fails as it did, at most N times (21)")
+      "A kernel that bug.toml names; default: the first. Instead of stock, you can use Debian's unpatched kernel: debian or debian-7.3. With --all, run only the bugs that name this kernel");
+  args.add(
+          "--repeat", options.bug_runs,
+          "Run exactly N times, to measure the failure rate. By default, each kernel runs until the symptom occurs, or often enough to see it with 99 % probability at the rate in bug.toml (at least 3 times). For a bundle, N is the maximum number of runs (default: 21)")
       .from(1, 1000000);
-  args.add("--jobs", options.jobs, "Run N at a time, each with nodes of its own").from(1, 16).shows_default();
+  args.add("--jobs", options.jobs, "Run N trials in parallel, each on its own nodes")
+      .from(1, 16)
+      .shows_default();
   add_host_options(args, options.run);
-  args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
+  args.add("--seed", options.run.seed, "Random seed; default: from the clock");
   args.footer(
-      "cases/bugs/ID/bug.toml says what was reported, how it shows, on which kernel, and by which case;\n"
-      "patches beside it make that kernel (a fix taken back, or a fix). Both kernels share one vmlinux, only\n"
-      "the modules are built: seconds once `make kernel` was.\n"
-      "A bundle is what a failed case leaves: it brings program, kernel, image, topology, seed and faults.\n"
-      "The program in it runs on this host, with your rights: use only bundles that you trust.\n"
-      "Exit: 0 reproduced (with --both: and the other kernel clean as often as the bug would have shown by), 1 not,\n"
-      "3 too few runs came to a verdict.\n"
-      "\n"
-      "  o2lab repro                          the bugs there are\n"
-      "  o2lab repro quorum-lock-softirq --both\n"
-      "  o2lab repro results/latest/cases/Suite.Name/bundle.tar.zst\n"
-      "  o2lab repro --all --kernel debug     all that show on that flavour; a table at the end");
+      R"(cases/bugs/ID/bug.toml describes a bug: the report, the symptom, the affected kernels and the case that
+reproduces it. Patches in the same directory (a fix, or the revert of one) make the bad and the good kernel.
+Both share one vmlinux, so after `make kernel` they build in seconds.
+
+A bundle is the archive that a failed case writes. It has the program, kernel, image, topology, seed and faults.
+The program in a bundle runs on this host with your permissions: use only bundles that you trust.
+
+Exit: 0 reproduced (with --both, the good kernel also passed often enough), 1 not reproduced,
+3 too few runs had a verdict.
+
+  o2lab repro                          list the bugs
+  o2lab repro quorum-lock-softirq --both
+  o2lab repro results/latest/cases/Suite.Name/bundle.tar.zst
+  o2lab repro --all --kernel debug     run all bugs of that flavour and print a table)");
   if (!args.parse()) return 0;
   load_cases();
   settle(options.run, args.line());

@@ -11,6 +11,7 @@
 #include "base/installed.h"
 #include "base/paths.h"
 #include "base/process.h"
+#include "base/strings.h"
 #include "base/temporary_dir.h"
 #include "base/valid_text.h"
 #include "caseapi/case_spec.h"
@@ -29,60 +30,62 @@ namespace {
 
 constexpr const char* kProgram = "bin/o2lab";
 
-BundledCase wanted_of(const nlohmann::json& manifest, const fs::path& bundle) {
+BundledCase bundled_case_of(const nlohmann::json& manifest, const fs::path& bundle) {
   try {
     const nlohmann::json& in = manifest.at("repro");
     BundledCase out{
         in.at("case"),     in.at("kernel"),    in.at("topology"),   in.at("seed"),
         in.at("schedule"), in.at("no_faults"), in.at("naive_disk"), in.at("failure").get<FailureSignature>()};
     for (const std::string* name : {&out.kernel, &out.topology})
-      if (name->empty() || name->find('/') != std::string::npos)
-        fail(ErrorKind::input, "{}: {}: \"{}\" is no name", bundle.native(), kManifestName, *name);
+      if (name->empty() || contains(*name, "/"))
+        fail(ErrorKind::input, "{}: {}: \"{}\" is not a valid name", bundle.native(), kManifestName, *name);
     return out;
   } catch (const nlohmann::json::exception& error) {
     fail(ErrorKind::input, "{}: {}: {}", bundle.native(), kManifestName, error.what());
   }
 }
 
-/// Checks that the bundle has the pieces that a run needs; the others are only for reading.
-void require_pieces(const nlohmann::json& manifest, const BundledCase& wanted, const fs::path& bundle) {
+/// Checks that the bundle has the files that a run needs. Its other files only help with debugging.
+void require_bundle_files(const nlohmann::json& manifest, const BundledCase& bundled,
+                          const fs::path& bundle) {
   for (const auto& piece : manifest.at("pieces")) {
     const auto name = piece.at("name").get<std::string>();
-    if (piece.contains("missing") && (is_needed(name, wanted.kernel) || name == wanted.schedule))
-      fail(ErrorKind::input, "{}: it lacks {}, without which nothing runs: {}", bundle.native(), name,
+    if (piece.contains("missing") &&
+        (is_required_in_bundle(name, bundled.kernel) || name == bundled.schedule))
+      fail(ErrorKind::input, "{}: the required file {} is missing: {}", bundle.native(), name,
            piece.at("missing").get<std::string>());
   }
 }
 
-RunOptions options_for(const RunOptions& given, const BundledCase& wanted, const fs::path& root) {
+RunOptions options_for(const RunOptions& given, const BundledCase& bundled, const fs::path& root) {
   RunOptions out = given;
   out.repository = root;
-  out.flavour = wanted.kernel;
-  out.topology = (root / "lab" / wanted.topology).native();
-  out.seed = wanted.seed;
-  out.no_faults = wanted.no_faults;
-  out.naive_disk = wanted.naive_disk;
+  out.flavour = bundled.kernel;
+  out.topology = (root / "lab" / bundled.topology).native();
+  out.seed = bundled.seed;
+  out.no_faults = bundled.no_faults;
+  out.naive_disk = bundled.naive_disk;
   out.shrink = 0;
   out.bundles = 0;
-  if (!wanted.schedule.empty()) out.schedule = read_schedule(root / wanted.schedule);
+  if (!bundled.schedule.empty()) out.schedule = read_schedule(root / bundled.schedule);
   return out;
 }
 
 /// Returns why the bundle lacks its own program; empty if it has one.
-std::string lacks_program(const nlohmann::json& manifest) {
+std::string missing_program_reason(const nlohmann::json& manifest) {
   for (const auto& piece : manifest.at("pieces"))
     if (piece.at("name") == kProgram) return piece.value("missing", "");
-  return "it names none";
+  return "the manifest lists none";
 }
 
 /// Runs repro.sh of the bundle, which reports what is missing on this host.
-int run_by_its_own(const fs::path& root, const RunOptions& options, int most, const StopFd& stop) {
+int run_bundled_program(const fs::path& root, const RunOptions& options, int max_runs, const StopFd& stop) {
   std::vector<std::string> argv{
       (root / "repro.sh").native(), "--accel",   name_of(options.accel),  "--repeat",
-      std::to_string(most),         "--results", options.results.native()};
+      std::to_string(max_runs),     "--results", options.results.native()};
   if (!options.connect.empty()) argv.insert(argv.end(), {"--connect", options.connect});
   std::fflush(stdout);
-  // That program is removed afterwards, so the commands that it suggests must be this one's.
+  // The bundled program is deleted afterwards, so the commands that it suggests must name this program.
   const TypedCommand typed{{}, fs::current_path(), options.command};
   Process process = Process::start(
       {argv, {{kTypedVariable, json_text(nlohmann::json(typed))}, {kCalledAs, program_invocation_name}}, {}});
@@ -100,11 +103,11 @@ int run_by_its_own(const fs::path& root, const RunOptions& options, int most, co
 }  // namespace
 
 bool is_bundle(const std::string& argument) {
-  return argument.ends_with(".tar.zst") || argument.find('/') != std::string::npos ||
+  return argument.ends_with(".tar.zst") || contains(argument, "/") ||
          fs::exists(fs::path(argument) / kManifestName);
 }
 
-int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, const StopFd& stop) {
+int repro_bundle(const fs::path& bundle, const RunOptions& options, int max_runs, const StopFd& stop) {
   std::error_code error;
   if (!fs::exists(bundle, error)) fail(ErrorKind::input, "{}: no such bundle", bundle.native());
   std::unique_ptr<TemporaryDir> extracted;
@@ -114,18 +117,19 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, co
     root = extract_tar(bundle, extracted->path());
   }
   const nlohmann::json manifest = check_bundle(root);
-  const BundledCase wanted = wanted_of(manifest, bundle);
-  require_pieces(manifest, wanted, bundle);
+  const BundledCase bundled = bundled_case_of(manifest, bundle);
+  require_bundle_files(manifest, bundled, bundle);
   // The case is part of the program, and another program may have a different version of it, or none.
-  const std::string why = lacks_program(manifest);
-  if (why.empty() && !fs::equivalent("/proc/self/exe", root / kProgram, error))
-    return run_by_its_own(root, options, most, stop);
-  if (find_case(wanted.name) == nullptr)
-    fail(ErrorKind::input, "{}: this program has no case {}, and the bundle not its own program{}",
-         bundle.native(), wanted.name, why.empty() ? "" : ": " + why);
-  if (!why.empty())
-    fmt::print(stderr, "o2lab: the bundle lacks its own program ({}): the case runs as this one has it\n",
-               why);
+  const std::string missing_program = missing_program_reason(manifest);
+  if (missing_program.empty() && !fs::equivalent("/proc/self/exe", root / kProgram, error))
+    return run_bundled_program(root, options, max_runs, stop);
+  if (find_case(bundled.name) == nullptr)
+    fail(ErrorKind::input, "{}: this program has no case {}, and the bundle lacks its own program{}",
+         bundle.native(), bundled.name, missing_program.empty() ? "" : ": " + missing_program);
+  if (!missing_program.empty())
+    fmt::print(stderr,
+               "o2lab: the bundle lacks its own program ({}): using this program's version of the case\n",
+               missing_program);
   for (const auto& piece : manifest.at("pieces"))
     if (const std::string name = piece.at("name"); name.starts_with("cases/") && piece.contains("missing"))
       fmt::print(stderr, "o2lab: the bundle lacks {}, which its script uses: {}\n", one_line(name),
@@ -133,9 +137,9 @@ int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, co
   // Topologies and builds are then looked up in the bundle.
   ::setenv("O2LAB_ROOT", root.c_str(), 1);
   require_host(options.results);
-  const RunOptions of_bundle = options_for(options, wanted, root);
-  BundleStrategy strategy(wanted, of_bundle, most);
-  return run_trials(strategy, of_bundle, {}, stop);
+  const RunOptions bundle_options = options_for(options, bundled, root);
+  BundleStrategy strategy(bundled, bundle_options, max_runs);
+  return run_trials(strategy, bundle_options, {}, stop);
 }
 
 }  // namespace o2lab

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// `o2lab repro BUNDLE`: repeats a failed case from the archive that the failure produced.
 #pragma once
 
 #include "worker/run_options.h"
 
 namespace o2lab {
 
-/// True if an argument of `o2lab repro` names a bundle and not a bug: it ends in .tar.zst, is a path, or is a
-/// folder with MANIFEST.json.
+/// True if an argument of `o2lab repro` names a bundle and not a bug: it ends in .tar.zst, contains a slash,
+/// or is a directory with a MANIFEST.json.
 bool is_bundle(const std::string& argument);
 
-/// Runs the case of a bundle (worker/bundle.h; the archive or the extracted folder) with the kernel, image,
-/// topology, seed and schedule of the bundle, at most `most` times, and prints whether it failed in
-/// the same way. Returns 0 if it did, 1 if not, 3 if the host could not carry the run, and 130 if
-/// interrupted. Throws an input error if it is no bundle, has changed since it was written, or lacks
-/// something that a run needs. Sets O2LAB_ROOT.
-int repro_bundle(const fs::path& bundle, const RunOptions& options, int most, const StopFd& stop);
+/// Runs the case of a bundle (see worker/bundle.h) at most `max_runs` times, with the kernel, image,
+/// topology, seed and fault schedule of the bundle. `bundle` is the archive or the extracted directory.
+/// Returns 0 if the case failed in the recorded way, 1 if not, 3 after an infrastructure error, and 130 if
+/// interrupted. Throws an input error if the bundle is invalid, was modified, or lacks a required file. Sets
+/// O2LAB_ROOT.
+int repro_bundle(const fs::path& bundle, const RunOptions& options, int max_runs, const StopFd& stop);
 
 }  // namespace o2lab

@@ -9,12 +9,12 @@
 
 namespace o2lab {
 
-int repro_each(const std::vector<Bug>& bugs, const std::function<ReproAnswer(const Bug&)>& run,
+int repro_each(const std::vector<Bug>& bugs, const std::function<ReproResult(const Bug&)>& run,
                const std::function<bool()>& stopped, std::FILE* out) {
   int worst = 0;
   std::vector<std::string> verdicts;
   for (const Bug& bug : bugs) {
-    ReproAnswer answer;
+    ReproResult answer;
     try {
       answer = run(bug);
     } catch (const Error& error) {

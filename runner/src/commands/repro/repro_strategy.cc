@@ -54,10 +54,10 @@ void ReproStrategy::on_result(const Trial& trial, CaseResult& result) {
   result = trial_.take(bad, std::move(result), run_dir_);
   const BugTally& now = trial_.tally(bad);
   fmt::print("[{:>4}] {:<9} {:>8}  {}\n", side_name(bad),
-             now.shown > before.shown                     ? "shows"
+             now.shown > before.shown                     ? "symptom"
              : now.clean > before.clean                   ? "clean"
-             : now.other_failures > before.other_failures ? "otherwise"
-                                                          : "lost",
+             : now.other_failures > before.other_failures ? "unrelated"
+                                                          : "error",
              human(result.waited()), result.messages.empty() ? "" : one_line(result.messages.front().text));
 }
 

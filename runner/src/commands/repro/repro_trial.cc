@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "base/valid_text.h"
 #include "kernel/kernel_ref.h"
 
@@ -12,9 +13,9 @@ namespace o2lab {
 
 namespace {
 
-/// A fault that the bug does not explain. Failed checks, timeouts and deaths are how the case notices the
-/// bug.
-std::optional<std::string> fault_beside(const Symptom& symptom, const CaseResult& result) {
+/// Returns a kernel report or an audit finding that the symptom does not cover. Failed checks, timeouts and
+/// node deaths do not count, because they are how the case notices the bug.
+std::optional<std::string> unrelated_failure(const Symptom& symptom, const CaseResult& result) {
   for (const Finding& one : unexplained_findings({symptom}, result))
     if (one.kind == FindingKind::kernel_report || one.kind == FindingKind::audit) return one_line(one.text);
   return {};
@@ -43,7 +44,7 @@ CaseResult BugTrial::take(bool bad, CaseResult result, const fs::path& run_dir) 
   BugTally& tally = bad ? bad_ : good_;
   const std::optional<CaseResult> retried = retried_attempts_of(result);
   if (retried && tally.first_retried.empty()) tally.first_retried = main_failure_of(*retried);
-  // A run that passed only after an attempt with the symptom neither shows the bug nor is clean.
+  // A run that passed only after an attempt with the symptom or a kernel report is inconclusive.
   if (!result.has_verdict() ||
       (result.verdict == Verdict::pass && retried &&
        (symptom_in(bug_.symptom, *retried, run_dir) || has_kernel_report(*retried)))) {
@@ -52,10 +53,10 @@ CaseResult BugTrial::take(bool bad, CaseResult result, const fs::path& run_dir) 
     return result;
   }
   auto line = symptom_in(bug_.symptom, result, run_dir);
-  const auto other = line ? fault_beside(bug_.symptom, result) : std::nullopt;
+  const auto other = line ? unrelated_failure(bug_.symptom, result) : std::nullopt;
   if (other) line.reset();
   tally.inconclusive_in_a_row = line || result.verdict == Verdict::pass ? 0 : tally.inconclusive_in_a_row + 1;
-  const auto say = [&](const std::string& text) {
+  const auto prepend_message = [&](const std::string& text) {
     result.messages.insert(result.messages.begin(), {text, "", 0});
   };
   if (line) {
@@ -66,15 +67,16 @@ CaseResult BugTrial::take(bool bad, CaseResult result, const fs::path& run_dir) 
     tally.first_other_failure = other.value_or(result.reason());
   }
   if (bad && line) {
-    say("the bug shows, as expected on this kernel: " + *line);
+    prepend_message("the bug shows, as expected on this kernel: " + *line);
     result.verdict = Verdict::pass;
     result.failure = FailureClass::none;
   } else if (line) {
-    say("the bug shows on the kernel that should be free of it: " + *line);
+    prepend_message("the bug shows on the kernel that should be free of it: " + *line);
   } else if (other) {
-    say("the bug shows, but so does this; if it belongs to the bug, add it to [symptom]: " + *other);
+    prepend_message("the bug shows, but so does this; if it belongs to the bug, add it to [symptom]: " +
+                    *other);
   } else if (result.verdict == Verdict::fail) {
-    say("it failed, but without the symptom of the bug");
+    prepend_message("it failed, but without the symptom of the bug");
   }
   return result;
 }
@@ -83,8 +85,8 @@ bool BugTrial::given_up(const BugTally& tally) const {
   return should_give_up(tally.inconclusive_in_a_row, tally.shown + tally.clean > 0);
 }
 
-/// True after enough runs to have shown the bug. Runs with another failure do not count: they may have ended
-/// before the bug could show.
+/// True after enough runs to reproduce the bug. Runs with another failure do not count, because they may have
+/// ended before the bug could occur.
 bool BugTrial::has_enough_runs(const BugTally& tally) const {
   return tally.shown + tally.clean >=
          (fixed_ > 0 ? std::min(fixed_, bug_.runs_needed()) : bug_.runs_needed());
@@ -95,9 +97,9 @@ bool BugTrial::needs(bool bad) const {
   if (!bad && !both_) return false;
   if (given_up(tally)) return false;
   if (fixed_ > 0) return tally.trials() + tally.no_verdict < fixed_;
-  // For the good kernel, one run that is not clean is enough.
-  const int told = bad ? tally.shown : tally.shown + tally.other_failures;
-  return told == 0 && !has_enough_runs(tally);
+  // On the good kernel, any failure settles the result.
+  const int decisive_runs = bad ? tally.shown : tally.shown + tally.other_failures;
+  return decisive_runs == 0 && !has_enough_runs(tally);
 }
 
 BugTrial::Answer BugTrial::answer() const {
@@ -118,13 +120,16 @@ std::string BugTrial::verdict() const {
                                                         : "reproduced, but the good kernel is not clean";
   std::string out = fmt::format("{}: {}: {} on {}", word, bug_.id, bad_.text(sampling()), bug_.bad.what());
   if (both_) out += fmt::format("; {} on {}", good_.text(sampling()), bug_.good.what());
-  const int sure = bug_.runs_needed();
-  const int fewest = both_ && bad_.shown > 0 ? good_.trials() : bad_.shown > 0 ? sure : bad_.trials();
-  if (fewest < sure) out += fmt::format("; {} runs would be needed to be 99 % sure", sure);
+  const int runs_needed_for_confidence = bug_.runs_needed();
+  const int fewest = both_ && bad_.shown > 0 ? good_.trials()
+                     : bad_.shown > 0        ? runs_needed_for_confidence
+                                             : bad_.trials();
+  if (fewest < runs_needed_for_confidence)
+    out += fmt::format("; {} runs would be needed to be 99 % sure", runs_needed_for_confidence);
   return out;
 }
 
-void ReproTrial::take(const CaseResult& result) {
+void BundleReproduction::take(const CaseResult& result) {
   if (const auto retried = retried_attempts_of(result); retried && tally_.first_retried.empty())
     tally_.first_retried = main_failure_of(*retried);
   if (result.failed() && shows_failure(signature_of(result), with_any_text(failure_))) {
@@ -145,11 +150,11 @@ void ReproTrial::take(const CaseResult& result) {
   }
 }
 
-bool ReproTrial::ended() const {
+bool BundleReproduction::ended() const {
   return tally_.shown > 0 || should_give_up(tally_.inconclusive_in_a_row, tally_.clean > 0);
 }
 
-std::string ReproTrial::verdict() const {
+std::string BundleReproduction::verdict() const {
   if (tally_.trials() == 0)
     return fmt::format("cannot tell: {}", first_lab_failure_.empty()
                                               ? name_ + " did not run"
@@ -158,17 +163,17 @@ std::string ReproTrial::verdict() const {
                      words(failure_), tally_.text(Sampling::outcome), new_findings_);
 }
 
-int ReproTrial::exit_code() const {
+int BundleReproduction::exit_code() const {
   return tally_.shown > 0 ? 0 : tally_.trials() > 0 ? 1 : 3;
 }
 
-bool is_needed(const std::string& piece, const std::string& kernel) {
+bool is_required_in_bundle(const std::string& piece, const std::string& kernel) {
   const std::string folder = KernelRef(kernel).dir().native() + "/";
   if (!piece.starts_with(folder)) return piece.starts_with("build/image/") || piece.starts_with("lab/");
-  // A flavour is named debug as well, so ignore the folder.
+  // Look at the file name only, because the directory is named debug for that flavour.
   const std::string name = piece.substr(folder.size());
   if (name.starts_with("modules")) return name == "modules.erofs";
-  return name.find("debug") == std::string::npos && name != "config";
+  return !contains(name, "debug") && name != "config";
 }
 
 }  // namespace o2lab

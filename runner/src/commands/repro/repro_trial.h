@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Counts the runs of `o2lab repro` and decides whether they reproduce a bug or the failure in a bundle.
 #pragma once
 
 #include <string>
@@ -12,7 +13,7 @@ namespace o2lab {
 
 /// Results of all runs of a bug on one kernel.
 struct BugTally {
-  int shown = 0;
+  int shown = 0;                    ///< runs with the symptom of the bug
   int clean = 0;                    ///< runs that passed
   int other_failures = 0;           ///< runs that failed with another symptom
   int no_verdict = 0;               ///< runs without a verdict; not counted as trials
@@ -21,15 +22,16 @@ struct BugTally {
   std::string first_other_failure;  ///< reason of the first failure with another symptom
   std::string first_retried;        ///< first finding of an attempt that was retried
   int trials() const { return shown + clean + other_failures; }
-  /// "3 of 20 runs, 15 % [5.2 to 36 %]", with the interval of interval_of().
+  /// Returns "3 of 20 runs, 15 % [5.2 to 36 %]", with the confidence interval of interval_of().
   std::string text(Sampling sampling) const;
 };
 
-/// Decides whether a bug is reproduced: counts the runs on its two kernels and says which of them needs more.
+/// Decides whether a bug is reproduced. Counts the runs on the bad and the good kernel, and knows which
+/// kernel needs more runs.
 class BugTrial {
  public:
-  /// `both`: run the good kernel as well. `fixed`: number of runs on each kernel, whatever they show; 0: run
-  /// until there is an answer.
+  /// With `both`, the good kernel runs as well. `fixed` is the number of runs on each kernel, regardless of
+  /// their results; 0 means until the result is clear.
   BugTrial(Bug bug, bool both, int fixed = 0)
       : bug_(std::move(bug)), both_(both && bug_.has_good), fixed_(fixed) {}
 
@@ -37,24 +39,24 @@ class BugTrial {
   bool both() const { return both_; }
   const BugTally& tally(bool bad) const { return bad ? bad_ : good_; }
 
-  /// Counts a run and returns its result for the reports. There, a run passes if it is as it should be: the
-  /// bad kernel must show the bug. `run_dir`: run directory with the consoles.
+  /// Counts a run and returns its result as the reports should show it: on the bad kernel, a run with the
+  /// symptom counts as a pass. `run_dir` is the run directory, which has the console logs.
   CaseResult take(bool bad, CaseResult result, const fs::path& run_dir);
-  /// True if this kernel needs another run: the bad one until the bug has shown, the good one until enough
-  /// clean runs or the first that is not clean. Both stop after runs_needed() runs.
+  /// True if this kernel needs another run. The bad kernel runs until the bug reproduces, and the good kernel
+  /// until its first failure. Both stop after Bug::runs_needed() conclusive runs.
   bool needs(bool bad) const;
-  /// True if too many runs in a row gave no information.
+  /// True if too many runs in a row were inconclusive.
   bool given_up(bool bad) const { return given_up(bad ? bad_ : good_); }
   bool answered() const { return !needs(true) && !needs(false); }
   enum class Answer {
-    reproduced,  ///< the bug showed and, if the good kernel is run as well, that one was clean often enough
-    not_reproduced,  ///< the bug did not show, or the good kernel was not clean
+    reproduced,      ///< the bug reproduced, and the good kernel, if it ran, passed often enough
+    not_reproduced,  ///< the bug did not reproduce, or the good kernel failed
     inconclusive,    ///< too few runs with a verdict
   };
   Answer answer() const;
-  /// One line: "reproduced: …", "not reproduced: …" or "cannot tell: …".
+  /// Returns one line that starts with "reproduced", "not reproduced" or "cannot tell".
   std::string verdict() const;
-  /// Exit code of the program: 0 reproduced, 1 not reproduced, 3 cannot tell.
+  /// Returns 0 if reproduced, 1 if not, and 3 if inconclusive.
   int exit_code() const;
 
   Sampling sampling() const { return fixed_ > 0 ? Sampling::fixed : Sampling::outcome; }
@@ -65,25 +67,25 @@ class BugTrial {
 
   Bug bug_;
   bool both_;
-  int fixed_;  ///< runs on each kernel; 0: until there is an answer
+  int fixed_;  ///< runs on each kernel; 0: until the result is clear
   BugTally bad_, good_;
 };
 
-/// Default number of runs when reproducing a bundle: a failure with a rate of 1/5 shows with 99 %
+/// The default number of runs for a bundle. A failure with a rate of 1/5 then reproduces with 99 %
 /// probability.
 inline constexpr int kDefaultBundleRuns = 21;
 
 /// Counts runs of a bundle's case until it fails in the same way again.
-class ReproTrial {
+class BundleReproduction {
  public:
-  ReproTrial(std::string name, FailureSignature failure)
+  BundleReproduction(std::string name, FailureSignature failure)
       : name_(std::move(name)), failure_(std::move(failure)) {}
   void take(const CaseResult& result);
-  /// True if no more runs are needed: the failure showed, or too many runs in a row gave no information.
+  /// True if no more runs are needed: the failure reproduced, or too many runs in a row were inconclusive.
   bool ended() const;
-  /// One line: "reproduced: …", "not reproduced: …" or "cannot tell: …".
+  /// Returns one line that starts with "reproduced", "not reproduced" or "cannot tell".
   std::string verdict() const;
-  /// Exit code of the program: 0 reproduced, 1 not reproduced, 3 cannot tell.
+  /// Returns 0 if reproduced, 1 if not, and 3 if inconclusive.
   int exit_code() const;
 
  private:
@@ -91,10 +93,10 @@ class ReproTrial {
   FailureSignature failure_;
   BugTally tally_;
   std::string first_lab_failure_;  ///< first failure of the lab itself
-  std::string new_findings_;       ///< those that came with the failure and are not in the bundle
+  std::string new_findings_;       ///< findings of the reproduced failure that the bundle does not have
 };
 
-/// True if the bundle needs this file (by name) to run on `kernel`. All other files are only for people.
-bool is_needed(const std::string& piece, const std::string& kernel);
+/// True if a bundle needs the file `piece` to run on `kernel`. Its other files only help with debugging.
+bool is_required_in_bundle(const std::string& piece, const std::string& kernel);
 
 }  // namespace o2lab

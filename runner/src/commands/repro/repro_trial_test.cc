@@ -21,12 +21,12 @@ CaseResult ended(Verdict verdict, const std::string& text = {}) {
   return out;
 }
 
-class ReproTrialTest : public testing::Test {
+class BundleReproductionTest : public testing::Test {
  protected:
-  ReproTrial trial_{"Suite.Name", {"TIMEOUT", "waited # s for node2", ""}};
+  BundleReproduction trial_{"Suite.Name", {"TIMEOUT", "waited # s for node2", ""}};
 };
 
-TEST_F(ReproTrialTest, RunsUntilTheSameFailure) {
+TEST_F(BundleReproductionTest, RunsUntilTheSameFailure) {
   for (int run = 0; run < 3; ++run) {
     EXPECT_FALSE(trial_.ended());
     trial_.take(ended(Verdict::pass));
@@ -40,41 +40,41 @@ TEST_F(ReproTrialTest, RunsUntilTheSameFailure) {
   EXPECT_THAT(trial_.verdict(), HasSubstr(": 1 of 4 runs, 25 % ["));
 }
 
-TEST_F(ReproTrialTest, GivesUpAfterOtherFailures) {
+TEST_F(BundleReproductionTest, GivesUpAfterOtherFailures) {
   for (int run = 0; run < 3; ++run) trial_.take(ended(Verdict::fail, "another"));
   EXPECT_TRUE(trial_.ended());
   EXPECT_EQ(trial_.exit_code(), 1);
   EXPECT_THAT(trial_.verdict(), HasSubstr("3 with another failure: TIMEOUT: another"));
 }
 
-TEST_F(ReproTrialTest, LabErrorsAreInconclusive) {
+TEST_F(BundleReproductionTest, LabErrorsAreInconclusive) {
   for (int run = 0; run < 3; ++run) trial_.take(ended(Verdict::error, "no space"));
   EXPECT_TRUE(trial_.ended());
   EXPECT_EQ(trial_.exit_code(), 3);
   EXPECT_EQ(trial_.verdict(), "cannot tell: the lab failed: INFRA: no space");
 }
 
-TEST(ReproTrial, AnotherTextOfTheSameLineIsReproducedAndNamed) {
+TEST(BundleReproduction, DifferentTextAtTheSameScriptLineCountsAsReproduced) {
   const auto saw = [](const char* seen) {
     return recorded("A.a", [&](CaseRecord& record) { record_script_failure(record, 7, seen); });
   };
-  ReproTrial trial("A.a", signature_of(saw("file120 is not listed")));
+  BundleReproduction trial("A.a", signature_of(saw("file120 is not listed")));
   trial.take(saw("file137 is not listed"));
   EXPECT_EQ(trial.exit_code(), 0);
   EXPECT_THAT(trial.verdict(), HasSubstr("new in this run: file137"));
 }
 
-TEST(ReproPieces, FilesForPeopleAreOptional) {
+TEST(ReproPieces, DebuggingFilesAreOptional) {
   for (const std::string kernel : {"lab", "debug"}) {
     const std::string folder = "build/kernel/" + kernel + "/";
-    EXPECT_TRUE(is_needed(folder + "vmlinux", kernel)) << kernel;
-    EXPECT_TRUE(is_needed(folder + "modules.erofs", kernel)) << kernel;
-    EXPECT_FALSE(is_needed(folder + "vmlinux.debug", kernel)) << kernel;
-    EXPECT_FALSE(is_needed(folder + "modules/ocfs2.ko", kernel)) << kernel;
-    EXPECT_FALSE(is_needed(folder + "config", kernel)) << kernel;
+    EXPECT_TRUE(is_required_in_bundle(folder + "vmlinux", kernel)) << kernel;
+    EXPECT_TRUE(is_required_in_bundle(folder + "modules.erofs", kernel)) << kernel;
+    EXPECT_FALSE(is_required_in_bundle(folder + "vmlinux.debug", kernel)) << kernel;
+    EXPECT_FALSE(is_required_in_bundle(folder + "modules/ocfs2.ko", kernel)) << kernel;
+    EXPECT_FALSE(is_required_in_bundle(folder + "config", kernel)) << kernel;
   }
-  EXPECT_TRUE(is_needed("build/image/default/root.erofs", "lab"));
-  EXPECT_FALSE(is_needed("case/node1.vmcore", "lab"));
+  EXPECT_TRUE(is_required_in_bundle("build/image/default/root.erofs", "lab"));
+  EXPECT_FALSE(is_required_in_bundle("case/node1.vmcore", "lab"));
 }
 
 }  // namespace repro_trial_test

@@ -19,16 +19,16 @@ size_t index_of(const Matrix& matrix, const std::string& part) {
   return static_cast<size_t>(at - matrix.prefixes.begin());
 }
 
-/// "without a patch" or "up to part 05".
-std::string where(const ModulePrefix& prefix) {
+/// Returns "without a patch" or "up to part 05".
+std::string prefix_text(const ModulePrefix& prefix) {
   return prefix.number == 0 ? "without a patch" : "up to part " + prefix.part;
 }
 
 /// Removes the case name and failure class from a message, because the result shows them already.
-std::string without_name_and_class(const MatrixRow& row, const CaseResult& result, std::string wrong) {
+std::string without_name_and_class(const MatrixRow& row, const CaseResult& result, std::string error) {
   for (const std::string& known : {row.name + ": ", std::string(name_of(result.failure)) + ": "})
-    if (const size_t at = wrong.find(known); at != std::string::npos) wrong.erase(at, known.size());
-  return wrong;
+    if (const size_t at = error.find(known); at != std::string::npos) error.erase(at, known.size());
+  return error;
 }
 
 }  // namespace
@@ -57,33 +57,34 @@ MatrixCell cell_of(const CaseResult& result) {
   return cell;
 }
 
-Wanted wanted(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
-  if (!row.from_part.empty() && prefix < index_of(matrix, row.from_part)) return Wanted::nothing;
-  if (!row.part.empty() && prefix < index_of(matrix, row.part)) return Wanted::red;
-  return Wanted::green;
+CellExpectation expectation_for(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
+  if (!row.from_part.empty() && prefix < index_of(matrix, row.from_part)) return CellExpectation::not_run;
+  if (!row.part.empty() && prefix < index_of(matrix, row.part)) return CellExpectation::fail;
+  return CellExpectation::pass;
 }
 
 bool is_edge(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
-  const Wanted here = wanted(matrix, row, prefix);
+  const CellExpectation here = expectation_for(matrix, row, prefix);
   if (prefix + 1 == matrix.prefixes.size()) return true;
-  if (wanted(matrix, row, prefix + 1) != here) return true;
-  const Wanted before = prefix == 0 ? Wanted::nothing : wanted(matrix, row, prefix - 1);
-  return before != here && !(before == Wanted::nothing && here == Wanted::red);
+  if (expectation_for(matrix, row, prefix + 1) != here) return true;
+  const CellExpectation before =
+      prefix == 0 ? CellExpectation::not_run : expectation_for(matrix, row, prefix - 1);
+  return before != here && !(before == CellExpectation::not_run && here == CellExpectation::fail);
 }
 
-std::string problem(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
+std::string cell_error(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
   const MatrixCell& cell = row.cells.at(prefix);
   if (cell.state == CellState::skip) return {};
-  const std::string at = where(matrix.prefixes.at(prefix));
+  const std::string at = prefix_text(matrix.prefixes.at(prefix));
   if (!cell.has_verdict) return fmt::format("{}: no verdict {}: {}", row.name, at, cell.reason);
-  switch (wanted(matrix, row, prefix)) {
-    case Wanted::nothing:
+  switch (expectation_for(matrix, row, prefix)) {
+    case CellExpectation::not_run:
       return {};
-    case Wanted::red:
+    case CellExpectation::fail:
       if (cell.state == CellState::fail) return {};
       return fmt::format("{}: passes {}, before its part {}: it does not test what the part fixes", row.name,
                          at, row.part);
-    case Wanted::green:
+    case CellExpectation::pass:
       if (cell.state == CellState::pass) return {};
       if (row.part.empty()) return fmt::format("{}: fails {}: {}", row.name, at, cell.reason);
       return fmt::format("{}: fails {}{}: {}", row.name, at,
@@ -93,27 +94,27 @@ std::string problem(const Matrix& matrix, const MatrixRow& row, size_t prefix) {
   return {};
 }
 
-std::vector<std::string> problems(const Matrix& matrix) {
+std::vector<std::string> cell_errors(const Matrix& matrix) {
   std::vector<std::string> out;
   for (const MatrixRow& row : matrix.rows)
     for (size_t i = 0; i < row.cells.size(); ++i)
-      if (std::string text = problem(matrix, row, i); !text.empty()) out.push_back(std::move(text));
+      if (std::string text = cell_error(matrix, row, i); !text.empty()) out.push_back(std::move(text));
   return out;
 }
 
 size_t first_passing_part(const MatrixRow& row) {
   size_t at = row.cells.size();  // index after the last failed cell; skipped cells after it do not matter
   while (at > 0 && row.cells[at - 1].state != CellState::fail) --at;
-  const bool turned = at > 0 && at < row.cells.size() && row.cells[at - 1].has_verdict &&
-                      row.cells[at].state == CellState::pass;
-  return turned ? at : 0;
+  const bool is_fixed = at > 0 && at < row.cells.size() && row.cells[at - 1].has_verdict &&
+                        row.cells[at].state == CellState::pass;
+  return is_fixed ? at : 0;
 }
 
 nlohmann::ordered_json matrix_json(const Matrix& matrix) {
   using nlohmann::ordered_json;
   ordered_json out{{"prefixes", ordered_json::array()}, {"cases", ordered_json::object()},
                    {"parts", ordered_json::array()},    {"turns_green", ordered_json::object()},
-                   {"problems", problems(matrix)},      {"cells", ordered_json::object()}};
+                   {"problems", cell_errors(matrix)},   {"cells", ordered_json::object()}};
   for (const ModulePrefix& prefix : matrix.prefixes) {
     out["prefixes"].push_back(prefix.part);
     out["parts"].push_back({{"number", prefix.number},
@@ -152,33 +153,33 @@ std::string matrix_text(const Matrix& matrix) {
       // Mark wrong cells with "!".
       out += fmt::format(
           "{:>{}}",
-          (problem(matrix, row, i).empty() ? "" : "!") +
+          (cell_error(matrix, row, i).empty() ? "" : "!") +
               std::string(row.cells[i].state == CellState::skip ? "-" : name_of(row.cells[i].state)),
           width);
     out += row.part.empty() ? "\n" : fmt::format("   part {}\n", row.part);
   }
   for (size_t i = 1; i < matrix.prefixes.size(); ++i) {
-    std::vector<std::string> turned;
+    std::vector<std::string> fixed_cases;
     for (const MatrixRow& row : matrix.rows)
-      if (first_passing_part(row) == i) turned.push_back(row.name);
-    if (!turned.empty())
-      out += fmt::format("part {} fixes: {}\n", matrix.prefixes[i].part, fmt::join(turned, ", "));
+      if (first_passing_part(row) == i) fixed_cases.push_back(row.name);
+    if (!fixed_cases.empty())
+      out += fmt::format("part {} fixes: {}\n", matrix.prefixes[i].part, fmt::join(fixed_cases, ", "));
   }
-  for (const std::string& text : problems(matrix)) out += "wrong: " + text + "\n";
+  for (const std::string& text : cell_errors(matrix)) out += "unexpected: " + text + "\n";
   return out;
 }
 
 CaseResult judge_cell(const Matrix& matrix, const MatrixRow& row, size_t prefix, CaseResult result) {
-  const std::string wrong = problem(matrix, row, prefix);
+  const std::string error = cell_error(matrix, row, prefix);
   if (result.verdict == Verdict::skip || result.verdict == Verdict::error) return result;
-  if (wrong.empty() && result.verdict == Verdict::fail) {
+  if (error.empty() && result.verdict == Verdict::fail) {
     result.messages.insert(
         result.messages.begin(),
         {fmt::format("fails, as expected before part {}: {}", row.part, result.reason()), "", 0});
     result.verdict = Verdict::pass;
     result.failure = FailureClass::none;
-  } else if (!wrong.empty()) {
-    result.messages.insert(result.messages.begin(), {without_name_and_class(row, result, wrong), "", 0});
+  } else if (!error.empty()) {
+    result.messages.insert(result.messages.begin(), {without_name_and_class(row, result, error), "", 0});
     result.verdict = Verdict::fail;
     if (result.failure == FailureClass::none) result.failure = FailureClass::expectation;
   }

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// The result of `o2lab series`: a table of cases by prefixes of the patch series, and the checks on that
+// table.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -16,10 +18,10 @@ namespace o2lab {
 struct MatrixCell {
   enum class State { pass, fail, skip };
   State state = State::skip;
-  bool has_verdict = true;  ///< false: the lab failed (INFRA), which says nothing about the kernel
-  std::string reason;       ///< why it failed or was skipped, one line
+  bool has_verdict = true;  ///< false after an infrastructure error, which says nothing about the kernel
+  std::string reason;       ///< why the case failed or was skipped, in one line
   Duration took{};
-  std::string folder;  ///< relative to the run directory; empty if it did not run
+  std::string folder;  ///< relative to the run directory; empty if the case did not run
   bool operator==(const MatrixCell&) const = default;
 };
 const char* name_of(MatrixCell::State state);
@@ -40,36 +42,36 @@ struct Matrix {
   std::vector<MatrixRow> rows;
 };
 
-/// Expected result of a cell: green is pass, red is fail.
-enum class Wanted {
-  green,
-  red,
-  nothing,  ///< not run: the case needs a later part
+/// The expected result of a cell.
+enum class CellExpectation {
+  pass,
+  fail,
+  not_run,  ///< the cell does not run, because the case needs a later part
 };
 /// A case for a part that is not in this series is expected to fail with all prefixes.
-Wanted wanted(const Matrix& matrix, const MatrixRow& row, size_t prefix);
+CellExpectation expectation_for(const Matrix& matrix, const MatrixRow& row, size_t prefix);
 
-/// True for the cells that `o2lab series --edges` runs: the first and the last prefix that the case can run
-/// with, and those on both sides of the part that fixes it.
+/// True for the cells that `o2lab series --edges` runs: the first and the last prefix with which the case can
+/// run, and the prefixes on both sides of the part that fixes the case.
 bool is_edge(const Matrix& matrix, const MatrixRow& row, size_t prefix);
 
-/// Returns what is wrong with a cell, in one line with case and part; empty if the result is as expected or
-/// the case was skipped.
-std::string problem(const Matrix& matrix, const MatrixRow& row, size_t prefix);
-/// Problems of all cells, row by row.
-std::vector<std::string> problems(const Matrix& matrix);
+/// Returns a one-line error with case and part if the result of a cell is unexpected; empty if the result is
+/// as expected or the case was skipped.
+std::string cell_error(const Matrix& matrix, const MatrixRow& row, size_t prefix);
+/// Returns cell_error() of all cells that have one, row by row.
+std::vector<std::string> cell_errors(const Matrix& matrix);
 
-/// Index of the first prefix with which the case passes, if it failed with the one before. 0 if there is no
-/// such change: it always passed, never passed, or was skipped next to the change.
+/// Returns the index of the prefix at which the case last changes from failing to passing. Returns 0 if there
+/// is no such change: the case always passed, never passed, or was skipped next to the change.
 size_t first_passing_part(const MatrixRow& row);
 
 /// {"prefixes": [last part of each prefix], "cases": {"Suite.Name": ["pass"|"fail"|"skip", …]}, …}
 nlohmann::ordered_json matrix_json(const Matrix& matrix);
-/// Table for the terminal: one line per case, one column per prefix; then the cases that each part fixes,
-/// then the problems.
+/// Returns a table for the terminal, with one line per case and one column per prefix. The cases that each
+/// part fixes and the unexpected results follow.
 std::string matrix_text(const Matrix& matrix);
 
-/// Converts the result of a cell into a test of the series: it passes if the cell is as expected, even if the
+/// Returns the result of a cell as the reports should show it: a pass if the cell is as expected, even if the
 /// case failed.
 CaseResult judge_cell(const Matrix& matrix, const MatrixRow& row, size_t prefix, CaseResult result);
 

@@ -12,44 +12,43 @@ namespace o2lab {
 
 namespace {
 
-constexpr double kCell = 34;
-constexpr double kRow = 20;
-constexpr double kHead = 24;
-constexpr double kGap = 8;       ///< between suites
-constexpr double kLetter = 6.4;  ///< largest width of a letter at 11 px
-constexpr double kPart = 96;     ///< space for the remarks between names and cells
+constexpr double kCellWidth = 34;
+constexpr double kRowHeight = 20;
+constexpr double kHeaderHeight = 24;
+constexpr double kSuiteGap = 8;       ///< vertical space between suites
+constexpr double kLetterWidth = 6.4;  ///< largest width of a letter at 11 px
+constexpr double kRemarkWidth = 96;   ///< space for the remarks between names and cells
 
 std::string cell_svg(const Matrix& matrix, const MatrixRow& row, size_t i, double x, double y) {
   const MatrixCell& cell = row.cells[i];
-  const std::string wrong = problem(matrix, row, i);
+  const std::string error = cell_error(matrix, row, i);
   const std::string title =
       fmt::format("{} at {}: {}{}", row.name, matrix.prefixes[i].part, name_of(cell.state),
-                  !wrong.empty()        ? " (wrong: " + wrong + ")"
+                  !error.empty()        ? " (unexpected: " + error + ")"
                   : cell.reason.empty() ? ""
                                         : " (" + cell.reason + ")");
   std::string out = fmt::format("<g><title>{}</title>", html(one_line(title, 300)));
   if (cell.state == MatrixCell::State::skip)
-    // Small mark, because most cells of a quick run are skipped.
-    return out + fmt::format(R"(<circle class="step" cx="{:.0f}" cy="{:.0f}" r="1.5"/></g>)", x + kCell / 2,
-                             y + kRow / 2);
-  const char* kind = cell.state == MatrixCell::State::pass ? "green" : wrong.empty() ? "due" : "red";
+    // Draw only a small dot, because most cells of a quick run are skipped.
+    return out + fmt::format(R"(<circle class="step" cx="{:.0f}" cy="{:.0f}" r="1.5"/></g>)",
+                             x + kCellWidth / 2, y + kRowHeight / 2);
+  const char* kind = cell.state == MatrixCell::State::pass ? "green" : error.empty() ? "due" : "red";
   out +=
       fmt::format(R"(<rect class="cell {}{}" x="{:.0f}" y="{:.0f}" width="{:.0f}" height="{:.0f}" rx="3"/>)",
-                  kind, wrong.empty() ? "" : " wrong", x + 2, y + 2, kCell - 4, kRow - 4);
-  out += fmt::format(R"(<text class="mark" x="{:.0f}" y="{:.0f}">{}</text></g>)", x + kCell / 2, y + 14,
+                  kind, error.empty() ? "" : " wrong", x + 2, y + 2, kCellWidth - 4, kRowHeight - 4);
+  out += fmt::format(R"(<text class="mark" x="{:.0f}" y="{:.0f}">{}</text></g>)", x + kCellWidth / 2, y + 14,
                      name_of(cell.state));
   if (cell.folder.empty()) return out;
   return fmt::format("<a href=\"{}/\">{}</a>", href(cell.folder), out);
 }
 
-/// Column heads, drawn above the first row and again below the last, because the table is taller than a
-/// screen.
-std::string heads_svg(const Matrix& matrix, double left, double y) {
+/// Returns the column headers. They are drawn above and below the table, because it is taller than a screen.
+std::string column_headers_svg(const Matrix& matrix, double left, double y) {
   std::string out;
   for (size_t i = 0; i < matrix.prefixes.size(); ++i)
     out += fmt::format(R"(<text class="mark head" x="{:.0f}" y="{:.0f}">{}<title>{}</title></text>)",
-                       left + kCell * (static_cast<double>(i) + 0.5), y + 16, html(matrix.prefixes[i].part),
-                       html(matrix.prefixes[i].title));
+                       left + kCellWidth * (static_cast<double>(i) + 0.5), y + 16,
+                       html(matrix.prefixes[i].part), html(matrix.prefixes[i].title));
   return out;
 }
 
@@ -57,7 +56,7 @@ std::string suite_of(const MatrixRow& row) {
   return row.name.substr(0, row.name.find('.'));
 }
 
-/// Remark on a row: "part 10", "debug" or "part 01, debug".
+/// Returns the remark on a row: "part 10", "debug" or "part 01, debug".
 std::string remark_of(const Matrix& matrix, const MatrixRow& row) {
   std::vector<std::string> out;
   if (!row.part.empty()) out.push_back("part " + row.part);
@@ -73,50 +72,50 @@ std::string remark_of(const Matrix& matrix, const MatrixRow& row) {
 std::string matrix_svg(const Matrix& matrix) {
   size_t letters = 12;
   for (const MatrixRow& row : matrix.rows) letters = std::max(letters, row.name.size());
-  const double left = static_cast<double>(letters) * kLetter + kPart;
-  const double width = left + kCell * static_cast<double>(matrix.prefixes.size()) + 4;
-  std::string rows = heads_svg(matrix, left, 0);
-  double y = kHead;
+  const double left = static_cast<double>(letters) * kLetterWidth + kRemarkWidth;
+  const double width = left + kCellWidth * static_cast<double>(matrix.prefixes.size()) + 4;
+  std::string rows = column_headers_svg(matrix, left, 0);
+  double y = kHeaderHeight;
   for (size_t r = 0; r < matrix.rows.size(); ++r) {
     const MatrixRow& row = matrix.rows[r];
     if (r > 0 && suite_of(row) != suite_of(matrix.rows[r - 1])) {
       rows += fmt::format(R"(<line class="grid" x1="0" x2="{:.0f}" y1="{:.0f}" y2="{:.0f}"/>)", width,
-                          y + kGap / 2, y + kGap / 2);
-      y += kGap;
+                          y + kSuiteGap / 2, y + kSuiteGap / 2);
+      y += kSuiteGap;
     }
     rows += fmt::format(
         R"(<text x="0" y="{0:.0f}">{1}</text><text class="before" x="{2:.0f}" y="{0:.0f}">{3}</text>)",
         y + 14, html(row.name), left - 8, html(remark_of(matrix, row)));
     for (size_t i = 0; i < row.cells.size(); ++i)
-      rows += cell_svg(matrix, row, i, left + kCell * static_cast<double>(i), y) + "\n";
-    y += kRow;
+      rows += cell_svg(matrix, row, i, left + kCellWidth * static_cast<double>(i), y) + "\n";
+    y += kRowHeight;
   }
-  rows += heads_svg(matrix, left, y);
+  rows += column_headers_svg(matrix, left, y);
   return fmt::format(
       R"(<svg class="matrix" viewBox="0 0 {0:.0f} {1:.0f}" width="{0:.0f}" height="{1:.0f}" role="img" aria-label="Cases by prefix of the series">{2}</svg>)",
-      width, y + kHead, rows);
+      width, y + kHeaderHeight, rows);
 }
 
 std::string matrix_html(const Matrix& matrix) {
   std::string out =
       "<h2>Cases by prefix of the series</h2><div class=\"scroll\">" + matrix_svg(matrix) +
-      "</div>\n<p class=\"soft\">Each column is the patch series up to and including that part. Pale red: fails, as expected before the part that fixes it. Red frame: wrong result. Dot: not run.</p>\n";
-  const std::vector<std::string> wrong = problems(matrix);
-  if (!wrong.empty()) {
+      "</div>\n<p class=\"soft\">Each column is the patch series up to and including that part. Pale red: fails, as expected before the part that fixes it. Red frame: unexpected result. Dot: not run.</p>\n";
+  const std::vector<std::string> error = cell_errors(matrix);
+  if (!error.empty()) {
     out += "<ul>";
-    for (const std::string& text : wrong) out += "<li class=\"late\">" + html(text) + "</li>";
+    for (const std::string& text : error) out += "<li class=\"late\">" + html(text) + "</li>";
     out += "</ul>\n";
   }
   out += "<dl class=\"facts\">\n";
   for (size_t i = 0; i < matrix.prefixes.size(); ++i) {
     const ModulePrefix& prefix = matrix.prefixes[i];
-    std::vector<std::string> turned;
+    std::vector<std::string> fixed_cases;
     for (const MatrixRow& row : matrix.rows)
-      if (i > 0 && first_passing_part(row) == i) turned.push_back(row.name);
-    out +=
-        fmt::format("<dt>{}</dt><dd>{}{}{}</dd>\n", html(prefix.part), html(prefix.title),
-                    prefix.patches.empty() ? "" : fmt::format(" (patches: {})", prefix.patches.size()),
-                    turned.empty() ? "" : "<br>fixes: " + html(fmt::format("{}", fmt::join(turned, ", "))));
+      if (i > 0 && first_passing_part(row) == i) fixed_cases.push_back(row.name);
+    out += fmt::format(
+        "<dt>{}</dt><dd>{}{}{}</dd>\n", html(prefix.part), html(prefix.title),
+        prefix.patches.empty() ? "" : fmt::format(" (patches: {})", prefix.patches.size()),
+        fixed_cases.empty() ? "" : "<br>fixes: " + html(fmt::format("{}", fmt::join(fixed_cases, ", "))));
   }
   return out + "</dl>\n";
 }

@@ -15,8 +15,8 @@ using testing::IsEmpty;
 using testing::Not;
 using State = MatrixCell::State;
 
-/// A matrix with prefixes none, 00, 01, 02 and one row. Each letter is a cell: g green, r red, l red because
-/// the lab failed, - skipped.
+/// Returns a matrix with the prefixes none, 00, 01, 02 and one row. Each letter is a cell: g passed (green),
+/// r failed (red), l infrastructure error, - skipped.
 Matrix matrix_of(const std::string& cells, const std::string& part = "", const std::string& from = "") {
   Matrix matrix;
   for (const char* name : {"none", "00", "01", "02"}) {
@@ -38,59 +38,57 @@ Matrix matrix_of(const std::string& cells, const std::string& part = "", const s
   return matrix;
 }
 
-std::vector<std::string> problems_of(const std::string& cells, const std::string& part = "",
-                                     const std::string& from = "") {
-  return problems(matrix_of(cells, part, from));
+std::vector<std::string> errors_of(const std::string& cells, const std::string& part = "",
+                                   const std::string& from = "") {
+  return cell_errors(matrix_of(cells, part, from));
 }
 
 TEST(Matrix, AcceptsFailuresBeforeThePartOnly) {
-  EXPECT_THAT(problems_of("rrgg", "01"), IsEmpty());
-  EXPECT_THAT(problems_of("rggg", "00"), IsEmpty());
-  EXPECT_THAT(problems_of("rrrg", "02"), IsEmpty());
+  EXPECT_THAT(errors_of("rrgg", "01"), IsEmpty());
+  EXPECT_THAT(errors_of("rggg", "00"), IsEmpty());
+  EXPECT_THAT(errors_of("rrrg", "02"), IsEmpty());
 }
 
 TEST(Matrix, ReportsPassBeforeThePart) {
   EXPECT_THAT(
-      problems_of("rggg", "01"),
+      errors_of("rggg", "01"),
       ElementsAre(
           "Suite.Name: passes up to part 00, before its part 01: it does not test what the part fixes"));
-  EXPECT_THAT(problems_of("gggg", "00"),
-              ElementsAre(HasSubstr("passes without a patch, before its part 00")));
+  EXPECT_THAT(errors_of("gggg", "00"), ElementsAre(HasSubstr("passes without a patch, before its part 00")));
 }
 
 TEST(Matrix, ReportsFailureFromThePartOn) {
-  EXPECT_THAT(problems_of("rrrg", "01"), ElementsAre("Suite.Name: fails up to part 01: CASE: it broke"));
-  EXPECT_THAT(problems_of("rrgr", "01"),
+  EXPECT_THAT(errors_of("rrrg", "01"), ElementsAre("Suite.Name: fails up to part 01: CASE: it broke"));
+  EXPECT_THAT(errors_of("rrgr", "01"),
               ElementsAre("Suite.Name: fails up to part 02, after its part 01: CASE: it broke"));
 }
 
 TEST(Matrix, CaseWithoutAPartMustAlwaysPass) {
-  EXPECT_THAT(problems_of("gggg"), IsEmpty());
-  EXPECT_THAT(problems_of("ggrg"), ElementsAre("Suite.Name: fails up to part 01: CASE: it broke"));
-  EXPECT_THAT(problems_of("rrrr").size(), 4);
+  EXPECT_THAT(errors_of("gggg"), IsEmpty());
+  EXPECT_THAT(errors_of("ggrg"), ElementsAre("Suite.Name: fails up to part 01: CASE: it broke"));
+  EXPECT_THAT(errors_of("rrrr").size(), 4);
 }
 
 TEST(Matrix, CaseOfAMissingPartMustAlwaysFail) {
-  EXPECT_THAT(problems_of("rrrr", "11"), IsEmpty());
-  EXPECT_THAT(problems_of("rrrg", "11"), ElementsAre(HasSubstr("passes up to part 02, before its part 11")));
+  EXPECT_THAT(errors_of("rrrr", "11"), IsEmpty());
+  EXPECT_THAT(errors_of("rrrg", "11"), ElementsAre(HasSubstr("passes up to part 02, before its part 11")));
 }
 
-TEST(Matrix, SkippedCellsAreNoProblem) {
-  EXPECT_THAT(problems_of("----"), IsEmpty());
-  EXPECT_THAT(problems_of("-r-g", "01"), IsEmpty());
+TEST(Matrix, SkippedCellsAreNotErrors) {
+  EXPECT_THAT(errors_of("----"), IsEmpty());
+  EXPECT_THAT(errors_of("-r-g", "01"), IsEmpty());
 }
 
-TEST(Matrix, LabErrorIsNoExpectedFailure) {
-  EXPECT_THAT(problems_of("lrgg", "01"),
-              ElementsAre("Suite.Name: no verdict without a patch: CASE: it broke"));
-  EXPECT_THAT(problems_of("rrlg", "01"), ElementsAre(HasSubstr("no verdict up to part 01")));
+TEST(Matrix, InfrastructureErrorIsNotAnExpectedFailure) {
+  EXPECT_THAT(errors_of("lrgg", "01"), ElementsAre("Suite.Name: no verdict without a patch: CASE: it broke"));
+  EXPECT_THAT(errors_of("rrlg", "01"), ElementsAre(HasSubstr("no verdict up to part 01")));
 }
 
 TEST(Matrix, FromPartExcludesEarlierPrefixes) {
   const Matrix matrix = matrix_of("--gg", "", "01");
-  EXPECT_EQ(wanted(matrix, matrix.rows[0], 1), Wanted::nothing);
-  EXPECT_EQ(wanted(matrix, matrix.rows[0], 2), Wanted::green);
-  EXPECT_THAT(problems_of("-rgg", "02", "00"), ElementsAre(HasSubstr("passes up to part 01")));
+  EXPECT_EQ(expectation_for(matrix, matrix.rows[0], 1), CellExpectation::not_run);
+  EXPECT_EQ(expectation_for(matrix, matrix.rows[0], 2), CellExpectation::pass);
+  EXPECT_THAT(errors_of("-rgg", "02", "00"), ElementsAre(HasSubstr("passes up to part 01")));
 }
 
 std::string edges_of(const std::string& part, const std::string& from = "") {
@@ -135,7 +133,7 @@ TEST(Matrix, TextMarksProblems) {
   EXPECT_THAT(right, Not(HasSubstr("!")));
   const std::string wrong = matrix_text(matrix_of("rggg", "01"));
   EXPECT_THAT(wrong, HasSubstr("!pass"));
-  EXPECT_THAT(wrong, HasSubstr("wrong: Suite.Name: passes up to part 00"));
+  EXPECT_THAT(wrong, HasSubstr("unexpected: Suite.Name: passes up to part 00"));
 }
 
 CaseResult result_of(Verdict verdict, FailureClass failure) {

@@ -63,8 +63,8 @@ static int run_series(const SeriesOptions& options, const StopFd& stop) {
   std::map<std::string, KernelBuild> builds;
   for (const std::string& flavour : flavours)
     builds[flavour] = load_kernel(repository, KernelRef(flavour).with_prefixes().name());
-  fmt::print(options.progress_stream(), "o2lab: modules of {} prefixes for {} in {}\n", prefixes.size(),
-             fmt::join(flavours, ", "), human(Clock::now() - started));
+  fmt::print(options.progress_stream(), "o2lab: built the modules of {} prefixes for {} in {}\n",
+             prefixes.size(), fmt::join(flavours, ", "), human(Clock::now() - started));
 
   SeriesStrategy strategy(options, cases, prefixes, std::move(builds));
   RunOptions run_options = options.run;
@@ -82,36 +82,36 @@ static void add_series_options(Args& args, SeriesOptions& options) {
       .one_of({"lab-test", "all"})
       .shows_default();
   args.add("--series", options.series,
-           "Series file, or folder that holds one; default: SERIES, else kernel-config/patches/series");
-  args.add("--at", options.at, "Only after these parts (\"none\": before the first); may be repeated")
+           "Series file, or a directory that has one; default: SERIES, else kernel-config/patches/series");
+  args.add("--at", options.at,
+           "Run only the prefixes that end with these parts (\"none\": no part); may be repeated")
       .repeatable();
   args.flag(
       "--edges", options.edges,
-      "Only where a case should change, and after the last part: quick, and enough while one patch is being worked on");
-  args.add("--jobs", options.jobs, "Run N cases side by side, each with nodes of its own")
+      "Run each case only around the part that should fix it and with the whole series; quick, and enough while you work on one patch");
+  args.add("--jobs", options.jobs, "Run N cases in parallel, each on its own nodes")
       .from(1, 16)
       .shows_default();
-  args.flag("--fresh", options.fresh, "Boot the nodes anew for every cell instead of swapping modules");
-  args.add("--seed", options.run.seed, "Seed of everything random; default: from the clock");
-  args.flag("--json", options.json, "The matrix on stdout; everything else goes to stderr");
+  args.flag("--fresh", options.fresh, "Reboot the nodes for every cell instead of swapping modules");
+  args.add("--seed", options.run.seed, "Random seed; default: from the clock");
+  args.flag("--json", options.json, "Print the matrix as JSON on stdout; everything else goes to stderr");
   args.footer(
-      "The series file groups patches into parts by lines \"# part NAME: TITLE\"; without such lines each\n"
-      "patch is a part. A prefix is the series up to the end of a part; the first one, \"none\", is the source\n"
-      "without a patch. For every prefix the modules are built (not the kernel: all prefixes share one), put\n"
-      "into the running nodes after the ones before are out, and their build ids are compared with what was\n"
-      "built; then the case runs. Nodes are booted again only where a case left something in them.\n"
-      "\n"
-      "A case declares Part(\"NAME\") when it is meant for that part: it must be red at every prefix before,\n"
-      "and green from there on. A case without it must be green everywhere; FromPart(\"NAME\") leaves out the\n"
-      "prefixes that lack what the case needs. Anything else is an error: exit 1.\n"
-      "\n"
-      "  o2lab series 'Locking.*'                     all prefixes, a table, index.html with a picture of it\n"
-      "  o2lab series --edges --selection all         every case, only around its part\n"
-      "  o2lab series --at none --at 05 'Membership.*'\n"
-      "  o2lab series --json | jq '.cases'            {\"Suite.Name\": [\"fail\", \"pass\", ...]}\n"
-      "\n"
-      "The run directory holds matrix.json beside the files of o2lab run; every cell has its folder\n"
-      "cases/Suite.Name_PART.");
+      R"help(Lines of the form "# part NAME: TITLE" group the patches of a series file into parts. Without such lines, each
+patch is a part. A prefix is the series up to the end of a part; the first prefix, "none", has no patch.
+All prefixes share one vmlinux. For each prefix, o2lab builds the modules, swaps them into the running nodes,
+verifies their build IDs and runs the case. Nodes reboot only if a case did not leave them clean.
+
+A case that declares Part("NAME") must fail with every prefix before that part, and pass from that part on.
+Any other case must always pass. FromPart("NAME") skips the prefixes that lack something the case needs.
+If any result differs from these expectations, the exit code is 1.
+
+  o2lab series 'Locking.*'                     all prefixes; prints a table and draws it in index.html
+  o2lab series --edges --selection all         every case, only around its part
+  o2lab series --at none --at 05 'Membership.*'
+  o2lab series --json | jq '.cases'            {"Suite.Name": ["fail", "pass", ...]}
+
+The run directory has matrix.json in addition to the files of `o2lab run`. Each cell has a directory
+cases/Suite.Name_PART.)help");
 }
 
 int series_command(Args& args) {

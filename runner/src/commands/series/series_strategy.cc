@@ -39,7 +39,7 @@ SeriesStrategy::SeriesStrategy(const SeriesOptions& options, const Rounds::Cases
                             const RegisteredCase& one) {
     return duration_of(one) * std::ssize(rows_[index_of(one.full_name())].pending);
   };
-  order_.emplace(with_cells, Rounds::Options{.labs = options_.jobs, .expected = expected});
+  order_.emplace(with_cells, Rounds::Options{.workers = options_.jobs, .expected_duration = expected});
 }
 
 size_t SeriesStrategy::index_of(const std::string& test) const {
@@ -47,12 +47,12 @@ size_t SeriesStrategy::index_of(const std::string& test) const {
 }
 
 std::string SeriesStrategy::skip_reason(const MatrixRow& row, size_t prefix) const {
-  if (wanted(matrix_, row, prefix) == Wanted::nothing)
-    return fmt::format("part {} brings what it needs", row.from_part);
+  if (expectation_for(matrix_, row, prefix) == CellExpectation::not_run)
+    return fmt::format("the case needs part {}", row.from_part);
   const std::string& part = matrix_.prefixes[prefix].part;
   if (!options_.at.empty() && std::find(options_.at.begin(), options_.at.end(), part) == options_.at.end())
-    return "not among --at";
-  if (options_.edges && !is_edge(matrix_, row, prefix)) return "left out by --edges";
+    return "not selected by --at";
+  if (options_.edges && !is_edge(matrix_, row, prefix)) return "not selected by --edges";
   return {};
 }
 
@@ -77,34 +77,34 @@ Trial SeriesStrategy::next_cell(size_t at) {
           .prefix = static_cast<int>(prefix),
           .boots = options_.fresh,
           .as = row.case_name + "/" + matrix_.prefixes[prefix].part,
-          .known_red = wanted(matrix_, matrix_.rows[at], prefix) == Wanted::red};
+          .known_red = expectation_for(matrix_, matrix_.rows[at], prefix) == CellExpectation::fail};
 }
 
 std::optional<Trial> SeriesStrategy::next_trial(const Trial* last) {
   if (last != nullptr && rows_[index_of(last->test)].paused) return next_cell(index_of(last->test));
   for (size_t at = 0; at < rows_.size(); ++at)
     if (rows_[at].paused) return next_cell(at);  // the worker of this row has died
-  const std::optional<Rounds::Turn> turn = order_->next();
-  if (!turn) return std::nullopt;
-  return next_cell(index_of(turn->one->full_name()));
+  const std::optional<Rounds::Slot> slot = order_->next();
+  if (!slot) return std::nullopt;
+  return next_cell(index_of(slot->one->full_name()));
 }
 
 void SeriesStrategy::on_result(const Trial& trial, CaseResult& result) {
   const size_t at = index_of(trial.test);
   const auto prefix = static_cast<size_t>(trial.prefix);
   rows_[at].paused = !rows_[at].pending.empty();
-  if (!rows_[at].paused) order_->ended(trial.test, 0, result.waited());
+  if (!rows_[at].paused) order_->on_end(trial.test, 0, result.waited());
   MatrixRow& row = matrix_.rows[at];
   result.flavour = row.flavour;
   row.cells[prefix] = cell_of(result);
   result = judge_cell(matrix_, row, prefix, std::move(result));
-  const std::string wrong = problem(matrix_, row, prefix);
+  const std::string unexpected = cell_error(matrix_, row, prefix);
   const MatrixCell& cell = row.cells[prefix];
   fmt::print(progress_, "[{:>6}] {:<4} {:>8}  {}{}\n", matrix_.prefixes[prefix].part, name_of(cell.state),
              human(cell.took), row.name,
-             !wrong.empty()                          ? "  WRONG: " + wrong
+             !unexpected.empty()                     ? "  UNEXPECTED: " + unexpected
              : cell.state == MatrixCell::State::skip ? "  " + cell.reason
-             : cell.state == MatrixCell::State::fail ? "  red, as it should be before part " + row.part
+             : cell.state == MatrixCell::State::fail ? "  fails as expected before part " + row.part
                                                      : "");
 }
 
@@ -119,14 +119,14 @@ Strategy::Conclusion SeriesStrategy::conclude(WorkerPool& pool) {
   const Counts counts = count(results);
   const std::string json = json_text(matrix_json(matrix_), 2) + "\n";
   if (options_.json) fmt::print("{}", json);
-  const bool wrong = !problems(matrix_).empty() || counts.failed > 0;
+  const bool unexpected = !cell_errors(matrix_).empty() || counts.failed > 0;
   // Replace the per-case kernel lines by one line per flavour, because the matrix shows the prefix of each
   // cell.
   SetupLines setup = setup_lines(pool.result());
   setup.kernels.clear();
   for (const auto& [flavour, build] : builds_)
     setup.kernels.push_back({kernel_label(flavour, describe(build)), ""});
-  return {.code = wrong                ? 1
+  return {.code = unexpected           ? 1
                   : counts.passed == 0 ? 4
                                        : 0,
           .files = {{"matrix.json", json}},

@@ -134,7 +134,7 @@ std::vector<std::string> PatchStrategy::reproducer_for(const Difference& differe
   const bool steps_fit =
       std::ranges::all_of(steps, [](const std::string& step) { return step.size() <= kAnswerColumns - 2; });
   if (!steps.empty() && steps.size() <= 3 && steps_fit) return steps;
-  std::vector<std::string> words = options_.words_to_try_case;
+  std::vector<std::string> words = options_.args_to_try_case;
   words.push_back(is_script ? fs::proximate(run_.repository / spec.file).native() : difference.test);
   return {typed_program() + " " + shell_line(words)};
 }

@@ -29,7 +29,7 @@ class PatchStrategy : public Strategy {
     std::vector<const RegisteredCase*> cases;
     std::map<std::string, Duration> durations;  ///< of each case in earlier runs
     bool is_suite = false;  ///< an external suite runs; its results are not cached, as its files may change
-    std::vector<std::string> words_to_try_case = {};  ///< see words_to_try_case() in try_patch.h
+    std::vector<std::string> args_to_try_case = {};  ///< see args_to_try_case() in try_patch.h
   };
   struct Kernels {
     /// Returns the name of the kernel with the first `patches` patches. Throws a kernel error if they do not

@@ -22,17 +22,18 @@ namespace o2lab {
 
 namespace {
 
-/// The limit of kernel-config/mail.sh, which names it.
-constexpr size_t kMostMailBytes = 64 << 20;
+/// The size limit of kernel-config/mail.sh. Reading stops just above it, and that script reports the error.
+constexpr size_t kMaxMailBytes = 64 << 20;
 
-/// A script cannot open the pipes of this process.
+/// Reads a pipe here, because a script cannot open the pipes of this process.
 std::string read_pipe(const std::string& input, const StopFd& stop) {
   const UniqueFd fd(input == "-" ? ::dup(STDIN_FILENO) : ::open(input.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd || ::isatty(fd.get()) == 1)
-    fail(ErrorKind::input, "{}: no pipe or file: b4 am -o- ID | {} try -", input, typed_program());
+    fail(ErrorKind::input, "{}: neither a pipe nor a file: use, for example, b4 am -o- ID | {} try -", input,
+         typed_program());
   std::string text;
   std::array<char, 65536> bytes{};
-  while (text.size() <= kMostMailBytes) {
+  while (text.size() <= kMaxMailBytes) {
     std::array<pollfd, 2> wake{{{fd.get(), POLLIN, 0}, {stop.get(), POLLIN, 0}}};
     if (::poll(wake.data(), wake.size(), -1) < 0) continue;
     if (stop.raised()) fail(ErrorKind::infra, "interrupted while reading the patch");
@@ -48,8 +49,8 @@ Posting read_inputs(const fs::path& repository, std::vector<std::string> inputs,
                     const StopFd& stop) {
   int pipes = 0;
   for (std::string& input : inputs) {
-    std::error_code mail_sh_says;
-    if (input != "-" && !fs::is_fifo(input, mail_sh_says)) continue;
+    std::error_code ignored;
+    if (input != "-" && !fs::is_fifo(input, ignored)) continue;
     const fs::path copy =
         scratch / (input == "-" && pipes == 0 ? "standard input" : fmt::format("pipe {}", pipes + 1));
     ++pipes;
@@ -64,8 +65,8 @@ Posting read_inputs(const fs::path& repository, std::vector<std::string> inputs,
   }
 }
 
-/// The compiler's line of a build's error, without the folders of this host.
-std::string compiler_words(std::string text) {
+/// Extracts the compiler's message from a build error, without the paths of this host.
+std::string compiler_message(std::string text) {
   text = text.substr(0, text.rfind(" (log "));
   if (const size_t stage = text.find(" failed: "); stage != std::string::npos) text.erase(0, stage + 9);
   constexpr std::string_view kWorkCopy = "/src/";
@@ -107,9 +108,9 @@ std::string base_as_built(const std::string& base, const std::string& flavour) {
   return named == "stock" ? kernel.with_base(flavour).name() : base + ", flavour " + flavour;
 }
 
-std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs) {
-  std::error_code none;
-  const bool one_file = inputs.size() == 1 && fs::is_regular_file(inputs.front(), none);
+std::vector<std::string> args_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs) {
+  std::error_code ignored;
+  const bool one_file = inputs.size() == 1 && fs::is_regular_file(inputs.front(), ignored);
   std::vector<std::string> out{"try", one_file ? fs::path(inputs.front()).filename().native() : "PATCH"};
   if (setup.base != kUsualBase) out.insert(out.end(), {"--base", setup.base});
   if (setup.whole) out.emplace_back("--whole");
@@ -142,7 +143,7 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
   PatchStrategy::Options options = setup.strategy;
   options.trials.patches = answer.posting.titles.size();
   options.trials.seed = run.seed;
-  options.words_to_try_case = words_to_try_case(setup, inputs);
+  options.args_to_try_case = args_to_try_case(setup, inputs);
   setup.make_ready();
   run.flavour = builds.kernel(0);
   const KernelBuild base = load_kernel(run.repository, run.flavour);
@@ -155,15 +156,15 @@ PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inp
     answer.warnings = builds.new_warnings(options.trials.patches);
   } catch (const Error& error) {
     if (error.kind() != ErrorKind::kernel) throw;
-    answer.compile_error = compiler_words(error.what());
+    answer.compile_error = compiler_message(error.what());
     return answer;
   }
   answer.same_kernel =
-      boot_the_same(base.dir, load_kernel(run.repository, builds.kernel(options.trials.patches)).dir);
+      have_same_binaries(base.dir, load_kernel(run.repository, builds.kernel(options.trials.patches)).dir);
   if (answer.same_kernel) return answer;
   answer.cases_left_out = chosen.left_out;
   answer.further_cases = chosen.further;
-  // A smaller schedule of faults does not help to tell two kernels apart.
+  // Shrinking the fault schedule does not help to compare two kernels.
   run.shrink = 0;
   PatchStrategy strategy(options, run, prepare_kernels(run.repository, builds, options.trials.patches),
                          PatchMemory(cache_dir() / "try"), fits_this_host(with_real_flavour(run)), answer,

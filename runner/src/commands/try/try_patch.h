@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+// Tests one posting for `o2lab try`, from reading the mails to the final result.
 #pragma once
 
 #include <string>
@@ -11,36 +12,37 @@ namespace o2lab {
 
 struct CasesToTry {
   std::vector<const RegisteredCase*> cases;
-  std::map<std::string, size_t> left_out;  ///< see PatchAnswer
-  size_t further = 0;
+  std::map<std::string, size_t> left_out;  ///< see PatchAnswer::cases_left_out
+  size_t further = 0;                      ///< see PatchAnswer::further_cases
 };
 
 inline constexpr const char* kUsualBase = "stock@none";
 
-/// How postings are tried.
+/// The settings that apply to every posting of one `o2lab try` command.
 struct TrySetup {
   RunOptions run;
   WorkerPool::Limits limits;
   PatchStrategy::Options strategy;
   std::string base;
-  bool whole = false;       ///< compile whole kernels
-  bool unattended = false;  ///< do not build what changes the build itself
+  bool whole = false;  ///< compile whole kernels
+  /// refuse patches to files other than C sources, because the build would execute them
+  bool unattended = false;
   /// Throws if this host cannot run nodes.
   std::function<void()> make_ready;
   /// Returns the cases for a patch that changes these paths, on the kernel `run.flavour`.
   std::function<CasesToTry(const RunOptions& run, const std::vector<std::string>& paths)> cases;
-  std::vector<std::string> typed_options;  ///< those that matter to who repeats it
+  std::vector<std::string> typed_options;  ///< the options that a user needs to repeat the command
 };
 
-/// The name of a base that was built as `flavour`: with --whole, lab takes the place of stock.
+/// Returns the name of a base that was built as `flavour`. With --whole, the flavour lab replaces stock.
 std::string base_as_built(const std::string& base, const std::string& flavour);
 
-/// The arguments of o2lab that try the posting again on a host that has only its file, up to the name of a
-/// case.
-std::vector<std::string> words_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs);
+/// Returns the o2lab arguments that test the posting again on a host that has only the patch file. The caller
+/// appends the name of a case.
+std::vector<std::string> args_to_try_case(const TrySetup& setup, const std::vector<std::string>& inputs);
 
-/// Reads, applies, builds and runs a posting. `inputs`: files and folders, or - for standard input. Throws an
-/// input error for what is no patch.
+/// Reads, applies, builds and tests a posting. `inputs` are files and directories, or - for standard input.
+/// Throws an input error if an input is not a patch.
 PatchAnswer try_patch(const TrySetup& setup, const std::vector<std::string>& inputs, const StopFd& stop);
 
 }  // namespace o2lab

@@ -8,7 +8,7 @@
 
 namespace o2lab::try_patch_test {
 
-TEST(TryPatch, AKeptResultGoesWithTheImageThatItsCaseBoots) {
+TEST(TryPatch, CacheKeyDependsOnTheImageThatTheCaseBoots) {
   const TemporaryDir repository(fs::temp_directory_path());
   const auto build = [&](const char* image, const char* hash) {
     const fs::path dir = repository.path() / "build/image" / image;
@@ -35,13 +35,13 @@ TEST(TryPatch, KernelsDifferByVmlinuxOrModules) {
   for (const char* file : {"vmlinux", "modules.erofs"}) {
     write_file(one.path() / file, "old");
     write_file(other.path() / file, "new");
-    EXPECT_FALSE(boot_the_same(one.path(), other.path())) << file;
+    EXPECT_FALSE(have_same_binaries(one.path(), other.path())) << file;
     write_file(other.path() / file, "old");
-    EXPECT_TRUE(boot_the_same(one.path(), other.path())) << file;
+    EXPECT_TRUE(have_same_binaries(one.path(), other.path())) << file;
   }
 }
 
-TEST(TryPatch, TheBaseIsNamedAsItRan) {
+TEST(TryPatch, BaseNameShowsTheFlavourThatWasBuilt) {
   EXPECT_EQ(base_as_built("stock@none", "stock"), "stock@none");
   EXPECT_EQ(base_as_built("stock@none", "lab"), "lab@none");
   EXPECT_EQ(base_as_built("debug@none", "debug"), "debug@none");
@@ -49,17 +49,17 @@ TEST(TryPatch, TheBaseIsNamedAsItRan) {
   EXPECT_EQ(base_as_built("7.3", "lab"), "7.3, flavour lab");
 }
 
-TEST(TryPatch, ACaseIsTriedAgainWithThePatchFileAlone) {
+TEST(TryPatch, CommandToRepeatACaseNeedsOnlyThePatchFile) {
   const TemporaryDir mails(fs::temp_directory_path());
   write_file(mails.path() / "fix.eml", "");
   TrySetup setup;
   setup.base = kUsualBase;
-  EXPECT_EQ(shell_line(words_to_try_case(setup, {mails.path() / "fix.eml"})),
+  EXPECT_EQ(shell_line(args_to_try_case(setup, {mails.path() / "fix.eml"})),
             "try fix.eml --topology short --cases");
   setup.base = "7.3";
   setup.whole = true;
   setup.run.topology = "kernel-defaults";
-  EXPECT_EQ(shell_line(words_to_try_case(setup, {"-"})),
+  EXPECT_EQ(shell_line(args_to_try_case(setup, {"-"})),
             "try PATCH --base 7.3 --whole --topology kernel-defaults --cases");
 }
 
