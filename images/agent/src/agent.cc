@@ -7,7 +7,7 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kMinLockWait{5000};  // the time for which a monitor may hold the lock
+constexpr Milliseconds kMinLockWait{5000};  // a monitor action may hold the volume's lock this long
 
 }  // namespace
 
@@ -45,15 +45,15 @@ Ocf Agent::run(const std::string& action) {
 VolumeDevice Agent::volume_device() const {
   const auto state = StateFile::read(host_, parameters_.directory);
   const auto mounted_number = mounted_device_number();
-  VolumeDevice volume_dev{.device = parameters_.device, .number = {}};
-  if (state && mounted_number == state->number) {
-    volume_dev.number = state->number;
+  VolumeDevice volume_dev{.device_path = parameters_.device, .major_minor = {}};
+  if (state && mounted_number == state->major_minor) {
+    volume_dev.major_minor = state->major_minor;
   } else if (const auto number = host_.block_device(parameters_.device)) {
-    volume_dev.number = format_device_number(*number);
+    volume_dev.major_minor = format_device_number(*number);
   } else if (state) {
-    volume_dev.number = state->number;
+    volume_dev.major_minor = state->major_minor;
   } else if (mounted_number) {
-    volume_dev.number = *mounted_number;
+    volume_dev.major_minor = *mounted_number;
   }
   return volume_dev;
 }
@@ -62,7 +62,7 @@ std::optional<std::string> Agent::mounted_device_number() const {
   const std::string directory = host_.real_path(parameters_.directory);
   std::optional<std::string> number;
   for (const Mount& mount : read_mounts(host_))
-    if (mount.point == directory && mount.fstype == "ocfs2") number = mount.device;
+    if (mount.point == directory && mount.fstype == "ocfs2") number = mount.major_minor;
   return number;
 }
 
@@ -76,34 +76,38 @@ std::optional<Mount> Agent::find_mount(const VolumeDevice& volume_dev) const {
     top = mount;
   }
   if (top && volume_dev.matches(*top)) return top;
-  if (is_in_stack) fail(parameters_.directory + " is covered by a later mount of " + top->source);
+  if (is_in_stack)
+    fail(parameters_.directory + " is hidden by another mount on the same directory, of " + top->source);
   return std::nullopt;
 }
 
-// A mounted device is not read directly, because a hung disk would block the agent.
-std::string Agent::known_uuid() const {
+// While the volume is mounted, the superblock is not read with direct I/O, because a hung disk would block
+// the agent.
+std::string Agent::find_volume_uuid() const {
   if (const auto state = StateFile::read(host_, parameters_.directory)) return state->uuid;
   // After a manual mount the superblock is in the page cache.
   return read_uuid(host_, parameters_.device,
                    mounted_device_number() ? Host::ReadFrom::cache : Host::ReadFrom::disk);
 }
 
-// Also called for a mount made manually or by an earlier start, because this agent must be able to stop it.
+// The state file is also written if the volume was mounted manually or by an earlier start action, because
+// the agent must be able to stop that mount too.
 void Agent::write_state_file(const std::string& uuid) const {
-  const StateFile state{.uuid = uuid, .number = volume_device().number};
+  const StateFile state{.uuid = uuid, .major_minor = volume_device().major_minor};
   const int error = state.write(host_, parameters_.directory);
   if (error != 0) fail("cannot write below /run/o2member: " + errno_text(error));
-  host_.write(StateFile::path(parameters_.directory, ".resource"), resource());
+  host_.write(StateFile::path(parameters_.directory, ".resource"), resource_id());
 }
 
-Volume Agent::require_volume() const {
-  // udev creates its links from the content that it saw when it scanned the disk. If another node has
-  // formatted the disk since then, the link may not exist here yet.
+Volume Agent::read_volume_or_fail() const {
+  // udev creates the symlinks in /dev/disk from what a disk contained when udev scanned it. If another node
+  // has formatted the disk since then, the symlink may not exist on this node yet.
   if (!host_.block_device(parameters_.device) && parameters_.device.starts_with("/dev/disk/"))
     host_.run({"udevadm", "trigger", "--settle", "--subsystem-match=block"});
   if (!host_.block_device(parameters_.device))
     throw Failure(Ocf::installed, parameters_.device + " is no block device on this machine");
-  // The paths to the disk may recover soon, and Ocf::installed would keep Pacemaker from retrying.
+  // A read error is reported as Ocf::generic, because the paths to the disk may recover soon. Ocf::installed
+  // would keep Pacemaker from retrying.
   if (!host_.read_at(parameters_.device, 0, 512, Host::ReadFrom::disk))
     fail(parameters_.device + " cannot be read");
   const auto volume = Volume::read(host_, parameters_.device);
@@ -111,9 +115,9 @@ Volume Agent::require_volume() const {
   return *volume;
 }
 
-Lock Agent::lock(const std::string& uuid) const {
-  const auto remaining = std::chrono::duration_cast<Milliseconds>(wait_deadline() - host_.now());
-  auto guard = host_.lock(uuid.empty() ? StateFile::key(parameters_.directory) : uuid,
+Lock Agent::lock_volume(const std::string& uuid) const {
+  const auto remaining = std::chrono::duration_cast<Milliseconds>(deadline_for_waiting() - host_.now());
+  auto guard = host_.lock(uuid.empty() ? StateFile::encode_directory(parameters_.directory) : uuid,
                           std::max(remaining, kMinLockWait));
   if (!guard) fail("timed out waiting for another o2member process that has locked " + parameters_.directory);
   return guard;
@@ -122,68 +126,74 @@ Lock Agent::lock(const std::string& uuid) const {
 std::function<void()> Agent::make_poller(Milliseconds initial_delay, std::function<void()> callback) const {
   return [this, callback = std::move(callback), next_poll = host_.now() + initial_delay]() mutable {
     if (host_.now() < next_poll) return;
-    host_.try_or_log(callback);
+    host_.run_and_log_failure(callback);
     next_poll = host_.now() + kPacemakerPollInterval;
   };
 }
 
-// The notification after a fencing can be missing. If another client requested the fencing, Pacemaker erases
-// the node's resource history and has no stop to report. Without this check the DLM would wait for the dead
-// node forever.
+// Pacemaker does not always send a notification after a node was fenced. If another client requested the
+// fencing, Pacemaker erases the node's resource history and has no stop to report. Without this function the
+// DLM would wait for the dead node forever.
 void Agent::remove_dead_members(Region& region) const {
-  Timestamps disconnected = region.alive_since();
+  Timestamps disconnected = region.member_link_times();
   const auto states = manager_.states_of(region.peers(), disconnected);
   for (const auto& [node, state] : states) {
     if (state != NodeState::down) continue;
-    host_.log(node + " is down, but no stop notification has arrived; unlinking it");
+    host_.log(
+        node +
+        " is down, but Pacemaker has sent no stop notification; removing the node from the volume's members");
     region.remove(node);
   }
   // A fenced node may be online again without the volume, for example in standby.
   std::erase_if(disconnected, [&, names = unconnected_peers(region)](const auto& entry) {
     return !names.contains(entry.first) || states.at(entry.first) != NodeState::online;
   });
-  for (const std::string& node : manager_.rebooted_since(disconnected)) {
-    host_.log(node + " was fenced, but no stop notification has arrived; unlinking it");
+  for (const std::string& node : manager_.nodes_rebooted_since(disconnected)) {
+    host_.log(
+        node +
+        " was fenced, but Pacemaker has sent no stop notification; removing the node from the volume's members");
     region.remove(node);
   }
 }
 
-// If the notification after a fencing is missing (see remove_dead_members()), a node can reboot while its old
-// link still exists, and o2dlm then refuses its join. The caller links the node again together with the other
-// starting nodes.
-void Agent::unlink_old_incarnations(const ClusterTree& tree) const {
-  // This covers all volumes, because o2net accepts a rebooted node only after its last old link is gone. The
-  // lock keeps one agent from removing a link that another agent has just recreated.
-  const auto guard = lock("former-lives");
-  for (const std::string& uuid : regions_of(host_, tree.path())) {
+// If Pacemaker sends no notification after a fencing (see remove_dead_members()), a node can reboot while its
+// old membership link still exists. o2dlm then refuses to let the node join. The caller links the node again
+// together with the other starting nodes.
+void Agent::unlink_rebooted_nodes(const ConfigfsCluster& tree) const {
+  // The old links are removed from all volumes, because o2net accepts a rebooted node only after its last old
+  // link is gone. The lock keeps one agent from removing a link that another agent has just recreated.
+  const auto guard = lock_volume("former-lives");
+  for (const std::string& uuid : list_regions(host_, tree.path())) {
     Region region(host_, tree, uuid);
-    Timestamps starting = region.alive_since();
+    Timestamps starting = region.member_link_times();
     std::erase_if(starting, [&](const auto& member) {
       const std::string& node = member.first;
-      return node == tree.local_node() || !notification_.start.contains(node) ||
-             notification_.active.contains(node);
+      return node == tree.local_node() || !notification_.starting_nodes.contains(node) ||
+             notification_.active_nodes.contains(node);
     });
-    for (const std::string& node : manager_.rebooted_since(starting))
-      host_.try_or_log([&] { region.remove(node); });
+    for (const std::string& node : manager_.nodes_rebooted_since(starting))
+      host_.run_and_log_failure([&] { region.remove(node); });
   }
 }
 
 Ocf Agent::notify() {
   parameters_.check_paths();
-  if (notification_.is("pre", "start")) sync();
-  const std::string uuid = known_uuid();
-  const auto guard = lock(uuid);
+  if (notification_.matches("pre", "start")) sync_configfs_nodes();
+  const std::string uuid = find_volume_uuid();
+  const auto guard = lock_volume(uuid);
   if (uuid.empty()) {
     if (!mounted_device_number()) return Ocf::success;
     fail(parameters_.directory + " is mounted, but the UUID of its volume cannot be determined");
   }
-  auto region = region_of(uuid);
-  // not started on this node; start will create the region from its own lists
+  auto region = find_region(uuid);
+  // Without a heartbeat region the volume is not started on this node. The start action will create the
+  // region from the node lists that Pacemaker passes to it.
   if (!region) return Ocf::success;
-  if (notification_.is("pre", "start")) unlink_old_incarnations(region->tree());
+  if (notification_.matches("pre", "start")) unlink_rebooted_nodes(region->tree());
   const Names linked = region->peers();
-  change_members(*region, minus(linked, minus(linked, notification_.stopped_nodes())),
-                 minus(minus(notification_.members(), linked), {region->tree().local_node()}));
+  change_members(
+      *region, set_minus(linked, set_minus(linked, notification_.stopped_nodes())),
+      set_minus(set_minus(notification_.expected_members(), linked), {region->tree().local_node()}));
   return Ocf::success;
 }
 
@@ -196,7 +206,7 @@ Ocf Agent::notify() {
 // action was the stop, or it is offline, clean and fenced. The local copy of the status lags behind the
 // notification, so this function polls. One unconfirmed node does not delay the changes for the others.
 void Agent::change_members(Region& region, Names leaving, Names joining) const {
-  const ClusterTree& tree = region.tree();
+  const ConfigfsCluster& tree = region.tree();
   std::vector<std::string> errors;
   const auto try_to = [&](const std::string& node, const std::function<void()>& change) {
     try {
@@ -207,36 +217,39 @@ void Agent::change_members(Region& region, Names leaving, Names joining) const {
   };
   std::map<std::string, NodeState> unconfirmed;
   for (;; host_.pause(kRetryInterval)) {
-    unconfirmed = unconfirmed_nodes(leaving, region.alive_since());
+    unconfirmed = nodes_not_confirmed_stopped(leaving, region.member_link_times());
     for (const std::string& node : leaving)
       if (!unconfirmed.contains(node)) try_to(node, [&] { region.remove(node); });
     Names recovering;
     for (const std::string& node : joining)
       try_to(node, [&] {
-        if (tree.has(node) && in_recovery(host_, region.uuid(), tree.nodes().at(node)))
+        if (tree.has(node) && is_recovering_node(host_, region.uuid(), tree.nodes().at(node)))
           recovering.insert(node);
         else
           region.add(node);
       });
     std::erase_if(leaving, [&](const std::string& node) { return !unconfirmed.contains(node); });
     joining = recovering;
-    if ((leaving.empty() && joining.empty()) || host_.now() >= wait_deadline()) break;
+    if ((leaving.empty() && joining.empty()) || host_.now() >= deadline_for_waiting()) break;
   }
   for (const auto& [node, state] : unconfirmed)
-    errors.push_back(node + ": " + unconfirmed_reason(node, state) +
-                     "; it stays a member, and requests for its locks remain blocked");
+    errors.push_back(
+        node + ": " + may_still_write_reason(node, state) +
+        "; the node stays a member of the volume, and requests for the DLM locks that it holds remain blocked");
   for (const std::string& node : joining)
-    errors.push_back(node +
-                     ": not linked, because its journal is still being recovered after its last failure");
+    errors.push_back(
+        node +
+        ": not added to the volume's members, because its journal is still being recovered after its last failure");
   if (!errors.empty()) fail(joined(errors, "; "));
 }
 
-std::map<std::string, NodeState> Agent::unconfirmed_nodes(const Names& nodes, const Timestamps& since) const {
-  auto states = manager_.states_of(nodes, since);
+std::map<std::string, NodeState> Agent::nodes_not_confirmed_stopped(const Names& nodes,
+                                                                    const Timestamps& linked_at) const {
+  auto states = manager_.states_of(nodes, linked_at);
   Names online;
   for (const auto& [node, state] : states)
     if (state == NodeState::online) online.insert(node);
-  const Names stopped = manager_.stopped_on(online, resource());
+  const Names stopped = manager_.nodes_where_stopped(online, resource_id());
   std::erase_if(states, [&](const auto& entry) {
     return entry.second == NodeState::down || stopped.contains(entry.first);
   });

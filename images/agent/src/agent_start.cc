@@ -9,22 +9,23 @@ namespace o2member {
 
 namespace {
 
-constexpr Milliseconds kMaxCibLag{10'000};  // how far the local copy of the cluster status may lag
+constexpr Milliseconds kMaxCibLag{10'000};  // how long this node's copy of the CIB may be out of date
 
-// mount.ocfs2 reports only the errno, either as text or as a number after "Internal logic failure".
-std::string mount_remedy(const std::string& output) {
+// Returns advice to append to the error output of a failed mount, or an empty string. mount.ocfs2 itself
+// reports only the errno, either as text or as a number after "Internal logic failure".
+std::string mount_failure_hint(const std::string& output) {
   const auto has = [&](const char* text) { return output.find(text) != std::string::npos; };
   if (has("not connected") || has("error 107."))
-    return "; dmesg names the nodes that do not connect: check their firewall with `o2member check`";
+    return "; some nodes have no OCFS2 network connection to this node: find their names in dmesg, and check their firewalls with `o2member check`";
   if (has("busy") || has("error 16."))
-    return "; if dmesg names a node where the volume is mounted by a second resource, manually, or with disk heartbeat (MIGRATING FROM O2CB in o2member(8)), unmount it there";
+    return "; the volume may be mounted on another node by a second resource, manually, or with disk heartbeat (MIGRATING FROM O2CB in o2member(8)): if dmesg names such a node, unmount the volume there";
   return {};
 }
 
 }  // namespace
 
-void Agent::check_requires_attribute() const {
-  const std::string requirement = to_lower(manager_.requires_attribute(resource()));
+void Agent::check_resource_requires_fencing() const {
+  const std::string requirement = to_lower(manager_.read_requires_meta_attribute(resource_id()));
   if (requirement == "nothing" || requirement == "quorum")
     throw Failure(Ocf::configured,
                   "the meta attribute requires=" + requirement +
@@ -33,14 +34,14 @@ void Agent::check_requires_attribute() const {
 
 Ocf Agent::validate_all() {
   parameters_.check(environment_);
-  check_requires_attribute();
+  check_resource_requires_fencing();
   if (const std::string mode = heartbeat_mode(host_); mode != "user")
     throw Failure(
         Ocf::installed,
-        std::string(kHeartbeatMode) + " is " + mode +
+        std::string(kHeartbeatModePath) + " is " + mode +
             ", not user: the kernel manages membership itself; `o2member sync` sets the mode before it creates the cluster");
-  const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
-  require_volume().check(parameters_.device, tree.name());
+  const ConfigfsCluster tree = ConfigfsCluster::find(host_, parameters_.configfs, parameters_.cluster);
+  read_volume_or_fail().check(parameters_.device, tree.name());
   const std::string pacemaker_name = meta_attribute(environment_, "on_node", tree.local_node());
   if (pacemaker_name != tree.local_node())
     throw Failure(Ocf::installed,
@@ -54,60 +55,64 @@ Ocf Agent::start() {
   parameters_.check(environment_);
   if (notification_.is_manual_call)
     fail(
-        "called by hand, without Pacemaker's list of the nodes that have the volume mounted: use `mount -t o2member`, or `o2member check` to see what is missing");
-  sync();
+        "the resource agent was called by hand, without Pacemaker's list of the nodes that have the volume mounted: use `mount -t o2member`, or `o2member check` to see what is missing");
+  sync_configfs_nodes();
   validate_all();
-  const ClusterTree tree = ClusterTree::find(host_, parameters_.configfs, parameters_.cluster);
-  Region region(host_, tree, require_volume().uuid, start_time_);
-  const auto guard = lock(region.uuid());
-  // The notification lists still contain nodes that were fenced in this transition. If such a node were
-  // linked, the mount would wait for it.
-  Names peers = minus(notification_.members(), {tree.local_node()});
+  const ConfigfsCluster tree = ConfigfsCluster::find(host_, parameters_.configfs, parameters_.cluster);
+  Region region(host_, tree, read_volume_or_fail().uuid, start_time_);
+  const auto guard = lock_volume(region.uuid());
+  // Pacemaker's node lists still contain nodes that were fenced in this transition. If such a node became a
+  // member, the mount would wait for a connection to the dead node.
+  Names peers = set_minus(notification_.expected_members(), {tree.local_node()});
   for (const auto& [node, state] : manager_.states_of(peers))
     if (state == NodeState::down) peers.erase(node);
   const bool mounted = find_mount(volume_device()).has_value();
   const bool in_use = mounted || region.in_use();
   if (!in_use) {
-    check_own_slot(host_, tree.local_node());
-    // udev points these links at the disk that appeared last, which may be a snapshot.
+    check_sbd_reads_own_slot(host_, tree.local_node());
+    // If several disks have the same UUID or label, udev points the by-uuid and by-label symlinks at the disk
+    // that appeared last, which may be a snapshot.
     if (is_within(parameters_.device, "/dev/disk/by-uuid") ||
         is_within(parameters_.device, "/dev/disk/by-label"))
       check_uuid_is_unique(host_, region.uuid());
-    check_no_other_users(tree, peers);
-    health(region.uuid()).remove_record();
+    check_only_peers_use_volume(tree, peers);
+    health_checker(region.uuid()).remove_record();
   }
   if (!mounted) make_mount_point();
   write_state_file(region.uuid());
   // The volume is already in use on this node (mounted manually or on another directory), so no member may be
   // removed.
   if (in_use) {
-    change_members(region, {}, minus(peers, region.members()));
+    change_members(region, {}, set_minus(peers, region.members()));
     if (!mounted) mount_volume();
     return Ocf::success;
   }
   try {
     region.join(peers);
-    mount_volume(make_poller(kMaxCibLag, [&] { remove_failed_starts(region); }));
+    mount_volume(make_poller(kMaxCibLag, [&] { unlink_nodes_whose_start_failed(region); }));
   } catch (const Failure&) {
-    // Report the original failure. If this cleanup fails too, the stop that follows repeats it.
-    if (host_.try_or_log([&] { region.leave(); }, "cleanup after the failed start: "))
+    // The error of the start is rethrown, and an error of this cleanup is only logged. Pacemaker runs the
+    // stop action next, which repeats the cleanup.
+    if (host_.run_and_log_failure([&] { region.leave(); },
+                                  "cannot remove the heartbeat region after the failed start: "))
       StateFile::remove(host_, parameters_.directory);
     throw;
   }
   return Ocf::success;
 }
 
-// The mount replays the journal of every node that is not linked, so omitting a node needs the same evidence
-// as unlinking it. A node without a slot has no journal to replay, but an unclean node may be taking a slot
+// Mounting replays the journal of every node that is not a member. A node may therefore be left out only if
+// Pacemaker confirms that the node was fenced or has stopped the volume. A node without an OCFS2 slot has no
+// journal to replay and needs no confirmation, unless it is unclean: an unclean node may be taking a slot
 // right now.
-void Agent::check_no_other_users(const ClusterTree& tree, const Names& peers) const {
+void Agent::check_only_peers_use_volume(const ConfigfsCluster& tree, const Names& peers) const {
   Names others;
   for (const auto& [node, number] : tree.nodes())
     if (node != tree.local_node() && !peers.contains(node)) others.insert(node);
-  for (const auto deadline = std::min(wait_deadline(), host_.now() + kMaxCibLag);;
+  for (const auto deadline = std::min(deadline_for_waiting(), host_.now() + kMaxCibLag);;
        host_.pause(kRetryInterval)) {
-    const auto unconfirmed = unconfirmed_nodes(others, {});
-    const auto slots = slot_holders(host_, parameters_.device);
+    const auto unconfirmed = nodes_not_confirmed_stopped(others, {});
+    const auto slots = nodes_in_slot_map(host_, parameters_.device);
     for (const long number : slots.value_or(std::set<long>{}))
       if (std::ranges::none_of(tree.nodes(), [&](const auto& node) { return node.second == number; }))
         fail(
@@ -116,8 +121,8 @@ void Agent::check_no_other_users(const ClusterTree& tree, const Names& peers) co
     std::string errors;
     for (const auto& [node, state] : unconfirmed)
       if (state == NodeState::unclean || !slots || slots->contains(tree.nodes().at(node)))
-        errors +=
-            (errors.empty() ? "" : "; ") + node + " may have the volume: " + unconfirmed_reason(node, state);
+        errors += (errors.empty() ? "" : "; ") + node +
+                  " may have the volume: " + may_still_write_reason(node, state);
     if (errors.empty()) return;
     if (host_.now() >= deadline) fail(errors);
   }
@@ -133,14 +138,15 @@ void Agent::make_mount_point() const {
   }
 }
 
-// The mount waits for a connection to each member, and Pacemaker retries all failed starts together. Without
-// this step, one node that cannot start would block the mount on all nodes. The node is linked again before
-// its next start.
-void Agent::remove_failed_starts(Region& region) const {
-  for (const std::string& node : manager_.start_failed_on(unconnected_peers(region), resource())) {
-    const auto slots = slot_holders(host_, parameters_.device);
+// The mount waits for an o2net connection to each member, and Pacemaker retries all failed starts together.
+// Without this function, one node that cannot start the volume would block the mount on all nodes. A removed
+// node becomes a member again before its next start.
+void Agent::unlink_nodes_whose_start_failed(Region& region) const {
+  for (const std::string& node :
+       manager_.nodes_where_start_failed(unconnected_peers(region), resource_id())) {
+    const auto slots = nodes_in_slot_map(host_, parameters_.device);
     if (!slots || slots->contains(region.tree().nodes().at(node))) continue;
-    host_.log("the start on " + node + " has failed; continuing the mount without that node");
+    host_.log("the start of the volume on " + node + " has failed; continuing the mount without that node");
     region.remove(node);
   }
 }
@@ -152,7 +158,7 @@ void Agent::mount_volume(const std::function<void()>& while_waiting) const {
   const CommandResult result = host_.run(argv, while_waiting);
   if (result.status != 0 || !find_mount(volume_device()))
     fail(result.error_text("mount of " + parameters_.device + " on " + parameters_.directory) +
-         mount_remedy(result.output));
+         mount_failure_hint(result.output));
 }
 
 }  // namespace o2member

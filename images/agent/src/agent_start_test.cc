@@ -325,7 +325,7 @@ TEST_F(Start, ContinuesWithoutAPeerWhoseStartFailed) {
   EXPECT_EQ(run("start"), Ocf::generic)
       << "node3 holds a slot, so its mount may continue after the failed start";
   host.slots.clear();
-  EXPECT_TRUE(exits_with("start", Ocf::success, "the start on node3 has failed"));
+  EXPECT_TRUE(exits_with("start", Ocf::success, "the start of the volume on node3 has failed"));
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 

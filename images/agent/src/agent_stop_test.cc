@@ -254,7 +254,7 @@ TEST_F(Monitor, SucceedsDuringAManualUmount) {
   started_with({"node2"});
   host.mounts.clear();
   EXPECT_EQ(run("monitor"), Ocf::not_running);
-  host.locks_taken = {"hand" + StateFile::key("/mnt")};
+  host.locks_taken = {"hand" + StateFile::encode_directory("/mnt")};
   EXPECT_EQ(run("monitor"), Ocf::not_running) << "the lock of a manual mount must not hide the stopped state";
   host.locks_taken = {StateFile::umount_lock_name("/mnt")};
   EXPECT_EQ(run("monitor"), Ocf::success);

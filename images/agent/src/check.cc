@@ -13,9 +13,9 @@ namespace o2member {
 namespace {
 
 constexpr Milliseconds kMaxHealthRecordAge{60'000};
-constexpr const char* kNodeManager = "ocfs2_nodemanager";
+constexpr const char* kNodeManagerModule = "ocfs2_nodemanager";
 
-/// `remedy` is the shell command that fixes the problem.
+/// Throws Failure with `text`, followed on a new line by `remedy`, the shell command that fixes the problem.
 [[noreturn]] void fail_with_remedy(const std::string& text, const std::string& remedy) {
   fail(text + "\n    " + remedy);
 }
@@ -39,60 +39,63 @@ Check::Check(Host& host, GetNodes get_nodes, CheckOptions options, ProbePort pro
       options_(std::move(options)),
       probe_port_(std::move(probe_port)),
       resolve_(std::move(resolve)),
-      device_given_(!options_.device.empty()),
+      user_named_device_(!options_.device.empty()),
       crm_(host) {}
 
 bool Check::check_this_node(const Print& print) {
   run_check("modules", &Check::check_modules);
   run_check("heartbeat", &Check::check_heartbeat);
   run_check("corosync", &Check::check_corosync);
-  // The rest follows from it.
+  // The remaining checks need corosync's node list, which check_corosync() has stored in nodes_ if corosync
+  // responded.
   if (nodes_) {
-    run_check("manager", &Check::check_manager);
+    run_check("manager", &Check::check_cluster_manager);
     run_check("sbd", &Check::check_sbd);
-    if (pacemaker_name_) run_check("fencing", &Check::check_fencing);
+    if (pacemaker_node_name_) run_check("fencing", &Check::check_fencing);
     const bool has_volume = run_check("volume", &Check::check_volume);
     run_check("network", &Check::check_network);
     if (has_volume) run_check("mount", &Check::check_mount);
   }
-  if (!ready_.empty()) print(own_name() + ": ready: " + joined(ready_, ", ") + "\n");
-  for (const std::string& text : missing_) print(own_name() + ": MISSING " + text + "\n");
-  return missing_.empty();
+  if (!passed_checks_.empty()) print(local_node_name() + ": ready: " + joined(passed_checks_, ", ") + "\n");
+  for (const std::string& text : failed_checks_) print(local_node_name() + ": MISSING " + text + "\n");
+  return failed_checks_.empty();
 }
 
 bool Check::run_check(const std::string& topic, std::string (Check::*check)()) {
   try {
     const std::string note = (this->*check)();
-    ready_.push_back(note.empty() ? topic : topic + " (" + note + ")");
+    passed_checks_.push_back(note.empty() ? topic : topic + " (" + note + ")");
     return true;
   } catch (const Failure& failure) {
-    missing_.push_back(topic + ": " + failure.what());
+    failed_checks_.push_back(topic + ": " + failure.what());
     return false;
   }
 }
 
 std::string Check::check_modules() {
-  if (host_.read(kHeartbeatMode)) return {};
+  if (host_.read(kHeartbeatModePath)) return {};
   const std::string release = host_.read_trimmed("/proc/sys/kernel/osrelease");
-  const CommandResult modinfo = host_.run({"modinfo", "-F", "version", kNodeManager});
+  const CommandResult modinfo = host_.run({"modinfo", "-F", "version", kNodeManagerModule});
   if (modinfo.status != 0 || trimmed(modinfo.output).empty())
     fail_with_remedy(
         "Linux " + release + " has no modules that support OCFS2 membership from a cluster manager",
         "apt install ./ocfs2-membership-dkms_*.deb linux-headers-" + release);
-  if (host_.is_directory(std::string("/sys/module/") + kNodeManager))
+  if (host_.is_directory(std::string("/sys/module/") + kNodeManagerModule))
     fail_with_remedy("the kernel's own modules are loaded, not those of ocfs2-membership-dkms", "reboot");
-  const CommandResult loaded = host_.run({"modprobe", "-a", kNodeManager, "ocfs2_stack_o2cb", "ocfs2"});
+  const CommandResult loaded = host_.run({"modprobe", "-a", kNodeManagerModule, "ocfs2_stack_o2cb", "ocfs2"});
   if (loaded.output.find("Key was rejected") != std::string::npos)
     fail_with_remedy("Secure Boot refuses the modules: their key is not enrolled",
                      "mokutil --import /var/lib/dkms/mok.pub && reboot");
-  if (!host_.read(kHeartbeatMode)) fail("the modules cannot be loaded: " + trimmed(loaded.output));
+  if (!host_.read(kHeartbeatModePath))
+    fail("the OCFS2 kernel modules cannot be loaded: " + trimmed(loaded.output));
   return {};
 }
 
-// The first start of a volume sets the mode. Only an existing cluster in configfs can prevent that.
+// A heartbeat mode other than "user" is a problem only if configfs already has a cluster. Otherwise the agent
+// sets the mode when it first starts a volume.
 std::string Check::check_heartbeat() {
-  const std::string mode = trimmed(host_.read(kHeartbeatMode).value_or("user"));
-  const Names clusters = clusters_below(host_, kConfigfs);
+  const std::string mode = trimmed(host_.read(kHeartbeatModePath).value_or("user"));
+  const Names clusters = list_clusters(host_, kConfigfsClusterDir);
   if (mode == "user" || clusters.empty()) return {};
   fail_with_remedy("the heartbeat mode is " + mode + ", and cluster " + joined(clusters, ", ") + " uses it",
                    "systemctl disable --now ocfs2 o2cb");
@@ -104,29 +107,32 @@ std::string Check::check_corosync() {
   } catch (const Failure& failure) {
     fail_with_remedy(failure.what(), "systemctl enable --now corosync");
   }
-  check_nodes(*nodes_);
+  validate_corosync_nodes(*nodes_);
   for (const ClusterNode& node : nodes_->nodes)
     if (resolve_(node.address).starts_with("127."))
       fail(node.name + " has the address " + node.address +
            ", which other nodes cannot reach: set nodelist in /etc/corosync/corosync.conf");
-  const Names clusters = clusters_below(host_, kConfigfs);
-  if (clusters.empty() || clusters.contains(cluster())) return {};
-  fail_with_remedy("the kernel has cluster " + joined(clusters, ", ") + ", and corosync has " + cluster(),
-                   "systemctl disable --now ocfs2 o2cb");
+  const Names clusters = list_clusters(host_, kConfigfsClusterDir);
+  if (clusters.empty() || clusters.contains(cluster_name())) return {};
+  fail_with_remedy(
+      "the kernel has cluster " + joined(clusters, ", ") + ", and corosync has " + cluster_name(),
+      "systemctl disable --now ocfs2 o2cb");
 }
 
-std::string Check::check_manager() {
-  pacemaker_name_ = crm_.own_node();
-  if (pacemaker_name_) {
-    if (const std::string blocker = crm_.query_status("", *pacemaker_name_).blocker; !blocker.empty())
-      fail(blocker);
+std::string Check::check_cluster_manager() {
+  pacemaker_node_name_ = crm_.local_pacemaker_name();
+  if (pacemaker_node_name_) {
+    if (const std::string unavailable_reason =
+            crm_.query_status("", *pacemaker_node_name_).unavailable_reason;
+        !unavailable_reason.empty())
+      fail(unavailable_reason);
     return {};
   }
-  if (Health(host_, kWatchHealthRecord, {}).is_older_than(kMaxHealthRecordAge))
+  if (HealthChecker(host_, kWatchHealthRecordName, {}).last_check_is_older_than(kMaxHealthRecordAge))
     fail_with_remedy("`o2member watch` hangs or has exited",
                      "systemctl kill -s KILL o2member-watch; systemctl start o2member-watch");
   // Without Pacemaker, the volume can be mounted once the watch has made this node a member.
-  if (members().contains(own_name())) return {};
+  if (volume_members().contains(local_node_name())) return {};
   fail_with_remedy(
       "Pacemaker is not running here, and `o2member watch` has not made this node a member of a volume",
       "systemctl enable --now pacemaker");
@@ -143,12 +149,12 @@ std::string Check::check_sbd() {
   if (pid.empty() || !host_.is_directory("/proc/" + pid))
     fail_with_remedy("sbd is not running, so a fence message would not reset this node",
                      "systemctl enable sbd && systemctl restart corosync pacemaker");
-  check_own_slot(host_, own_name());
+  check_sbd_reads_own_slot(host_, local_node_name());
   return {};
 }
 
 std::string Check::check_fencing() {
-  const Xml status(host_.run(kShowNodes).output);
+  const Xml status(host_.run(kCrmMonNodesCommand).output);
   if (status.get("summary/cluster_options/@stonith-enabled") == "false")
     fail_with_remedy("fencing is disabled in Pacemaker, so a failed node would never be recovered",
                      "crm_attribute --name stonith-enabled --update true");
@@ -181,7 +187,7 @@ std::string Check::check_fencing() {
 
 std::string Check::check_volume() {
   // Check the disks first, because the reads below would block on a hung disk.
-  for (const Mount& mount : shared_mounts(host_))
+  for (const Mount& mount : clustered_ocfs2_mounts(host_))
     if (const std::string error = disk_error(host_, mount); !error.empty())
       fail(error + ": restore the paths to the disk, or reset this node");
   if (options_.device.empty()) find_volume();
@@ -189,7 +195,7 @@ std::string Check::check_volume() {
   if (!host_.block_device(device)) fail(device + " is not a block device on this node");
   const auto volume = Volume::read(host_, device);
   if (!volume) fail_with_remedy(device + " holds no OCFS2 volume", mkfs_command(device));
-  volume->check(device, cluster());
+  volume->check(device, cluster_name());
   if (!options_.uuid.empty() && options_.uuid != volume->uuid)
     fail(device + " is a different volume on this node: use a path in /dev/disk/by-uuid or /dev/disk/by-id");
   options_.uuid = volume->uuid;
@@ -198,21 +204,24 @@ std::string Check::check_volume() {
 }
 
 std::string Check::check_mount() {
-  for (const Mount& mount : shared_mounts(host_)) {
+  for (const Mount& mount : clustered_ocfs2_mounts(host_)) {
     if (read_uuid(host_, mount.source) != options_.uuid) continue;
-    const std::string holders = Holders::of(host_, {.device = mount.source, .number = mount.device}).text();
+    const std::string holders =
+        VolumeHolders::find(host_, {.device_path = mount.source, .major_minor = mount.major_minor})
+            .description();
     return "on " + mount.point + (holders.empty() ? "" : ", used by " + holders);
   }
   const std::string text = options_.device + " is not mounted";
-  if (!pacemaker_name_) fail_with_remedy(text, "mount -t ocfs2 " + options_.device + " DIRECTORY");
+  if (!pacemaker_node_name_) fail_with_remedy(text, "mount -t ocfs2 " + options_.device + " DIRECTORY");
   for (const ManagedVolume& managed : crm_.volumes()) {
     if (read_uuid(host_, managed.device) != options_.uuid) continue;
-    const CrmStatus view = crm_.query_status(managed.primitive, *pacemaker_name_);
+    const CrmStatus view = crm_.query_status(managed.primitive, *pacemaker_node_name_);
     if (view.failures.empty())
       fail_with_remedy(text, "mount -t o2member " + managed.device + " " + managed.directory);
     fail_with_remedy(
-        text + ", because its " + view.failures.back().task + " has failed: " + view.failures.back().reason,
-        "crm_resource --cleanup --resource " + managed.primitive + " --node " + *pacemaker_name_);
+        text + ", because its " + view.failures.back().action_name +
+            " has failed: " + view.failures.back().reason,
+        "crm_resource --cleanup --resource " + managed.primitive + " --node " + *pacemaker_node_name_);
   }
   fail_with_remedy(text, "mount -t o2member -o everywhere " + options_.device + " DIRECTORY");
 }
@@ -226,28 +235,32 @@ void Check::find_volume() {
       found.emplace(uuid, device);
   if (found.size() > 1)
     fail("there are several OCFS2 volumes on this node: pass the device to check as an argument");
-  if (found.empty() && !options_.uuid.empty()) fail("no disk here holds the volume " + options_.uuid);
-  if (found.empty()) fail_with_remedy("no disk here holds an OCFS2 volume", mkfs_command("DEVICE"));
+  if (found.empty() && !options_.uuid.empty())
+    fail("no disk on this node holds the OCFS2 volume with UUID " + options_.uuid);
+  if (found.empty()) fail_with_remedy("no disk on this node holds an OCFS2 volume", mkfs_command("DEVICE"));
   options_.device = found.begin()->second;
 }
 
 std::string Check::check_network() {
-  const Names connected = members();
-  if (connected.contains(own_name())) {
-    const Names linked = minus(connected, {own_name()});
-    const Names unconnected =
-        minus(linked, Connections::to(host_, ClusterTree::find(host_, kConfigfs, cluster()), linked).working);
+  const Names connected = volume_members();
+  if (connected.contains(local_node_name())) {
+    const Names linked = set_minus(connected, {local_node_name()});
+    const Names unconnected = set_minus(
+        linked, O2netConnections::read_for_peers(
+                    host_, ConfigfsCluster::find(host_, kConfigfsClusterDir, cluster_name()), linked)
+                    .working);
     if (!unconnected.empty())
       fail("OCFS2 has no working connection to " + joined(unconnected, ", ") + ": check corosync link " +
            std::to_string(options_.link) + " and TCP port " + std::to_string(options_.port) +
-           ", or fence one side");
+           ", or fence the node at one end of the connection");
   }
-  // Members are not probed, because the kernel logs an error when a member connects a second time.
+  // The TCP port of a volume member is not probed, because its kernel logs an error when this node opens a
+  // second connection.
   for (const ClusterNode& node : peers()) {
     if (connected.contains(node.name)) continue;
     if (const std::string error = probe_port_(resolve_(node.address), options_.port); !error.empty())
       fail(node.name + " (" + node.address + ") cannot be reached on TCP port " +
-           std::to_string(options_.port) + ", which its firewall must allow: " + error);
+           std::to_string(options_.port) + ", which the firewall of that node must allow: " + error);
   }
   return {};
 }
@@ -257,7 +270,7 @@ bool Check::check_other_nodes(const Print& print) {
                         std::to_string(options_.link) + " --port " + std::to_string(options_.port);
   if (!options_.cluster.empty()) command += " --cluster " + shell_quoted(options_.cluster);
   if (!options_.uuid.empty()) command += " --uuid " + options_.uuid;
-  if (device_given_) command += " " + shell_quoted(options_.device);
+  if (user_named_device_) command += " " + shell_quoted(options_.device);
   bool ready = true;
   for (const ClusterNode& node : nodes_ ? peers() : std::vector<ClusterNode>{}) {
     const std::string& target = resolve_(node.name).empty() ? node.address : node.name;
@@ -272,32 +285,32 @@ bool Check::check_other_nodes(const Print& print) {
   return ready;
 }
 
-std::string Check::own_name() const {
+std::string Check::local_node_name() const {
   if (nodes_)
     for (const ClusterNode& node : nodes_->nodes)
-      if (node.id == nodes_->own) return node.name;
+      if (node.id == nodes_->local_node_id) return node.name;
   return trimmed(host_.read("/proc/sys/kernel/hostname").value_or("this node"));
 }
 
-Names Check::members() {
+Names Check::volume_members() {
   Names members;
-  for (const std::string& uuid : regions_of(host_, std::string(kConfigfs) + "/" + cluster()))
-    if (const auto region = Region::find(host_, kConfigfs, uuid)) members.merge(region->members());
+  for (const std::string& uuid : list_regions(host_, std::string(kConfigfsClusterDir) + "/" + cluster_name()))
+    if (const auto region = Region::find(host_, kConfigfsClusterDir, uuid)) members.merge(region->members());
   return members;
 }
 
 std::string Check::mkfs_command(const std::string& device) const {
   return "mkfs.ocfs2 -N " + std::to_string(std::max<size_t>(8, nodes_ ? nodes_->nodes.size() : 0)) +
-         " --cluster-stack=o2cb --cluster-name=" + cluster() + " " + device;
+         " --cluster-stack=o2cb --cluster-name=" + cluster_name() + " " + device;
 }
 
-std::string Check::cluster() const {
+std::string Check::cluster_name() const {
   return options_.cluster.empty() && nodes_ ? nodes_->cluster : options_.cluster;
 }
 
 std::vector<ClusterNode> Check::peers() const {
   std::vector<ClusterNode> peers = nodes_->nodes;
-  std::erase_if(peers, [this](const ClusterNode& node) { return node.id == nodes_->own; });
+  std::erase_if(peers, [this](const ClusterNode& node) { return node.id == nodes_->local_node_id; });
   return peers;
 }
 

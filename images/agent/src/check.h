@@ -7,9 +7,9 @@
 
 namespace o2member {
 
-struct CheckOptions : SyncOptions {
-  std::string device;  ///< empty: the only OCFS2 volume that this node sees
-  std::string uuid;    ///< the expected volume; empty: any
+struct CheckOptions : O2cbClusterOptions {
+  std::string device;  ///< the device to check; if empty, the only OCFS2 volume that this node sees
+  std::string uuid;    ///< the UUID that the volume must have; if empty, any is accepted
 };
 
 /// Checks that a volume is mounted and would be recovered after a node failure. Loads the kernel modules, and
@@ -29,12 +29,13 @@ class Check {
   bool check_other_nodes(const Print& print);
 
  private:
-  /// Runs one check and records its result. `check` returns an optional note, or throws Failure.
+  /// Runs one check and records its result under `topic`. Returns whether it passed. The method `check`
+  /// throws Failure if it finds a problem, and may otherwise return a note for the output.
   bool run_check(const std::string& topic, std::string (Check::*check)());
   std::string check_modules();
   std::string check_heartbeat();
   std::string check_corosync();
-  std::string check_manager();
+  std::string check_cluster_manager();
   std::string check_sbd();
   std::string check_fencing();
   std::string check_volume();
@@ -42,11 +43,11 @@ class Check {
   std::string check_network();
   void find_volume();
   /// Returns this node's name in corosync, or else its host name.
-  std::string own_name() const;
-  /// Returns the nodes that are linked to any volume in configfs.
-  Names members();
+  std::string local_node_name() const;
+  /// Returns the nodes that are members of at least one volume, according to configfs on this node.
+  Names volume_members();
   std::string mkfs_command(const std::string& device) const;
-  std::string cluster() const;
+  std::string cluster_name() const;
   std::vector<ClusterNode> peers() const;
 
   Host& host_;
@@ -54,12 +55,14 @@ class Check {
   CheckOptions options_;
   ProbePort probe_port_;
   ConfigfsSync::Resolve resolve_;
-  const bool device_given_;  ///< the user named the device, so that path must exist on every node
+  /// If the user has named a device, the checks on the other nodes use the same path.
+  const bool user_named_device_;
   Crm crm_;
   std::optional<ClusterNodes> nodes_;
-  std::optional<std::string> pacemaker_name_;  ///< set only if Pacemaker runs on this node
-  std::vector<std::string> ready_;
-  std::vector<std::string> missing_;
+  /// Pacemaker's name for this node; nullopt if Pacemaker does not run here.
+  std::optional<std::string> pacemaker_node_name_;
+  std::vector<std::string> passed_checks_;
+  std::vector<std::string> failed_checks_;
 };
 
 }  // namespace o2member

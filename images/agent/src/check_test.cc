@@ -10,7 +10,7 @@ namespace {
 
 struct FakeNodes {
   ClusterNodes nodes{
-      .cluster = "lab", .nodes = {{"node1", 1, "10.77.0.1"}, {"node2", 2, "10.77.0.2"}}, .own = 1};
+      .cluster = "lab", .nodes = {{"node1", 1, "10.77.0.1"}, {"node2", 2, "10.77.0.2"}}, .local_node_id = 1};
   std::string failure;
   ClusterNodes operator()(int /*link*/) const {
     if (!failure.empty()) throw Failure(Ocf::installed, failure);
@@ -65,7 +65,7 @@ TEST_F(CheckTest, PrintsOneLineForAReadyNode) {
 
 TEST_F(CheckTest, ShowsTheLastSuccessfulFencing) {
   host.intercept([&](const Argv& argv) -> FakeHost::MaybeResult {
-    if (argv != kShowNodes) return std::nullopt;
+    if (argv != kCrmMonNodesCommand) return std::nullopt;
     return CommandResult{
         0,
         "<pacemaker-result><fence_history><fence_event action=\"reboot\" target=\"node2\" status=\"success\" completed=\"2026-12-18 15:31:04Z\"/></fence_history></pacemaker-result>"};
@@ -74,7 +74,7 @@ TEST_F(CheckTest, ShowsTheLastSuccessfulFencing) {
 }
 
 TEST_F(CheckTest, SuggestsThePackageIfModulesAreMissing) {
-  host.files.erase(kHeartbeatMode);
+  host.files.erase(kHeartbeatModePath);
   host.command_results["modinfo"] = {0, "\n"};
   EXPECT_THAT(check(), HasSubstr("node1: MISSING modules: Linux 6.12.121+deb12-amd64 has no modules"));
   EXPECT_THAT(
@@ -84,7 +84,7 @@ TEST_F(CheckTest, SuggestsThePackageIfModulesAreMissing) {
 }
 
 TEST_F(CheckTest, SuggestsARebootIfStockModulesAreLoaded) {
-  host.files.erase(kHeartbeatMode);
+  host.files.erase(kHeartbeatModePath);
   host.command_results["modinfo"] = {0, "0.1\n"};
   host.add_directory("/sys/module/ocfs2_nodemanager");
   EXPECT_THAT(check(), HasSubstr("MISSING modules: the kernel's own modules are loaded"));
@@ -92,14 +92,14 @@ TEST_F(CheckTest, SuggestsARebootIfStockModulesAreLoaded) {
 }
 
 TEST_F(CheckTest, LoadsModulesThatAreNotLoaded) {
-  host.files.erase(kHeartbeatMode);
+  host.files.erase(kHeartbeatModePath);
   host.command_results["modinfo"] = {0, "0.1\n"};
   host.command_results["modprobe"] = {
       1, "modprobe: ERROR: could not insert 'ocfs2': Key was rejected by service"};
   EXPECT_THAT(check(), HasSubstr("mokutil --import"));
   host.intercept([&](const Argv& argv) -> FakeHost::MaybeResult {
     if (argv[0] != "modprobe") return std::nullopt;
-    host.files[kHeartbeatMode] = "disk\n";
+    host.files[kHeartbeatModePath] = "disk\n";
     return CommandResult{0, ""};
   });
   host.forget_cluster("lab");
@@ -107,7 +107,7 @@ TEST_F(CheckTest, LoadsModulesThatAreNotLoaded) {
 }
 
 TEST_F(CheckTest, ReportsDiskHeartbeatInUse) {
-  host.files[kHeartbeatMode] = "disk\n";
+  host.files[kHeartbeatModePath] = "disk\n";
   EXPECT_THAT(check(), HasSubstr("MISSING heartbeat: the heartbeat mode is disk, and cluster lab uses it"));
 }
 

@@ -9,7 +9,7 @@ namespace o2member {
 
 namespace {
 
-std::string find_blocker(const Xml& status, const std::string& node) {
+std::string node_unavailable_reason(const Xml& status, const std::string& node) {
   if (status.get("summary/current_dc/@present") != "true")
     return "Pacemaker has not elected a designated controller (DC)";
   if (status.get("summary/current_dc/@with_quorum") != "true") return "there is no quorum";
@@ -30,29 +30,30 @@ Xml parse_xml(const std::string& text) {
   return xml;
 }
 
-std::string constraint(const ManagedVolume& volume, const std::string& operation,
-                       const std::string& expressions) {
-  const std::string id = volume.constraint();
+std::string ban_constraint_xml(const ManagedVolume& volume, const std::string& operation,
+                               const std::string& expressions) {
+  const std::string id = volume.constraint_id();
   return "<rsc_location id=\"" + id + "\" rsc=\"" + volume.id + "\"><rule id=\"" + id +
          "-rule\" score=\"-INFINITY\" boolean-op=\"" + operation + "\">" + expressions +
          "</rule></rsc_location>";
 }
 
-std::string expression(const ManagedVolume& volume, const std::string& operation,
-                       const std::string& value_attribute) {
-  return "<expression id=\"" + volume.constraint() + "-" + operation + "\" attribute=\"" +
-         volume.request_attribute() + "\" operation=\"" + operation + "\"" + value_attribute + "/>";
+std::string rule_expression_xml(const ManagedVolume& volume, const std::string& operation,
+                                const std::string& value_attribute) {
+  return "<expression id=\"" + volume.constraint_id() + "-" + operation + "\" attribute=\"" +
+         volume.mount_request_attribute() + "\" operation=\"" + operation + "\"" + value_attribute + "/>";
 }
 
 }  // namespace
 
-std::string ManagedVolume::opt_in_constraint() const {
-  return o2member::constraint(
-      *this, "or", expression(*this, "not_defined", "") + expression(*this, "ne", " value=\"mounted\""));
+std::string ManagedVolume::opt_in_constraint_xml() const {
+  return ban_constraint_xml(
+      *this, "or",
+      rule_expression_xml(*this, "not_defined", "") + rule_expression_xml(*this, "ne", " value=\"mounted\""));
 }
 
-std::string ManagedVolume::opt_out_constraint() const {
-  return o2member::constraint(*this, "and", expression(*this, "eq", " value=\"unmounted\""));
+std::string ManagedVolume::opt_out_constraint_xml() const {
+  return ban_constraint_xml(*this, "and", rule_expression_xml(*this, "eq", " value=\"unmounted\""));
 }
 
 std::vector<ManagedVolume> managed_volumes(const Xml& cib) {
@@ -71,15 +72,15 @@ std::vector<ManagedVolume> managed_volumes(const Xml& cib) {
             strip_trailing_slash(primitive.get("instance_attributes/nvpair[@name='directory']/@value")),
         .options = primitive.get("instance_attributes/nvpair[@name='options']/@value"),
         .cloned = !primitive.all("ancestor::clone").empty()});
-    volume.has_constraint = ids.contains(volume.constraint());
-    volume.start_blocked = ids.contains(volume.start_block_id());
+    volume.has_location_constraint = ids.contains(volume.constraint_id());
+    volume.held_stopped = ids.contains(volume.hold_stopped_attributes_id());
   }
   return volumes;
 }
 
-std::optional<std::string> Crm::own_node() {
+std::optional<std::string> Crm::local_pacemaker_name() {
   const CommandResult result = host_.run({"crm_node", "--name"});
-  if (result.status == kCrmDisconnected || result.status == kCommandNotFound) return std::nullopt;
+  if (result.status == kCrmExitDisconnected || result.status == kExitCommandNotFound) return std::nullopt;
   if (result.status != 0) fail(result.error_text("crm_node"));
   return trimmed(result.output);
 }
@@ -96,19 +97,19 @@ Xml Crm::cib() {
 
 bool Crm::create(const std::string& section, const std::string& xml) {
   const CommandResult result = host_.run({"cibadmin", "--create", "--scope", section, "--xml-text", xml});
-  if (result.status != 0 && result.status != kCrmExists)
+  if (result.status != 0 && result.status != kCrmExitAlreadyExists)
     fail("Pacemaker rejected " + xml + ": " + trimmed(result.output));
   return result.status == 0;
 }
 
-std::string Crm::attribute(const std::string& node, const std::string& name) {
+std::string Crm::node_attribute(const std::string& node, const std::string& name) {
   for (const Xml& pair : cib().all("status/node_state/transient_attributes//nvpair"))
     if (pair.get("ancestor::node_state/@uname") == node && pair.get("@name") == name)
       return pair.get("@value");
   return {};
 }
 
-void Crm::set_attribute(const std::string& node, const std::string& name, const std::string& value) {
+void Crm::set_node_attribute(const std::string& node, const std::string& name, const std::string& value) {
   std::vector<std::string> argv = {"crm_attribute",
                                    "--node",
                                    node,
@@ -123,14 +124,14 @@ void Crm::set_attribute(const std::string& node, const std::string& name, const 
 
 CrmStatus Crm::query_status(const std::string& primitive, const std::string& node, const CrmStatus& before) {
   const Xml status = parse_xml(run({"crm_mon", "--one-shot", "--output-as=xml"}));
-  CrmStatus view{.blocker = find_blocker(status, node), .failures = {}};
+  CrmStatus view{.unavailable_reason = node_unavailable_reason(status, node), .failures = {}};
   for (const Xml& failure : status.all("failures/failure")) {
-    FailedAction action{.task = failure.get("@task"),
+    FailedAction action{.action_name = failure.get("@task"),
                         .reason = failure.get("@exitreason"),
-                        .key = failure.get("concat(@op_key, ' ', @call, ' ', @last-rc-change)")};
+                        .failure_id = failure.get("concat(@op_key, ' ', @call, ' ', @last-rc-change)")};
     if (action.reason.empty()) action.reason = failure.get("concat(@task, ': ', @exitstatus, ', ', @status)");
-    if (failure.get("@node") == node && action.key.starts_with(primitive + "_") &&
-        std::ranges::count(before.failures, action.key, &FailedAction::key) == 0)
+    if (failure.get("@node") == node && action.failure_id.starts_with(primitive + "_") &&
+        std::ranges::count(before.failures, action.failure_id, &FailedAction::failure_id) == 0)
       view.failures.push_back(action);
   }
   return view;
@@ -151,7 +152,7 @@ Names Crm::dependent_resources(const std::string& id, const std::string& node) {
   Names stopped;
   for (const Xml& action : parse_xml(output).all(".//rsc_action[@action != 'start']"))
     if (action.get("@source | @node[not(../@source)]") == node)
-      stopped.insert(without_instance(action.get("@resource")));
+      stopped.insert(strip_clone_suffix(action.get("@resource")));
   for (const ManagedVolume& volume : managed_volumes(parse_xml(cib)))
     if (volume.id == id) stopped.erase(volume.primitive);
   return stopped;

@@ -7,10 +7,11 @@ namespace o2member {
 
 namespace {
 
-// Effectively unlimited, because Pacemaker kills an agent that exceeds stonith-timeout.
+// The fence agent needs no real timeout of its own, because Pacemaker kills it after stonith-timeout. One
+// hour stands for "unlimited".
 constexpr std::chrono::hours kFenceAgentTimeout{1};
 
-constexpr const char* kMetadata = R"(<?xml version="1.0" ?>
+constexpr const char* kFenceAgentMetadataXml = R"(<?xml version="1.0" ?>
 <resource-agent name="fence_o2sbd" shortdesc="sbd fencing that verifies the message on disk">
 <longdesc>Fences a node by writing a message to the disks of sbd(8). Succeeds only if the message was read back and is still there
 after msgwait. Other agents rely on `sbd message`, which succeeds even if the message could not be written.</longdesc>
@@ -52,17 +53,17 @@ Environment parse_options(const std::string& options) {
 
 }  // namespace
 
-int fence_agent(Host& host, const std::string& options, std::string& output, const GetMembers& members) {
+int run_fence_agent(Host& host, const std::string& options, std::string& output, const GetMembers& members) {
   const Environment settings = parse_options(options);
   const std::string action = value_of(settings, "action", "reboot");
   if (action == "metadata") {
-    output = kMetadata;
+    output = kFenceAgentMetadataXml;
     return 0;
   }
   try {
     const auto disks = sbd_disks(host, {{"SBD_DEVICE", value_of(settings, "devices")}});
     if (action == "list" || action == "monitor") {
-      const Names nodes = sbd_nodes(host, disks);
+      const Names nodes = nodes_with_sbd_slot(host, disks);
       if (action == "list") output = joined(nodes, "\n") + "\n";
       return 0;
     }

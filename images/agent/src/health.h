@@ -10,12 +10,14 @@
 namespace o2member {
 
 /// The state of OCFS2's (o2net) TCP connections to a set of peers.
-struct Connections {
+struct O2netConnections {
   Names working;
-  Names stalled;  ///< established, but sent data is not acknowledged
-  Names absent;   ///< no connection; normal for a node that has not mounted yet or has just rebooted
+  Names stalled;  ///< peers whose connection is established, but that acknowledge no data
+  /// Peers without a connection. That is normal for a node that has not mounted the volume yet or has just
+  /// rebooted.
+  Names absent;
 
-  static Connections to(Host& host, const ClusterTree& tree, const Names& peers);
+  static O2netConnections read_for_peers(Host& host, const ConfigfsCluster& tree, const Names& peers);
 };
 
 /// Returns whether the kernel has removed the disk of a mount. This is final: a disk that comes back is a new
@@ -25,50 +27,55 @@ bool disk_is_gone(Host& host, const Mount& mount);
 /// cluster lock, and waits at most 10 s.
 std::string disk_error(Host& host, const Mount& mount);
 /// Returns one mount for each cluster-mounted (not local) OCFS2 volume.
-std::vector<Mount> shared_mounts(Host& host);
+std::vector<Mount> clustered_ocfs2_mounts(Host& host);
 
-/// Checks disks and connections, and decides when this node must be fenced. A record in /run keeps the start
-/// time of each problem between checks.
-class Health {
+/// Checks this node's disks and o2net connections, and decides when this node must be fenced. Between checks,
+/// a file in /run (the health record) keeps the time at which each problem began.
+class HealthChecker {
  public:
-  /// `timeout` is how long a problem may last. A timeout of 0 disables the checks.
-  Health(Host& host, const std::string& record_name, Milliseconds timeout)
-      : host_(host), path_(kRunDir + record_name + ".health"), timeout_(timeout) {}
+  /// `timeout` is how long a disk or connection may hang before this node must be fenced. A timeout of 0
+  /// disables the checks.
+  HealthChecker(Host& host, const std::string& record_name, Milliseconds timeout)
+      : host_(host), record_path_(kRunDir + record_name + ".health"), stall_timeout_(timeout) {}
 
-  /// Logs any problem. Returns the reason why this node must be fenced, or an empty string.
-  std::string check(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers,
+  /// Checks the disks of `mounts` and the connections to `peers`, and logs any problem. Returns the reason
+  /// why this node must be fenced, or an empty string.
+  std::string check(const std::vector<Mount>& mounts, const ConfigfsCluster& tree, const Names& peers,
                     const GetMembers& members);
   /// Returns whether the last check() found that this node must be fenced.
   bool has_fatal_error() const { return read_record().contains("fatal"); }
-  /// Returns whether a check has run, and the last one is older than `time`.
-  bool is_older_than(Milliseconds time) const {
+  /// Returns whether the last check ran more than `max_age` ago. Returns false if no check has run.
+  bool last_check_is_older_than(Milliseconds max_age) const {
     const Timestamps timestamps = read_record();
-    return timestamps.contains("look") && host_.now() - timestamps.at("look") > time;
+    return timestamps.contains("look") && host_.now() - timestamps.at("look") > max_age;
   }
-  void remove_record() const { host_.remove_file(path_); }
+  void remove_record() const { host_.remove_file(record_path_); }
 
  private:
   Timestamps read_record() const;
-  /// Records that this check has found `key`. Returns for how long consecutive checks have found it.
-  Clock::duration track_duration(const std::string& key);
-  /// Logs a problem, or makes it fatal once it has lasted for `fence_after`.
+  /// Records that the current check has observed the condition named `key`. Returns for how long consecutive
+  /// checks have observed that condition.
+  Clock::duration track_condition_duration(const std::string& key);
+  /// Logs a problem. Once the problem has lasted for `fence_after`, records it as the reason why this node
+  /// must be fenced.
   void report_problem(const std::string& key, const std::string& text,
                       std::optional<Milliseconds> fence_after);
-  /// The disks of `mounts` show which peers use the volumes. If `mounts` is empty, all peers count as users.
-  void check_connections(const std::vector<Mount>& mounts, const ClusterTree& tree, const Names& peers);
+  /// Reports broken connections to the peers that use a volume. The slot maps and heartbeats on the disks of
+  /// `mounts` show which peers these are. If `mounts` is empty, all peers are assumed to use a volume.
+  void check_connections(const std::vector<Mount>& mounts, const ConfigfsCluster& tree, const Names& peers);
 
   Host& host_;
-  const std::string path_;
-  const Milliseconds timeout_;
-  Timestamps previous_;  ///< the problems that the previous check found, with their start times
-  Timestamps current_;   ///< the problems that the current check has found, with their start times
+  const std::string record_path_;
+  const Milliseconds stall_timeout_;
+  Timestamps previous_problems_;  ///< the problems that the previous check found, with their start times
+  Timestamps current_problems_;   ///< the problems that the current check has found, with their start times
   std::string fatal_error_;
 };
 
-inline constexpr const char* kWatchHealthRecord = "watch";
+inline constexpr const char* kWatchHealthRecordName = "watch";
 
 /// Runs one health check of all volumes for `o2member watch`. Resets this node if it must be fenced.
-void check_health_or_reset(Host& host, const ClusterTree& tree, Milliseconds timeout,
-                           const GetMembers& members);
+void reset_node_if_unhealthy(Host& host, const ConfigfsCluster& tree, Milliseconds timeout,
+                             const GetMembers& members);
 
 }  // namespace o2member

@@ -74,8 +74,8 @@ int timeouts_until_reset(int own, const std::map<int, int>& unanswered,
   host.add_mount("/mnt");
   host.set_connections(unanswered);
   for (int timeouts = 0; timeouts < 9; ++timeouts, host.pause(seconds(120))) {
-    check_health_or_reset(host, ClusterTree::find(host, kRoot, "lab"), seconds(120),
-                          [&] { return in_corosync; });
+    reset_node_if_unhealthy(host, ConfigfsCluster::find(host, kRoot, "lab"), seconds(120),
+                            [&] { return in_corosync; });
     if (host.fenced) return timeouts > 0 ? timeouts : -1;
   }
   return 0;
@@ -130,7 +130,8 @@ TEST(DiskUnderWatch, RemovedDiskResetsTheNodeOnlyIfTheVolumeIsShared) {
   host.files.erase("/sys/dev/block/8:0/uevent");
   for (const bool is_shared : {false, true}) {
     if (is_shared) host.add_links({"node2"});
-    check_health_or_reset(host, ClusterTree::find(host, kRoot, "lab"), seconds(120), [] { return Names{}; });
+    reset_node_if_unhealthy(host, ConfigfsCluster::find(host, kRoot, "lab"), seconds(120),
+                            [] { return Names{}; });
     EXPECT_EQ(host.fenced, is_shared);
   }
 }

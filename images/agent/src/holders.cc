@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Finds the processes, loop devices and mount namespaces that keep a volume busy (Holders in mounts.h).
+// Finds the processes, loop devices and mount namespaces that keep a volume busy (VolumeHolders in mounts.h).
 #include <algorithm>
 #include <climits>
 
@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kMaxListedProcesses = 8;
 
-bool is_below(const std::string& path, const std::vector<Mount>& mounts) {
+bool is_within_any_mount(const std::string& path, const std::vector<Mount>& mounts) {
   return std::ranges::any_of(mounts, [&](const Mount& mount) { return is_within(path, mount.point); });
 }
 
@@ -19,10 +19,12 @@ bool uses_mounts(Host& host, const Process& process, const std::vector<Mount>& m
   std::vector<std::string> links = {"/cwd", "/root", "/exe"};
   for (const std::string& fd : host.list_or_empty(process.path() + "/fd")) links.push_back("/fd/" + fd);
   for (const std::string& link : links)
-    if (const auto target = host.link_target(process.path() + link); target && is_below(*target, mounts))
+    if (const auto target = host.link_target(process.path() + link);
+        target && is_within_any_mount(*target, mounts))
       return true;
   for (const std::string& line : split_lines(host.read_trimmed(process.path() + "/maps")))
-    if (const size_t file = line.find('/'); file != std::string::npos && is_below(line.substr(file), mounts))
+    if (const size_t file = line.find('/');
+        file != std::string::npos && is_within_any_mount(line.substr(file), mounts))
       return true;
   return false;
 }
@@ -37,25 +39,26 @@ std::vector<Process> processes(Host& host) {
   return all;
 }
 
-Holders Holders::of(Host& host, const VolumeDevice& volume_dev) {
-  Holders holders;
-  const std::vector<Mount> local_mounts = unmount_order(read_mounts(host), volume_dev);
+VolumeHolders VolumeHolders::find(Host& host, const VolumeDevice& volume_dev) {
+  VolumeHolders holders;
+  const std::vector<Mount> local_mounts = mounts_in_unmount_order(read_mounts(host), volume_dev);
   for (const std::string& name : host.list_or_empty("/sys/block"))
     if (const auto file = host.read("/sys/block/" + name + "/loop/backing_file");
-        file && is_below(trimmed(*file), local_mounts))
-      holders.loops.insert("/dev/" + name);
+        file && is_within_any_mount(trimmed(*file), local_mounts))
+      holders.loop_devices.insert("/dev/" + name);
   // The volume can have different mount points in each mount namespace.
   std::map<std::optional<std::string>, std::vector<Mount>> namespaces = {
       {host.link_target("/proc/self/ns/mnt"), local_mounts}};
   for (const Process& process : processes(host)) try {
       const auto mount_ns = host.link_target(process.path() + "/ns/mnt");
       if (!namespaces.contains(mount_ns)) {
-        namespaces[mount_ns] = unmount_order(read_mounts(host, process.path()), volume_dev);
-        // While the volume is mounted in this namespace, most other mounts are propagated copies that
-        // disappear with it.
+        namespaces[mount_ns] = mounts_in_unmount_order(read_mounts(host, process.path()), volume_dev);
+        // Mounts in other namespaces are reported only after the volume is unmounted in this namespace. Until
+        // then, most of them are propagated copies, which disappear with the original.
         if (local_mounts.empty() && !namespaces[mount_ns].empty())
-          holders.elsewhere.insert(namespaces[mount_ns].back().point + " in the mount namespace of pid " +
-                                   std::to_string(process.pid));
+          holders.other_namespace_mounts.insert(namespaces[mount_ns].back().point +
+                                                " in the mount namespace of pid " +
+                                                std::to_string(process.pid));
       }
       if (!namespaces[mount_ns].empty() && uses_mounts(host, process, namespaces[mount_ns]))
         holders.users.push_back(process);
@@ -65,9 +68,9 @@ Holders Holders::of(Host& host, const VolumeDevice& volume_dev) {
   return holders;
 }
 
-std::string Holders::text() const {
-  Names all = loops;
-  all.insert(elsewhere.begin(), elsewhere.end());
+std::string VolumeHolders::description() const {
+  Names all = loop_devices;
+  all.insert(other_namespace_mounts.begin(), other_namespace_mounts.end());
   for (size_t i = 0; i < std::min(users.size(), kMaxListedProcesses); ++i)
     all.insert(users[i].name + " (pid " + std::to_string(users[i].pid) + ")");
   return joined(all, ", ") + (users.size() > kMaxListedProcesses

@@ -26,13 +26,13 @@ using Timestamps = std::map<std::string, Clock::time_point, std::less<>>;
 /// to 5 Pacemaker bans the resource from this node, and after code 6 from all nodes.
 enum class Ocf : int {
   success = 0,
-  generic = 1,        ///< failed, may be tried again
+  generic = 1,        ///< the action has failed, and may be retried
   args = 2,           ///< the parameters are invalid on this machine
-  unimplemented = 3,  ///< no such action
-  permission = 4,     ///< not root
+  unimplemented = 3,  ///< the agent does not implement the action
+  permission = 4,     ///< the agent does not run as root
   installed = 5,      ///< a required component is missing on this machine
   configured = 6,     ///< the parameters are invalid on every machine
-  not_running = 7,    ///< cleanly stopped
+  not_running = 7,    ///< the resource is cleanly stopped
 };
 
 /// An error that ends an action. Its text gives the place, the cause and the remedy.
@@ -51,12 +51,13 @@ class Failure : public std::runtime_error {
   throw Failure(Ocf::generic, text);
 }
 
-/// Holds lock and state files. They must disappear at a reboot, as mounts and memberships do.
+/// The directory for lock files and state files. It is in /run because these files must disappear at a
+/// reboot, as mounts and memberships do.
 inline const std::string kRunDir = "/run/o2member/";
-inline constexpr int kCommandNotFound = 127;
+inline constexpr int kExitCommandNotFound = 127;
 
 struct CommandResult {
-  int status = 0;      ///< the exit code, kCommandNotFound, or 128 + n for signal n
+  int status = 0;      ///< the exit code, kExitCommandNotFound, or 128 + n for signal n
   std::string output;  ///< stdout and stderr, interleaved
 
   std::string error_text(const std::string& command) const {
@@ -83,21 +84,21 @@ class Host : NonCopyable {
   virtual int remove_directory(const std::string& path) = 0;
   virtual int make_link(const std::string& target, const std::string& path) = 0;
   virtual int remove_file(const std::string& path) = 0;
-  /// Returns nullopt if `path` is not a symbolic link.
+  /// Returns the target of a symbolic link, or nullopt if `path` is not one.
   virtual std::optional<std::string> link_target(const std::string& path) = 0;
   /// Writes the whole text with one write(2). Creates the file if necessary.
   virtual int write(const std::string& path, const std::string& text) = 0;
   /// Replaces the file atomically, after a synchronous write of the new content.
-  virtual int replace(const std::string& path, const std::string& text) = 0;
-  /// Returns nullopt if the file does not exist.
+  virtual int replace_file(const std::string& path, const std::string& text) = 0;
+  /// Returns the content of a file, or nullopt if the file does not exist.
   virtual std::optional<std::string> read(const std::string& path) = 0;
   /// Returns the content without surrounding whitespace, or an empty string if the file does not exist.
   std::string read_trimmed(const std::string& path) { return trimmed(read(path).value_or("")); }
   enum class ReadFrom {
-    disk,   ///< O_DIRECT: sees the writes of other nodes
-    cache,  ///< the page cache: a hung disk does not block the read of cached data
+    disk,   ///< read with O_DIRECT, which sees the writes of other nodes
+    cache,  ///< read through the page cache, so that a hung disk does not block a read of cached data
   };
-  /// Returns exactly `size` bytes at `offset`, or nullopt.
+  /// Reads exactly `size` bytes at byte `offset` of a file or device. Returns nullopt if they cannot be read.
   virtual std::optional<std::string> read_at(const std::string& path, long offset, size_t size,
                                              ReadFrom from) = 0;
   /// Returns whether a direct read succeeds within `timeout`. Returns in time even if the disk hangs.
@@ -118,8 +119,8 @@ class Host : NonCopyable {
   CommandResult run(const std::vector<std::string>& argv) {
     return run(argv, [] {});
   }
-  /// Never signals init or the caller.
-  virtual void signal(pid_t pid, int number) = 0;
+  /// Sends a signal to a process. Does nothing if `pid` is init or the calling process.
+  virtual void signal(pid_t pid, int signal_number) = 0;
   /// Takes a machine-wide lock. Returns null if another process holds it for all of `timeout`. Throws Failure
   /// on any other error.
   virtual Lock lock(const std::string& name, Milliseconds timeout) = 0;
@@ -127,14 +128,14 @@ class Host : NonCopyable {
   virtual Clock::time_point now() = 0;
   /// Returns seconds since 1970. Unlike now(), this clock may jump.
   virtual std::time_t wall_time() = 0;
-  /// Sleeps. Used between two polls of state that has no change notification.
-  virtual void pause(Milliseconds time) = 0;
+  /// Sleeps for `duration`. Callers use this to poll state for which there is no change notification.
+  virtual void pause(Milliseconds duration) = 0;
   /// Writes a line to stderr, which Pacemaker copies into its log.
   virtual void log(const std::string& text) = 0;
   /// Logs a line that Pacemaker also shows as the action's exit reason in crm_mon.
   virtual void log_exit_reason(const std::string& text) = 0;
   /// Runs `work`. If it throws Failure, logs the error after `prefix` and returns false.
-  bool try_or_log(const std::function<void()>& work, const std::string& prefix = "");
+  bool run_and_log_failure(const std::function<void()>& work, const std::string& prefix = "");
 };
 
 /// Writes to stderr without allocating memory. The line is truncated to 255 bytes, and dropped if the write
@@ -148,7 +149,7 @@ std::string errno_text(int error);
 Host& system_host();
 
 /// Returns a null-terminated argument array for execv(3) that points into `words`.
-std::vector<char*> to_argv(const std::vector<std::string>& words);
+std::vector<char*> to_argv(const std::vector<std::string>& arguments);
 
 /// Tries a TCP connection. Returns an error text, or an empty string if the host accepts or refuses the
 /// connection.

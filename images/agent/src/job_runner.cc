@@ -16,20 +16,21 @@ namespace o2member {
 
 namespace {
 
-constexpr const char* kOomScore = "/proc/self/oom_score_adj";
+constexpr const char* kOomScoreAdjPath = "/proc/self/oom_score_adj";
 constexpr Milliseconds kRestartInterval{1000};
-constexpr int kMaxUnkillable = 8;  // per node; further jobs for that node fail immediately
+constexpr int kMaxUnkillableJobs = 8;  // per node; further jobs for that node fail immediately
 
-/// Closes the descriptors inherited from the watch. Its corosync connections and locks must not outlive it.
-void close_all_but(int kept) {
-  if (kept > 3) ::close_range(3, static_cast<unsigned>(kept) - 1, 0);
-  ::close_range(static_cast<unsigned>(kept) + 1, ~0U, 0);
+/// Closes the file descriptors inherited from `o2member watch`, except stdin, stdout, stderr and `kept_fd`.
+/// The daemon's corosync connections and locks must be released when the daemon exits.
+void close_fds_except(int kept_fd) {
+  if (kept_fd > 3) ::close_range(3, static_cast<unsigned>(kept_fd) - 1, 0);
+  ::close_range(static_cast<unsigned>(kept_fd) + 1, ~0U, 0);
 }
 
 }  // namespace
 
 bool set_oom_score(const std::string& score) {
-  return system_host().write(kOomScore, score) == 0;
+  return system_host().write(kOomScoreAdjPath, score) == 0;
 }
 
 // The process that forks, times and reaps the jobs. It exits when the watch closes the socket.
@@ -42,7 +43,7 @@ class JobRunner::Supervisor {
     ::prctl(PR_SET_NAME, "o2member-helper");
     // Leave the watch's process group, so that only the watch handles signals sent to that group.
     ::setsid();
-    close_all_but(socket_);
+    close_fds_except(socket_);
     sigset_t none;
     sigemptyset(&none);
     ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -69,8 +70,9 @@ class JobRunner::Supervisor {
     bool result_sent = false;  ///< the job was killed, and this entry remains only until it is reaped
   };
 
-  // Counts poll timeouts instead of clock time, so that a pause of the whole machine is not mistaken for a
-  // hang of the watch.
+  // Kills the daemon that owns the JobRunner if it has submitted no job for caller_timeout_. The idle time is
+  // the sum of the poll timeouts, not clock time, so that a pause of the whole machine is not mistaken for a
+  // hang of the daemon.
   void check_caller_alive(Milliseconds tick) {
     if (std::ranges::all_of(running_, [](const auto& it) { return it.second.result_sent; }))
       caller_idle_ += tick;
@@ -78,18 +80,18 @@ class JobRunner::Supervisor {
         ::getppid() != parent_)
       return;
     log_nonblocking(
-        "o2member: killing the watch because it hangs; restart it, or this node will be fenced\n");
+        "o2member: killing `o2member watch` because it hangs; restart it, or this node will be fenced\n");
     ::kill(parent_, SIGKILL);
     shut_down();
   }
 
   void start_job(const Request& request) {
     caller_idle_ = {};
-    // Limit the unkillable jobs, so that a disk that hangs for days does not fill the machine with blocked
-    // processes.
+    // A job that is blocked on a hung disk survives SIGKILL. The number of such jobs is limited, so that a
+    // disk that hangs for days does not fill the machine with blocked processes.
     if (std::ranges::count_if(running_, [&](const auto& it) {
           return it.second.result_sent && it.second.result.node == request.node;
-        }) >= kMaxUnkillable) {
+        }) >= kMaxUnkillableJobs) {
       send_result({request.node, request.request_id, false});
       return;
     }
@@ -99,8 +101,8 @@ class JobRunner::Supervisor {
       // Each job gets its own process group, so that its children are killed with it.
       ::setpgid(0, 0);
       ::close(socket_);
-      set_oom_score(runner_.oom_score_);
-      // The job dies with the supervisor, because the next supervisor runs it again.
+      set_oom_score(runner_.job_oom_score_);
+      // The job is killed if the supervisor dies, because the restarted supervisor runs the job again.
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
       if (::getppid() != parent_pid) ::_exit(1);
       ::_exit(run_job(request.name));
@@ -110,7 +112,7 @@ class JobRunner::Supervisor {
     } else {
       ::setpgid(pid, pid);
       running_[pid] = {.result = {request.node, request.request_id, false},
-                       .deadline = Clock::now() + runner_.timeout_};
+                       .deadline = Clock::now() + runner_.job_timeout_};
     }
   }
 
@@ -153,49 +155,50 @@ class JobRunner::Supervisor {
 
 JobRunner::JobRunner(Job job, Milliseconds timeout, Milliseconds caller_timeout)
     : job_(std::move(job)),
-      timeout_(timeout),
+      job_timeout_(timeout),
       caller_timeout_(caller_timeout),
-      oom_score_(system_host().read_trimmed(kOomScore)) {
-  if (!start()) fail("cannot start the helper process: " + errno_text(errno));
+      job_oom_score_(system_host().read_trimmed(kOomScoreAdjPath)) {
+  if (!start_supervisor())
+    fail("cannot start the helper process that runs background jobs: " + errno_text(errno));
 }
 
 JobRunner::~JobRunner() {
   if (socket_ >= 0) ::close(socket_);
-  if (pid_ > 0) ::waitpid(pid_, nullptr, 0);
+  if (supervisor_pid_ > 0) ::waitpid(supervisor_pid_, nullptr, 0);
 }
 
-bool JobRunner::start() {
+bool JobRunner::start_supervisor() {
   int sockets[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) != 0) return false;
   const pid_t parent_pid = ::getpid();
-  pid_ = ::fork();
-  if (pid_ == 0) {
+  supervisor_pid_ = ::fork();
+  if (supervisor_pid_ == 0) {
     ::close(sockets[0]);
     Supervisor(*this, sockets[1], parent_pid).run();
   }
   const int error = errno;
   ::close(sockets[1]);
   socket_ = sockets[0];
-  if (pid_ > 0) return true;
+  if (supervisor_pid_ > 0) return true;
   ::close(socket_);
   socket_ = -1;
   errno = error;
   return false;
 }
 
-void JobRunner::restart() {
+void JobRunner::restart_supervisor() {
   if (socket_ >= 0) {
     ::close(socket_);
     socket_ = -1;
-    ::waitpid(pid_, nullptr, 0);
-    pid_ = -1;
-    log_nonblocking("o2member: the helper process has died; restarting it\n");
+    ::waitpid(supervisor_pid_, nullptr, 0);
+    supervisor_pid_ = -1;
+    log_nonblocking("o2member: the helper process that runs background jobs has died; restarting it\n");
   }
-  if (Clock::now() < next_start_) return;
-  next_start_ = Clock::now() + kRestartInterval;
-  if (!start()) return;
+  if (Clock::now() < next_restart_at_) return;
+  next_restart_at_ = Clock::now() + kRestartInterval;
+  if (!start_supervisor()) return;
   for (size_t node = 0; node < requests_.size(); ++node)
-    if (outstanding_.test(node)) send(requests_[node]);
+    if (outstanding_requests_.test(node)) send(requests_[node]);
 }
 
 bool JobRunner::send(const Request& request) {
@@ -207,23 +210,23 @@ bool JobRunner::submit(uint32_t node, uint32_t request_id, const char* name) {
   Request request{node, request_id, {}};
   if (node >= requests_.size() || std::strlen(name) >= sizeof request.name) return false;
   std::strcpy(request.name, name);
-  // If the supervisor has died, restart() sends the request later.
+  // If the supervisor has died, restart_supervisor() sends the request later.
   if (socket_ >= 0 && !send(request) && (errno == EAGAIN || errno == ENOBUFS || errno == ENOMEM))
     return false;
   requests_[node] = request;
-  outstanding_.set(node);
+  outstanding_requests_.set(node);
   return true;
 }
 
 bool JobRunner::next_result(Result& result) {
-  if (socket_ < 0) restart();
+  if (socket_ < 0) restart_supervisor();
   const ssize_t size = socket_ < 0 ? -1 : ::recv(socket_, &result, sizeof result, MSG_DONTWAIT);
   if (size == static_cast<ssize_t>(sizeof result)) {
     if (result.node < requests_.size() && requests_[result.node].request_id == result.request_id)
-      outstanding_.reset(result.node);
+      outstanding_requests_.reset(result.node);
     return true;
   }
-  if (size == 0 || (socket_ >= 0 && errno == ECONNRESET)) restart();
+  if (size == 0 || (socket_ >= 0 && errno == ECONNRESET)) restart_supervisor();
   return false;
 }
 
@@ -231,15 +234,15 @@ bool RecurringJob::update(Clock::time_point now) {
   bool exited = false;
   for (JobRunner::Result result{}; runner_.next_result(result);) exited = true;
   running_ = running_ && !exited;
-  if (requested_ && !running_ && now >= next_start_ && runner_.submit(0, 1, "")) {
-    next_start_ = now + interval_;
+  if (requested_ && !running_ && now >= next_run_at_ && runner_.submit(0, 1, "")) {
+    next_run_at_ = now + min_interval_;
     running_ = true;
     requested_ = false;
   }
   return exited;
 }
 
-JobRunner::Job shell_command(const std::string& command) {
+JobRunner::Job make_shell_job(const std::string& command) {
   return [line = command + " \"$0\""](const char* name) {
     ::execl("/bin/sh", "sh", "-c", line.c_str(), name, nullptr);
     return 127;

@@ -14,9 +14,9 @@ namespace o2member {
 /// permitted.
 bool set_oom_score(const std::string& score);
 
-/// Runs each job in its own process, so that the watch never blocks or forks: its memory is locked, and its
-/// disk may hang. A supervisor process forks the jobs. Only the latest request for each node is tracked. If
-/// the supervisor dies, it is restarted and gets the outstanding requests again.
+/// Runs each job in its own process, so that the daemon `o2member watch` never blocks or forks: the daemon's
+/// memory is locked, and its disk may hang. A supervisor process forks the jobs. Only the latest request for
+/// each node is tracked. If the supervisor dies, it is restarted and receives the outstanding requests again.
 class JobRunner : NonCopyable {
  public:
   struct Result {
@@ -24,7 +24,8 @@ class JobRunner : NonCopyable {
     uint32_t request_id;
     bool success;
   };
-  /// Runs in its own process and returns the exit status of that process. 0 means success.
+  /// The function that a job's process runs. `name` is the text passed to submit(). The return value becomes
+  /// the exit status of the process, where 0 means success.
   using Job = std::function<int(const char* name)>;
 
   /// Starts the supervisor, or throws Failure. A job that exceeds `timeout` is killed with its process group
@@ -52,19 +53,19 @@ class JobRunner : NonCopyable {
   };
   class Supervisor;
 
-  bool start();
-  void restart();
+  bool start_supervisor();
+  void restart_supervisor();
   bool send(const Request& request);
 
   const Job job_;
-  const Milliseconds timeout_;
+  const Milliseconds job_timeout_;
   const Milliseconds caller_timeout_;
-  const std::string oom_score_;
+  const std::string job_oom_score_;
   int socket_ = -1;
-  pid_t pid_ = -1;
-  Clock::time_point next_start_{};
-  std::array<Request, 256> requests_{};  ///< the latest request, indexed by node
-  std::bitset<256> outstanding_;         ///< the requests that have no result yet
+  pid_t supervisor_pid_ = -1;
+  Clock::time_point next_restart_at_{};
+  std::array<Request, 256> requests_{};    ///< the latest request, indexed by node
+  std::bitset<256> outstanding_requests_;  ///< the requests that have no result yet
 };
 
 /// A job that runs on request in a JobRunner, with at least `interval` between two starts.
@@ -72,23 +73,24 @@ class RecurringJob {
  public:
   RecurringJob(JobRunner::Job job, Milliseconds interval, Milliseconds timeout,
                Milliseconds caller_timeout = {})
-      : runner_(std::move(job), timeout, caller_timeout), interval_(interval) {}
+      : runner_(std::move(job), timeout, caller_timeout), min_interval_(interval) {}
 
   int descriptor() const { return runner_.descriptor(); }
-  /// The job starts at the first update() after the interval has passed.
+  /// Requests a run of the job. The run starts at the first update() after the minimum interval has passed.
   void request() { requested_ = true; }
-  /// Starts the job if it is due. Returns true if a run has finished, with any result, since the last call.
+  /// Starts the job if it is due. Returns true if a run of the job has finished since the last call, whether
+  /// or not the run succeeded.
   bool update(Clock::time_point now);
 
  private:
   JobRunner runner_;
-  const Milliseconds interval_;
+  const Milliseconds min_interval_;
   bool requested_ = false;
   bool running_ = false;
-  Clock::time_point next_start_{};
+  Clock::time_point next_run_at_{};
 };
 
 /// Returns a job that runs `command` with /bin/sh and passes the name as its last argument.
-JobRunner::Job shell_command(const std::string& command);
+JobRunner::Job make_shell_job(const std::string& command);
 
 }  // namespace o2member

@@ -30,7 +30,7 @@ JobRunner::Result wait_result(JobRunner& runner) {
 using JobRunnerTest = DirectoryTest;
 
 TEST_F(JobRunnerTest, ReportsSuccessByExitStatus) {
-  JobRunner runner(shell_command("test node2 ="), kLong);
+  JobRunner runner(make_shell_job("test node2 ="), kLong);
   ASSERT_TRUE(runner.submit(2, 7, "node2"));
   JobRunner::Result result = wait_result(runner);
   EXPECT_EQ(result.node, 2U);
@@ -44,17 +44,17 @@ TEST_F(JobRunnerTest, ReportsSuccessByExitStatus) {
 }
 
 TEST_F(JobRunnerTest, MissingOrKilledCommandFails) {
-  JobRunner missing(shell_command("/nowhere/fence"), kLong);
+  JobRunner missing(make_shell_job("/nowhere/fence"), kLong);
   ASSERT_TRUE(missing.submit(2, 1, "node2"));
   EXPECT_FALSE(wait_result(missing).success);
-  JobRunner killed(shell_command("kill -9 $$;"), kLong);
+  JobRunner killed(make_shell_job("kill -9 $$;"), kLong);
   ASSERT_TRUE(killed.submit(2, 1, "node2"));
   EXPECT_FALSE(wait_result(killed).success);
 }
 
 TEST_F(JobRunnerTest, HungJobDoesNotBlockOtherJobs) {
   const std::string gate = make_fifo();
-  JobRunner runner(shell_command("f() { [ \"$1\" = node3 ] || read line <" + gate + "; }; f"), kLong);
+  JobRunner runner(make_shell_job("f() { [ \"$1\" = node3 ] || read line <" + gate + "; }; f"), kLong);
   ASSERT_TRUE(runner.submit(2, 1, "node2"));
   ASSERT_TRUE(runner.submit(3, 2, "node3"));
   EXPECT_EQ(wait_result(runner).node, 3U);
@@ -63,7 +63,7 @@ TEST_F(JobRunnerTest, HungJobDoesNotBlockOtherJobs) {
 }
 
 TEST_F(JobRunnerTest, JobFailsAfterItsTimeout) {
-  JobRunner runner(shell_command("sleep 600; true"), Milliseconds(50));
+  JobRunner runner(make_shell_job("sleep 600; true"), Milliseconds(50));
   ASSERT_TRUE(runner.submit(2, 1, "node2"));
   const JobRunner::Result result = wait_result(runner);
   EXPECT_EQ(result.request_id, 1U);
@@ -74,7 +74,7 @@ TEST_F(JobRunnerTest, JobFailsAfterItsTimeout) {
 // like a process that is blocked on a disk.
 TEST_F(JobRunnerTest, UnkillableJobIsReportedAsFailedOnce) {
   const std::string fifo = make_fifo();
-  JobRunner runner(shell_command("echo $$ >" + fifo + "; exec sleep 600; true"), Milliseconds(1000));
+  JobRunner runner(make_shell_job("echo $$ >" + fifo + "; exec sleep 600; true"), Milliseconds(1000));
   ASSERT_TRUE(runner.submit(2, 1, "node2"));
   pid_t pid = 0;
   std::ifstream(fifo) >> pid;
@@ -89,7 +89,7 @@ TEST_F(JobRunnerTest, UnkillableJobIsReportedAsFailedOnce) {
 }
 
 TEST_F(JobRunnerTest, RejectsNamesThatAreTooLong) {
-  JobRunner runner(shell_command("[ $# -eq 1 ] && test 'a b' = "), kLong);
+  JobRunner runner(make_shell_job("[ $# -eq 1 ] && test 'a b' = "), kLong);
   EXPECT_FALSE(runner.submit(2, 1, std::string(64, 'n').c_str())) << "a name must never be truncated";
   EXPECT_TRUE(runner.submit(2, 1, std::string(63, 'n').c_str()));
   EXPECT_FALSE(wait_result(runner).success);
@@ -113,7 +113,7 @@ TEST_F(JobRunnerTest, RestartsADeadSupervisorAndResubmitsItsJobs) {
 
 TEST_F(JobRunnerTest, DestructorKillsRunningJobs) {
   const std::string fifo = make_fifo();
-  auto runner = std::make_unique<JobRunner>(shell_command("exec 3>" + fifo + "; sleep 600; true"), kLong);
+  auto runner = std::make_unique<JobRunner>(make_shell_job("exec 3>" + fifo + "; sleep 600; true"), kLong);
   ASSERT_TRUE(runner->submit(2, 1, "node2"));
   const int end = ::open(fifo.c_str(), O_RDONLY | O_CLOEXEC);
   runner.reset();
@@ -126,7 +126,7 @@ TEST_F(JobRunnerTest, DestructorKillsRunningJobs) {
 TEST_F(JobRunnerTest, SupervisorClosesInheritedDescriptors) {
   int ends[2];
   ASSERT_EQ(::pipe(ends), 0);
-  const JobRunner runner(shell_command("true"), kLong);
+  const JobRunner runner(make_shell_job("true"), kLong);
   ::close(ends[1]);
   char byte = 0;
   EXPECT_EQ(::read(ends[0], &byte, 1), 0);
@@ -153,7 +153,7 @@ TEST_F(JobRunnerTest, OnlyTheSupervisorIsExemptFromTheOomKiller) {
 TEST_F(JobRunnerTest, KillsAHungCaller) {
   const pid_t caller = ::fork();
   if (caller == 0) {
-    const JobRunner runner(shell_command("true"), kLong, Milliseconds(1));
+    const JobRunner runner(make_shell_job("true"), kLong, Milliseconds(1));
     ::alarm(60);
     ::pause();
     ::_exit(0);
@@ -228,7 +228,7 @@ TEST(SuperblockReaderTest, HungOrMissingDeviceDoesNotBlockOthers) {
   EXPECT_EQ(found[0].volume.cluster, "sixteencharsname");
   EXPECT_FALSE(found[0].volume.local);
   EXPECT_THAT(volumes.update(now), IsEmpty()) << "each volume is reported once";
-  EXPECT_TRUE(volumes.has_pending());
+  EXPECT_TRUE(volumes.has_unread_devices());
 }
 
 TEST(SuperblockReaderTest, RetryReadsTheDeviceAgainAfterADelay) {
@@ -237,9 +237,9 @@ TEST(SuperblockReaderTest, RetryReadsTheDeviceAgainAfterADelay) {
   auto now = Clock::now();
   volumes.update(now);
   ASSERT_EQ(found_names(wait_for_superblocks(volumes, now)), Names{"/dev/good"});
-  EXPECT_FALSE(volumes.has_pending());
+  EXPECT_FALSE(volumes.has_unread_devices());
   volumes.retry("/dev/good", now);
-  EXPECT_TRUE(volumes.has_pending());
+  EXPECT_TRUE(volumes.has_unread_devices());
   EXPECT_THAT(volumes.update(now), IsEmpty()) << "the retry is delayed";
   now += std::chrono::seconds(3);
   volumes.update(now);

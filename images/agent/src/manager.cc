@@ -9,12 +9,12 @@ namespace o2member {
 namespace {
 
 constexpr long kMaxCallId = 1L << 31;
-const std::vector<std::string> kQueryStatus = {"cibadmin", "--query", "--scope", "status"};
+const std::vector<std::string> kCibStatusCommand = {"cibadmin", "--query", "--scope", "status"};
 
 // Returns the name and exit code of the newest operation, such as "stop 0", or an empty string while a start
 // or stop is pending. The history also keeps older operations, for example the recurring monitor from before
 // a stop.
-std::string last_result(const Xml& history) {
+std::string last_operation_result(const Xml& history) {
   long newest = -1;
   std::string result;
   for (const Xml& operation : history.all("lrm_rsc_op")) {
@@ -29,25 +29,27 @@ std::string last_result(const Xml& history) {
   return result;
 }
 
-// An empty `resource` matches every o2member resource, because a resource can be renamed while it runs.
-Names last_results(const Xml& node, const std::string& resource) {
+// Returns the result of the newest operation of `resource` on a node, such as "stop 0". An empty `resource`
+// selects every o2member resource, because a resource can be renamed while it runs.
+Names last_operation_results(const Xml& node, const std::string& resource) {
   Names results;
   for (const Xml& history : node.all(".//lrm_resource[@provider='o2lab'][@type='o2member']"))
-    if (resource.empty() || without_instance(history.get("@id")) == without_instance(resource))
-      results.insert(last_result(history));
+    if (resource.empty() || strip_clone_suffix(history.get("@id")) == strip_clone_suffix(resource))
+      results.insert(last_operation_result(history));
   return results;
 }
 
-enum class LastState { none, stopped, running };
+enum class ResourceState { none, stopped, running };
 
-LastState last_state(const Xml& node, const std::string& resource) {
-  const Names results = last_results(node, resource);
-  if (results.empty()) return LastState::none;
-  return minus(results, {"stop 0", "monitor 7"}).empty() ? LastState::stopped : LastState::running;
+ResourceState last_resource_state(const Xml& node, const std::string& resource) {
+  const Names results = last_operation_results(node, resource);
+  if (results.empty()) return ResourceState::none;
+  return set_minus(results, {"stop 0", "monitor 7"}).empty() ? ResourceState::stopped
+                                                             : ResourceState::running;
 }
 
-// Parses "2026-12-18 15:31:04Z". Newer versions of Pacemaker add fractional seconds, and an offset such as "
-// +01:00" outside UTC.
+// Converts a Pacemaker timestamp such as "2026-12-18 15:31:04Z" to seconds since 1970, or to 0 if it is
+// invalid. Newer versions of Pacemaker add fractional seconds and, outside UTC, an offset such as "+01:00".
 std::time_t parse_time(const std::string& text) {
   std::tm local{};
   const char* rest = ::strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &local);
@@ -76,83 +78,87 @@ Names Pacemaker::parse_inactive_nodes(const Xml& status, const Names& fenced, co
   Names inactive;
   // Pacemaker 2.1.7 and later write "0" instead of "offline".
   for (const Xml& node : status.all("node_state[@crmd='offline' or @crmd='0']"))
-    if (last_state(node, "") != LastState::running &&
-        (last_state(node, resource) == LastState::stopped || fenced.contains(node.get("@uname"))))
+    if (last_resource_state(node, "") != ResourceState::running &&
+        (last_resource_state(node, resource) == ResourceState::stopped ||
+         fenced.contains(node.get("@uname"))))
       inactive.insert(node.get("@uname"));
   return inactive;
 }
 
-Names Pacemaker::stopped_on(const Names& nodes, const std::string& resource) {
+Names Pacemaker::nodes_where_stopped(const Names& nodes, const std::string& resource) {
   Names stopped;
   if (nodes.empty()) return stopped;
-  for (const Xml& node : query(kQueryStatus).all("node_state"))
-    if (nodes.contains(node.get("@uname")) && last_state(node, resource) == LastState::stopped)
+  for (const Xml& node : run_xml_query(kCibStatusCommand).all("node_state"))
+    if (nodes.contains(node.get("@uname")) && last_resource_state(node, resource) == ResourceState::stopped)
       stopped.insert(node.get("@uname"));
   return stopped;
 }
 
-Names Pacemaker::start_failed_on(const Names& nodes, const std::string& resource) {
+Names Pacemaker::nodes_where_start_failed(const Names& nodes, const std::string& resource) {
   Names failed;
   if (nodes.empty()) return failed;
-  for (const Xml& node : query(kQueryStatus).all("node_state"))
-    for (const std::string& result : last_results(node, resource))
+  for (const Xml& node : run_xml_query(kCibStatusCommand).all("node_state"))
+    for (const std::string& result : last_operation_results(node, resource))
       if (nodes.contains(node.get("@uname")) && result.starts_with("start ") && result != "start 0")
         failed.insert(node.get("@uname"));
   return failed;
 }
 
-Xml Pacemaker::query(const std::vector<std::string>& argv) {
+Xml Pacemaker::run_xml_query(const std::vector<std::string>& argv) {
   const CommandResult result = host_.run(argv);
   if (result.status != 0) host_.log(result.error_text(argv[0]));
   return Xml(result.status == 0 ? result.output : "");
 }
 
-// Converts each fencing time to the monotonic clock through its age. The wall clock may have been set since
-// the node was linked, as happens after a boot, but is unlikely to have been set in the short time since the
-// fencing.
-Names Pacemaker::fenced_since(const Xml& crm_mon_xml, const Timestamps& since) {
+// Pacemaker reports fencing times by the wall clock, but `linked_at` uses the monotonic clock. Each fencing
+// time is therefore converted by subtracting its age from the current monotonic time. The wall clock may have
+// been set since the node was linked, as happens after a boot, but is unlikely to have been set in the short
+// time since the fencing.
+Names Pacemaker::nodes_fenced_since(const Xml& crm_mon_xml, const Timestamps& linked_at) {
   constexpr std::chrono::seconds kRounding{1};
   Names fenced;
   for (const auto& [node, when] : parse_fence_times(crm_mon_xml)) {
-    const auto from = since.find(node);
+    const auto from = linked_at.find(node);
     const std::chrono::seconds age(host_.wall_time() - when);
-    if (from == since.end() || host_.now() - age + kRounding >= from->second) fenced.insert(node);
+    if (from == linked_at.end() || host_.now() - age + kRounding >= from->second) fenced.insert(node);
   }
   return fenced;
 }
 
-// No o2member resource at all may run on the node, because another resource could have mounted the same
-// volume.
-Names Pacemaker::rebooted_since(const Timestamps& since) {
-  if (since.empty()) return {};
-  const Xml crm_mon_xml = query(kShowNodes);
-  const Names fenced = fenced_since(crm_mon_xml, since);
+// A node counts as rebooted only if it runs no o2member resource at all, because another resource could have
+// mounted the same volume.
+Names Pacemaker::nodes_rebooted_since(const Timestamps& linked_at) {
+  if (linked_at.empty()) return {};
+  const Xml crm_mon_xml = run_xml_query(kCrmMonNodesCommand);
+  const Names fenced = nodes_fenced_since(crm_mon_xml, linked_at);
   Names rebooted;
   for (const auto& [node, state] : parse_node_states(crm_mon_xml))
-    if (state == NodeState::online && since.contains(node) && fenced.contains(node)) rebooted.insert(node);
-  return stopped_on(rebooted, "");
+    if (state == NodeState::online && linked_at.contains(node) && fenced.contains(node))
+      rebooted.insert(node);
+  return nodes_where_stopped(rebooted, "");
 }
 
 // Pacemaker does not pass `requires` to agents. crm_resource resolves it from the resource, its template, its
 // parents and the defaults.
-std::string Pacemaker::requires_attribute(const std::string& resource) {
+std::string Pacemaker::read_requires_meta_attribute(const std::string& resource) {
   if (resource.empty()) return {};
   const CommandResult result =
       host_.run({"crm_resource", "--resource", resource, "--meta", "--get-parameter", "requires"});
-  if (result.status == kCrmDisconnected || result.status == kCrmNoSuchObject ||
-      result.status == kCommandNotFound)
+  if (result.status == kCrmExitDisconnected || result.status == kCrmExitNoSuchObject ||
+      result.status == kExitCommandNotFound)
     return {};
   if (result.status != 0) fail(result.error_text("crm_resource"));
-  // The value is a line with a single word. Warnings and the "not found" message are sentences.
+  // crm_resource prints the value as a line with a single word. Lines with several words are warnings or the
+  // "not found" message.
   for (const std::string& line : split_lines(result.output))
     if (const auto words = split_words(line); words.size() == 1) return words[0];
   return {};
 }
 
-std::map<std::string, NodeState> Pacemaker::states_of(const Names& nodes, const Timestamps& since) {
+std::map<std::string, NodeState> Pacemaker::states_of(const Names& nodes, const Timestamps& linked_at) {
   std::map<std::string, NodeState> states;
   if (nodes.empty()) return states;
-  const Xml crm_mon_xml = query(kShowNodes);
+  const Xml crm_mon_xml = run_xml_query(kCrmMonNodesCommand);
   const auto reported = parse_node_states(crm_mon_xml);
   for (const std::string& node : nodes)
     states[node] = reported.contains(node) ? reported.at(node) : NodeState::unknown;
@@ -160,12 +166,13 @@ std::map<std::string, NodeState> Pacemaker::states_of(const Names& nodes, const 
     return states;
   // A node in maintenance mode or with an unmanaged resource is reported as clean when Pacemaker stops on it,
   // for example for an upgrade, but it keeps using the volume.
-  const Xml history = query(kQueryStatus);
-  Names fenced = fenced_since(crm_mon_xml, since);
-  // Without a link time, the history shows whether a fencing is current. Fencing erases a node's history, so
-  // a node that has one has rejoined since.
+  const Xml history = run_xml_query(kCibStatusCommand);
+  Names fenced = nodes_fenced_since(crm_mon_xml, linked_at);
+  // If the time at which a node became a member is unknown, its resource history shows whether its last
+  // fencing still counts. Fencing erases the history, so a node that has a history has rejoined the cluster
+  // since.
   for (const Xml& node : history.all("node_state[lrm]"))
-    if (!since.contains(node.get("@uname"))) fenced.erase(node.get("@uname"));
+    if (!linked_at.contains(node.get("@uname"))) fenced.erase(node.get("@uname"));
   const Names inactive = parse_inactive_nodes(history, fenced, resource_);
   for (auto& [node, state] : states)
     if (state == NodeState::down && !inactive.contains(node))
@@ -183,7 +190,7 @@ std::map<std::string, std::time_t> parse_fence_times(const Xml& crm_mon_xml) {
   return fenced;
 }
 
-std::string unconfirmed_reason(const std::string& node, NodeState state) {
+std::string may_still_write_reason(const std::string& node, NodeState state) {
   const std::string fence = "`stonith_admin --reboot " + node + "`";
   if (state == NodeState::online)
     return "Pacemaker does not confirm that the volume has stopped there (`crm_resource --refresh --node " +

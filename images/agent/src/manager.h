@@ -9,15 +9,15 @@
 namespace o2member {
 
 /// Exit codes of Pacemaker's tools (crm_error(8)).
-inline constexpr int kCrmDisconnected = 102;
-inline constexpr int kCrmNoSuchObject = 105;
-inline constexpr int kCrmExists = 108;
+inline constexpr int kCrmExitDisconnected = 102;
+inline constexpr int kCrmExitNoSuchObject = 105;
+inline constexpr int kCrmExitAlreadyExists = 108;
 
-inline const std::vector<std::string> kShowNodes = {"crm_mon", "--one-shot", "--output-as=xml",
-                                                    "--include=none,nodes,options,fencing"};
+inline const std::vector<std::string> kCrmMonNodesCommand = {"crm_mon", "--one-shot", "--output-as=xml",
+                                                             "--include=none,nodes,options,fencing"};
 
 /// Returns a resource id without the ":N" suffix of a clone instance.
-inline std::string without_instance(const std::string& id) {
+inline std::string strip_clone_suffix(const std::string& id) {
   return id.substr(0, id.find(':'));
 }
 
@@ -30,52 +30,55 @@ enum class NodeState {
   unclean,   ///< lost or failed, and not fenced yet, so the node may still write
 };
 
-/// Explains why a node in this state may still write, and gives the remedy.
-std::string unconfirmed_reason(const std::string& node, NodeState state);
+/// Returns the text of an error message that explains why a node in `state` may still write to the volume,
+/// and what the administrator can do.
+std::string may_still_write_reason(const std::string& node, NodeState state);
 
 class ClusterManager : NonCopyable {
  public:
-  /// Returns the states of all `nodes` at once, because a query takes seconds on a busy machine. A fencing
-  /// that completed before a node's time in `since` hit an earlier incarnation and is ignored.
-  virtual std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& since) = 0;
+  /// Returns the states of all `nodes` in one query, because a query takes seconds on a busy machine.
+  /// `linked_at` holds the time at which each node became a member. A fencing that completed before that time
+  /// is ignored, because the node has rebooted since.
+  virtual std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& linked_at) = 0;
   std::map<std::string, NodeState> states_of(const Names& nodes) { return states_of(nodes, {}); }
   NodeState state_of(const std::string& node) { return states_of({node}).at(node); }
   /// Returns those of the online `nodes` where `resource` has stopped, or has not run since they rejoined. An
   /// empty `resource` stands for all o2member resources.
-  virtual Names stopped_on(const Names& nodes, const std::string& resource) = 0;
+  virtual Names nodes_where_stopped(const Names& nodes, const std::string& resource) = 0;
   /// Returns those of `nodes` where the last action of `resource` is a failed start.
-  virtual Names start_failed_on(const Names& nodes, const std::string& resource) = 0;
-  /// Returns the nodes that were fenced after their time in `since`, are online again, and run no o2member
-  /// resource yet. Their previous incarnation has therefore ended.
-  virtual Names rebooted_since(const Timestamps& since) = 0;
+  virtual Names nodes_where_start_failed(const Names& nodes, const std::string& resource) = 0;
+  /// Returns the nodes that were fenced after their time in `linked_at`, are online again, and run no
+  /// o2member resource yet. The membership that these nodes had before the fencing has therefore ended.
+  virtual Names nodes_rebooted_since(const Timestamps& linked_at) = 0;
   /// Returns the effective meta attribute `requires` of `resource`. Returns an empty string if it is not set
   /// or no cluster manager runs here. Throws Failure if the query fails.
-  virtual std::string requires_attribute(const std::string& resource) = 0;
+  virtual std::string read_requires_meta_attribute(const std::string& resource) = 0;
 };
 
 /// Implements ClusterManager with crm_mon (node states) and cibadmin (resource history).
 class Pacemaker : public ClusterManager {
  public:
-  /// The history of `resource` shows whether a node stopped cleanly. Empty: that of any o2member resource.
+  /// The operation history of `resource` is used to decide whether a node stopped the volume cleanly. If
+  /// `resource` is empty, the histories of all o2member resources are used.
   explicit Pacemaker(Host& host, std::string resource = "") : host_(host), resource_(std::move(resource)) {}
   using ClusterManager::states_of;
-  std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& since) override;
-  Names stopped_on(const Names& nodes, const std::string& resource) override;
-  Names start_failed_on(const Names& nodes, const std::string& resource) override;
-  Names rebooted_since(const Timestamps& since) override;
-  std::string requires_attribute(const std::string& resource) override;
+  std::map<std::string, NodeState> states_of(const Names& nodes, const Timestamps& linked_at) override;
+  Names nodes_where_stopped(const Names& nodes, const std::string& resource) override;
+  Names nodes_where_start_failed(const Names& nodes, const std::string& resource) override;
+  Names nodes_rebooted_since(const Timestamps& linked_at) override;
+  std::string read_requires_meta_attribute(const std::string& resource) override;
   /// Parses the states of all nodes from the output of crm_mon --output-as=xml.
   static std::map<std::string, NodeState> parse_node_states(const Xml& crm_mon_xml);
   /// Returns the offline nodes on which no o2member resource runs, according to the CIB's `status` section.
-  /// The history of `resource` must end with a stop, or with a probe that returned "not running". Fencing
-  /// erases the history, but so does stopping Pacemaker on all nodes. A missing history therefore counts only
-  /// for nodes in `fenced`.
+  /// On such a node, the operation history of `resource` must end with a stop, or with a probe that returned
+  /// "not running". Fencing erases the history, but so does stopping Pacemaker on all nodes. A node without a
+  /// history therefore counts as inactive only if it is in `fenced`.
   static Names parse_inactive_nodes(const Xml& status, const Names& fenced, const std::string& resource = "");
 
  private:
-  Names fenced_since(const Xml& crm_mon_xml, const Timestamps& since);
+  Names nodes_fenced_since(const Xml& crm_mon_xml, const Timestamps& linked_at);
   /// Runs a Pacemaker tool. If the tool fails, logs the error and returns an empty element.
-  Xml query(const std::vector<std::string>& argv);
+  Xml run_xml_query(const std::vector<std::string>& argv);
   Host& host_;
   const std::string resource_;
 };

@@ -122,11 +122,11 @@ TEST_F(PacemakerState, IgnoresFencingOfAnEarlierIncarnation) {
   const auto before = fenced - std::chrono::seconds(5);
   EXPECT_EQ(manager.states_of({"node2"}, {{"node2", later}}).at("node2"), NodeState::detached);
   EXPECT_EQ(manager.states_of({"node2"}, {{"node2", before}}).at("node2"), NodeState::down);
-  EXPECT_EQ(manager.rebooted_since({{"node2", before}, {"node3", before}}), Names{"node3"});
-  EXPECT_EQ(manager.rebooted_since({{"node3", later}}), Names{});
+  EXPECT_EQ(manager.nodes_rebooted_since({{"node2", before}, {"node3", before}}), Names{"node3"});
+  EXPECT_EQ(manager.nodes_rebooted_since({{"node3", later}}), Names{});
   host.command_results["cibadmin"].output =
       "<status>" + history("node3", operation("start", 11, 0), "online") + "</status>";
-  EXPECT_EQ(manager.rebooted_since({{"node3", before}}), Names{}) << "node3 has the volume mounted";
+  EXPECT_EQ(manager.nodes_rebooted_since({{"node3", before}}), Names{}) << "node3 has the volume mounted";
 }
 
 TEST_F(PacemakerState, StartCountsAsFailedUntilTheNextActionBegins) {
@@ -136,8 +136,9 @@ TEST_F(PacemakerState, StartCountsAsFailedUntilTheNextActionBegins) {
                                              history("again", failed + operation("start", -1, 193)) +
                                              history("runs", failed + operation("start", 13, 0)) +
                                              "</status>"};
-  EXPECT_EQ(manager.start_failed_on({"failed", "stopped", "again", "runs"}, "volume:1"), Names{"failed"});
-  EXPECT_EQ(manager.start_failed_on({"failed"}, "other"), Names{});
+  EXPECT_EQ(manager.nodes_where_start_failed({"failed", "stopped", "again", "runs"}, "volume:1"),
+            Names{"failed"});
+  EXPECT_EQ(manager.nodes_where_start_failed({"failed"}, "other"), Names{});
 }
 
 TEST_F(PacemakerState, PendingMonitorDoesNotHideTheStop) {
@@ -156,17 +157,17 @@ TEST_F(PacemakerState, OnlineNodeIsStoppedOnlyIfItsHistoryShowsIt) {
              "<node_state id=\"7\" uname=\"back\" crmd=\"online\"/></status>"};
   const Names all = {"stopped", "probed", "running", "back", "unknown"};
   for (const char* resource : {"volume", "volume:2", ""})
-    EXPECT_EQ(manager.stopped_on(all, resource), (Names{"probed", "stopped"})) << resource;
-  EXPECT_EQ(manager.stopped_on(all, "other"), Names{});
+    EXPECT_EQ(manager.nodes_where_stopped(all, resource), (Names{"probed", "stopped"})) << resource;
+  EXPECT_EQ(manager.nodes_where_stopped(all, "other"), Names{});
   host.command_results["cibadmin"] = {102, "Connection refused"};
-  EXPECT_EQ(manager.stopped_on(all, "volume"), Names{});
+  EXPECT_EQ(manager.nodes_where_stopped(all, "volume"), Names{});
 }
 
 // The outputs are those of Pacemaker 2.1.5 and 3.0.
 TEST_F(PacemakerState, ReadsTheRequiresAttribute) {
   const auto requirement_for = [&](int status, const std::string& output) {
     host.command_results["crm_resource --resource volume --meta --get-parameter requires"] = {status, output};
-    return manager.requires_attribute("volume");
+    return manager.read_requires_meta_attribute("volume");
   };
   EXPECT_EQ(requirement_for(0, "nothing\n"), "nothing");
   EXPECT_EQ(requirement_for(0, "warning: volume requires fencing but fencing is disabled\nfencing\n"),
@@ -179,7 +180,7 @@ TEST_F(PacemakerState, ReadsTheRequiresAttribute) {
   EXPECT_EQ(requirement_for(102, "Error performing operation: Not connected\n"), "")
       << "a manual call without Pacemaker";
   EXPECT_THROW(requirement_for(124, "Error performing operation: Timeout occurred\n"), Failure);
-  EXPECT_EQ(manager.requires_attribute(""), "") << "a manual call without a resource id";
+  EXPECT_EQ(manager.read_requires_meta_attribute(""), "") << "a manual call without a resource id";
 }
 
 TEST_F(PacemakerState, QueriesAllNodesWithOneCommand) {

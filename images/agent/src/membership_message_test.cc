@@ -66,9 +66,9 @@ class MembershipMessages : public testing::Test {
                const NodeSet& members = {}) {
     protocol.on_message(from,
                         {.type = type,
-                         .subject = subject,
-                         .sequence = sequence,
-                         .session = session,
+                         .subject_node = subject,
+                         .join_sequence = sequence,
+                         .session_id = session,
                          .possible_members = members},
                         {});
   }
@@ -167,17 +167,17 @@ TEST_F(MembershipMessages, NotInUseReplyCountsOnlyForTheCurrentQueryAndASuspecte
   receive(1, Type::join_request, 1, 2, kOwnSession);
   lose(set_of({1}), set_of({3}));
   protocol.on_not_in_use(3, kOwnSession, {});
-  EXPECT_EQ(protocol.lost(), set_of({2, 3}))
+  EXPECT_EQ(protocol.lost_nodes(), set_of({2, 3}))
       << "the reply of node 2 has the wrong id, and that of node 3 predates its join";
   protocol.on_quorum_change(false, {});
   protocol.on_not_in_use(2, kOwnSession, {});
   protocol.on_quorum_change(true, {});
   protocol.on_not_in_use(2, kOwnSession, {});
-  EXPECT_TRUE(protocol.lost().test(2)) << "the replies predate the loss of quorum";
+  EXPECT_TRUE(protocol.lost_nodes().test(2)) << "the replies predate the loss of quorum";
   protocol.tick(Clock::time_point{} + Milliseconds(1000));
   ASSERT_EQ(recorder.queries, (std::vector<uint64_t>{kOwnSession, kOwnSession + 1}));
   protocol.on_not_in_use(2, kOwnSession + 1, {});
-  EXPECT_FALSE(protocol.lost().test(2));
+  EXPECT_FALSE(protocol.lost_nodes().test(2));
 }
 
 TEST_F(MembershipMessages, QueuesMessagesInOrderWhileCorosyncIsBusy) {
@@ -192,7 +192,7 @@ TEST_F(MembershipMessages, QueuesMessagesInOrderWhileCorosyncIsBusy) {
   ASSERT_EQ(recorder.sent.size(), 2U);
   EXPECT_EQ(recorder.sent[0].type, Type::join_ack);
   EXPECT_EQ(recorder.sent[1].type, Type::join_request);
-  EXPECT_EQ(recorder.sent[1].sequence, 2U) << "only the newest join request is sent";
+  EXPECT_EQ(recorder.sent[1].join_sequence, 2U) << "only the newest join request is sent";
   protocol.tick({});
   EXPECT_EQ(recorder.sent.size(), 2U);
 }
@@ -234,10 +234,10 @@ TEST_F(MembershipMessages, RetriesFencingThatCouldNotBeStarted) {
 
 TEST_F(MembershipMessages, SuspectsANodeThatWasConfiguredLater) {
   start({});
-  protocol.configure(set_of({1, 2, 3, 4}));
+  protocol.set_configured_nodes(set_of({1, 2, 3, 4}));
   join(set_of({1, 2, 3}), set_of({1, 2, 3}));
   receive(1, Type::join_request, 1, 1, kOwnSession);
-  EXPECT_TRUE(protocol.lost().test(4));
+  EXPECT_TRUE(protocol.lost_nodes().test(4));
 }
 
 TEST_F(MembershipMessages, DoesNotFenceARejoinedNodeBeforeItAnnouncesItsState) {
@@ -262,7 +262,7 @@ TEST_F(MembershipMessages, RejoinTimeoutRestartsWhenQuorumReturns) {
   with_timeout.on_view_change(set_of({1, 2}), set_of({2}), {}, {}, at(120));
   with_timeout.on_quorum_change(true, at(120));
   with_timeout.on_message(
-      2, {.type = Type::member_announce, .session = 5, .possible_members = set_of({1, 2, 3})}, at(120));
+      2, {.type = Type::member_announce, .session_id = 5, .possible_members = set_of({1, 2, 3})}, at(120));
   with_timeout.tick(at(129));
   EXPECT_TRUE(recorder.fenced.empty());
   with_timeout.tick(at(130));

@@ -26,17 +26,17 @@ class MembershipTest : public testing::Test {
 
 TEST_F(MembershipTest, MessageEncodingRoundTrips) {
   const Message sent{.type = Message::Type::join_ack,
-                     .subject = 254,
-                     .sequence = 0x01020304,
-                     .session = 0x1122334455667788,
+                     .subject_node = 254,
+                     .join_sequence = 0x01020304,
+                     .session_id = 0x1122334455667788,
                      .possible_members = set_of({0, 7, 8, 254})};
   const Message::Bytes bytes = sent.encode();
   Message got;
   ASSERT_TRUE(Message::decode(bytes.data(), bytes.size(), got));
   EXPECT_EQ(got.type, sent.type);
-  EXPECT_EQ(got.subject, sent.subject);
-  EXPECT_EQ(got.sequence, sent.sequence);
-  EXPECT_EQ(got.session, sent.session);
+  EXPECT_EQ(got.subject_node, sent.subject_node);
+  EXPECT_EQ(got.join_sequence, sent.join_sequence);
+  EXPECT_EQ(got.session_id, sent.session_id);
   EXPECT_EQ(got.possible_members, sent.possible_members);
   EXPECT_FALSE(Message::decode(bytes.data(), bytes.size() - 1, got));
   Message::Bytes other = bytes;

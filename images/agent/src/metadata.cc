@@ -7,8 +7,8 @@ namespace o2member {
 namespace {
 
 /// Returns the XML for one parameter. A parameter without a default value is required and unique.
-std::string parameter(const std::string& name, const std::string& type, const char* default_value,
-                      const std::string& short_description, const std::string& long_description) {
+std::string parameter_xml(const std::string& name, const std::string& type, const char* default_value,
+                          const std::string& short_description, const std::string& long_description) {
   const std::string required = default_value == nullptr ? "1" : "0";
   return "<parameter name=\"" + name + "\" unique=\"" + required + "\" required=\"" + required +
          "\">\n<longdesc lang=\"en\">" + long_description + "</longdesc>\n<shortdesc lang=\"en\">" +
@@ -19,7 +19,7 @@ std::string parameter(const std::string& name, const std::string& type, const ch
 
 }  // namespace
 
-std::string meta_data() {
+std::string ocf_metadata_xml() {
   return R"(<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
 <resource-agent name="o2member" version="1.0">
@@ -34,26 +34,26 @@ OCFS2's node list is taken from corosync, as by "o2member sync". Node names must
 <shortdesc lang="en">OCFS2 volume with membership from the cluster manager</shortdesc>
 <parameters>
 )" +
-         parameter("device", "string", nullptr, "block device",
-                   "Block device of the volume, as a path that is the same on every node.") +
-         parameter("directory", "string", nullptr, "mount point",
-                   "Mount point of the volume. It is created if it does not exist.") +
-         parameter(
+         parameter_xml("device", "string", nullptr, "block device",
+                       "Block device of the volume, as a path that is the same on every node.") +
+         parameter_xml("directory", "string", nullptr, "mount point",
+                       "Mount point of the volume. It is created if it does not exist.") +
+         parameter_xml(
              "fstype", "string", "ocfs2", "file system type",
              "Type of the file system. Only ocfs2 can be shared by this agent; anything else is refused.") +
-         parameter("options", "string", "", "mount options", "Options for mount, comma-separated.") +
-         parameter("cluster", "string", "", "cluster name",
-                   "Name of the cluster in configfs, if it differs from cluster_name in corosync.conf.") +
-         parameter("configfs", "string", kConfigfs, "configfs directory",
-                   "The configfs directory that contains the o2cb clusters.") +
-         parameter("link", "integer", "0", "number of the link",
-                   "The corosync link whose addresses OCFS2 uses. Must be the same for every volume.") +
-         parameter("port", "integer", "7777", "TCP port",
-                   "TCP port that OCFS2 connects to, the same on every node and for every volume.") +
-         parameter(
+         parameter_xml("options", "string", "", "mount options", "Options for mount, comma-separated.") +
+         parameter_xml("cluster", "string", "", "cluster name",
+                       "Name of the cluster in configfs, if it differs from cluster_name in corosync.conf.") +
+         parameter_xml("configfs", "string", kConfigfsClusterDir, "configfs directory",
+                       "The configfs directory that contains the o2cb clusters.") +
+         parameter_xml("link", "integer", "0", "number of the link",
+                       "The corosync link whose addresses OCFS2 uses. Must be the same for every volume.") +
+         parameter_xml("port", "integer", "7777", "TCP port",
+                       "TCP port that OCFS2 connects to, the same on every node and for every volume.") +
+         parameter_xml(
              "force_unmount", "boolean", "false", "kill users of the volume on stop",
              "Whether stop kills the processes and detaches the loop devices that use the volume. If false, the stop of a busy volume fails, and the node is fenced.") +
-         parameter(
+         parameter_xml(
              "stall_timeout", "integer", "120", "timeout for a hung disk or connection",
              "Seconds that the disk, or a connection of OCFS2, may fail to answer before the node is fenced. Must be longer than storage and network take to fail over. 0 disables the checks.") +
          R"(</parameters>

@@ -31,8 +31,8 @@ struct UmountRequest {
 
 /// Mounts or unmounts a volume on this node by making Pacemaker start or stop its resource.
 ///
-/// The request is a transient node attribute (ManagedVolume::request_attribute). A location constraint with a
-/// rule on that attribute decides where the resource runs.
+/// The request is a transient node attribute (ManagedVolume::mount_request_attribute). A location constraint
+/// with a rule on that attribute decides where the resource runs.
 class MountHelper {
  public:
   explicit MountHelper(Host& host) : host_(host), crm_(host) {}
@@ -45,39 +45,43 @@ class MountHelper {
 
   /// How long to wait for Pacemaker. This is longer than any reasonable start or stop timeout.
   static constexpr Milliseconds kPacemakerTimeout{600'000};
-  /// Templates of the resource for a volume that has none yet. The first file that exists is used.
-  static constexpr const char* kTemplates[] = {"/etc/o2member/volume.xml", "/usr/share/o2member/volume.xml"};
+  /// The XML templates from which the helper creates a Pacemaker resource for a volume that has none yet. The
+  /// first file that exists is used.
+  static constexpr const char* kResourceTemplatePaths[] = {"/etc/o2member/volume.xml",
+                                                           "/usr/share/o2member/volume.xml"};
 
  private:
-  std::string require_node(const std::string& alternative);
-  Lock lock(const std::string& directory);
-  std::optional<ManagedVolume> find_resource(dev_t number, const Volume& volume);
+  std::string local_node_or_fail(const std::string& bypass_hint);
+  Lock lock_directory(const std::string& directory);
+  std::optional<ManagedVolume> find_resource(dev_t device_number, const Volume& volume);
   void check_matches_resource(const ManagedVolume& managed, const MountRequest& request,
                               const std::string& directory);
   ManagedVolume create_resource(const MountRequest& request, const std::string& directory,
                                 const Volume& volume);
   void enable_resource(const ManagedVolume& volume);
   std::string stable_device_name(const std::string& device, const Volume& volume);
-  bool is_mounted(const std::string& directory, dev_t number);
-  void wait_mounted(const ManagedVolume& volume, const std::string& node, const std::string& directory,
-                    dev_t number);
-  /// Waits until `done` returns true. Calls `poll_pacemaker` periodically, which must throw if `timed_out`.
+  bool is_mounted(const std::string& directory, dev_t device_number);
+  void start_resource_and_wait(const ManagedVolume& volume, const std::string& node,
+                               const std::string& directory, dev_t device_number);
+  /// Waits until `done` returns true, and calls `poll_pacemaker` periodically. After kPacemakerTimeout the
+  /// callback's argument `timed_out` is true, and the callback must throw to end the wait.
   void wait_until(const std::function<bool()>& done,
                   const std::function<void(bool timed_out)>& poll_pacemaker);
 
   std::optional<Mount> find_mount(const std::string& target);
   std::optional<std::string> managed_directory(const Mount& mount);
-  int unmount_only(const UmountRequest& request);
-  void refuse_if_used(const ManagedVolume& volume, const Mount& mount, const std::string& node);
-  void wait_stopped(const ManagedVolume& volume, const std::string& node, const Mount& mount,
-                    const CrmStatus& before);
+  int unmount_without_pacemaker(const UmountRequest& request);
+  void fail_if_volume_has_dependents(const ManagedVolume& volume, const Mount& mount,
+                                     const std::string& node);
+  void wait_until_stopped(const ManagedVolume& volume, const std::string& node, const Mount& mount,
+                          const CrmStatus& before);
 
   Host& host_;
   Crm crm_;
 };
 
-/// These parse a helper's arguments (EXTERNAL HELPERS in mount(8) and umount(8)). They return nullopt for
-/// invalid arguments.
+/// parse_mount_request() and parse_umount_request() parse the arguments of an external helper (EXTERNAL
+/// HELPERS in mount(8) and umount(8)). Both return nullopt if the arguments are invalid.
 std::optional<MountRequest> parse_mount_request(const std::vector<std::string>& arguments);
 std::optional<UmountRequest> parse_umount_request(const std::vector<std::string>& arguments);
 

@@ -12,12 +12,12 @@ namespace o2member {
 
 namespace {
 
-constexpr int kUsageError = 1;  // mount(8)'s exit status for incorrect invocation or permissions
-constexpr int kFailed = 32;
+constexpr int kExitUsageError = 1;  // mount(8)'s exit status for incorrect invocation or permissions
+constexpr int kExitMountFailed = 32;
 
 /// Maps each option letter to its values.
 using Options = std::map<int, std::vector<std::string>>;
-constexpr int kOperands = 1;  // getopt(3) returns operands as option 1 if optstring starts with '-'
+constexpr int kOperandsKey = 1;  // getopt(3) returns operands as option 1 if optstring starts with '-'
 
 std::optional<Options> parse_options(std::vector<std::string> arguments, const char* optstring,
                                      size_t operands) {
@@ -27,8 +27,8 @@ std::optional<Options> parse_options(std::vector<std::string> arguments, const c
   ::optind = 0;
   for (int letter = 0; (letter = ::getopt(static_cast<int>(arguments.size()), argv.data(), optstring)) != -1;)
     options[letter].emplace_back(::optarg != nullptr ? ::optarg : "");
-  options[kOperands].insert(options[kOperands].end(), argv.begin() + ::optind, argv.end() - 1);
-  if (options.contains('?') || options.contains(':') || options[kOperands].size() != operands)
+  options[kOperandsKey].insert(options[kOperandsKey].end(), argv.begin() + ::optind, argv.end() - 1);
+  if (options.contains('?') || options.contains(':') || options[kOperandsKey].size() != operands)
     return std::nullopt;
   return options;
 }
@@ -37,13 +37,14 @@ int run_helper(const std::string& program, const char* usage, bool arguments_val
                const std::function<int(MountHelper&)>& action) {
   if (!arguments_valid) {
     std::fprintf(stderr, "usage: %s %s (o2member --help)\n", program.c_str(), usage);
-    return kUsageError;
+    return kExitUsageError;
   }
   if (::geteuid() != 0) {
     std::fprintf(stderr, "%s: only root may mount or unmount a cluster volume\n", program.c_str());
-    return kUsageError;
+    return kExitUsageError;
   }
-  // The input file for crm_simulate contains Pacemaker's configuration, which other users must not read.
+  // The umask protects the temporary copy of Pacemaker's configuration that the umount helper writes for
+  // crm_simulate. Other users must not be able to read that file.
   ::umask(077);
   // mount(8) may have been called with no PATH at all.
   const char* path = std::getenv("PATH");
@@ -53,7 +54,7 @@ int run_helper(const std::string& program, const char* usage, bool arguments_val
     return action(helper);
   } catch (const Failure& failure) {
     std::fprintf(stderr, "%s: %s\n", program.c_str(), failure.what());
-    return kFailed;
+    return kExitMountFailed;
   }
 }
 
@@ -62,8 +63,8 @@ int run_helper(const std::string& program, const char* usage, bool arguments_val
 std::optional<MountRequest> parse_mount_request(const std::vector<std::string>& arguments) {
   auto parsed = parse_options(arguments, "-:sfnvN:o:t:", 2);
   if (!parsed) return std::nullopt;
-  return MountRequest{.device = parsed->at(kOperands)[0],
-                      .directory = parsed->at(kOperands)[1],
+  return MountRequest{.device = parsed->at(kOperandsKey)[0],
+                      .directory = parsed->at(kOperandsKey)[1],
                       .options = split(joined((*parsed)['o'], ","), ","),
                       .fake = parsed->contains('f'),
                       .verbose = parsed->contains('v'),
@@ -73,7 +74,7 @@ std::optional<MountRequest> parse_mount_request(const std::vector<std::string>& 
 std::optional<UmountRequest> parse_umount_request(const std::vector<std::string>& arguments) {
   const auto parsed = parse_options(arguments, "-:flnrvN:t:", 1);
   if (!parsed) return std::nullopt;
-  return UmountRequest{.target = parsed->at(kOperands)[0],
+  return UmountRequest{.target = parsed->at(kOperandsKey)[0],
                        .force = parsed->contains('f'),
                        .lazy = parsed->contains('l'),
                        .read_only = parsed->contains('r'),

@@ -32,7 +32,7 @@ TEST_F(MountHelperMount, CreatesAResourceThatRunsOnlyOnThisNode) {
   EXPECT_EQ(volumes[0].device, "/dev/shared0") << "the kernel's device name may differ between nodes";
   EXPECT_EQ(volumes[0].directory, "/mnt");
   EXPECT_EQ(volumes[0].options, "");
-  EXPECT_TRUE(volumes[0].has_constraint);
+  EXPECT_TRUE(volumes[0].has_location_constraint);
   EXPECT_THAT(cib_at_request, Not(HasSubstr("target-role"))) << "the resource was left stopped";
   EXPECT_THAT(crm.constraints, HasSubstr("operation=\"not_defined\""));
   EXPECT_EQ(crm.attributes["o2member-" + id], "mounted");
@@ -198,7 +198,7 @@ TEST_F(MountHelperMount, SuggestsADirectMountWithoutPacemaker) {
   crm.running = false;
   EXPECT_EQ(
       mount(),
-      "this operation needs Pacemaker, which does not run here; mount -t ocfs2 /dev/sda /mnt mounts without it");
+      "this operation needs Pacemaker, which does not run here; mount -t ocfs2 /dev/sda /mnt mounts without Pacemaker");
 }
 
 TEST_F(MountHelperMount, RefusesInvalidRequestsBeforeQueryingPacemaker) {

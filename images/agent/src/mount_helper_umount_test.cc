@@ -153,7 +153,7 @@ TEST_F(MountHelperUmount, SuggestsADirectUmountWithoutPacemaker) {
   crm.running = false;
   EXPECT_EQ(
       umount(),
-      "this operation needs Pacemaker, which does not run here; umount -i /mnt unmounts, and leaves this node a member of the volume");
+      "this operation needs Pacemaker, which does not run here; umount -i /mnt unmounts without Pacemaker, but this node then stays a member of the volume");
   expect_untouched();
 }
 

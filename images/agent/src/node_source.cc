@@ -38,7 +38,7 @@ class Cmap : NonCopyable {
   cmap_handle_t handle_ = 0;
 };
 
-bool is_address(const std::string& text) {
+bool is_ip_address(const std::string& text) {
   in6_addr buffer{};
   return ::inet_pton(AF_INET, text.c_str(), &buffer) == 1 ||
          ::inet_pton(AF_INET6, text.c_str(), &buffer) == 1;
@@ -52,24 +52,24 @@ bool cmap_key_exists(int error, const std::string& key) {
   fail("cannot read the corosync cmap key " + key + ": " + cs_strerror(static_cast<cs_error_t>(error)));
 }
 
-ClusterNodes corosync_nodes(int link) {
+ClusterNodes corosync_nodes(int link_number) {
   const Cmap cmap;
   ClusterNodes all;
   all.cluster = cmap.text("totem.cluster_name");
-  all.token = cmap.number("runtime.config.totem.token").value_or(0);
-  const auto own = cmap.number("nodelist.local_node_pos");
+  all.token_timeout_ms = cmap.number("runtime.config.totem.token").value_or(0);
+  const auto local_position = cmap.number("nodelist.local_node_pos");
   for (uint32_t position = 0;; ++position) {
     const std::string node = "nodelist.node." + std::to_string(position) + ".";
     const auto id = cmap.number(node + "nodeid");
     if (!id) break;
     ClusterNode entry{.name = cmap.text(node + "name"),
                       .id = *id,
-                      .address = cmap.text(node + "ring" + std::to_string(link) + "_addr")};
+                      .address = cmap.text(node + "ring" + std::to_string(link_number) + "_addr")};
     // Like Pacemaker, use ring0_addr as the node's name if it has no name and ring0_addr is a host name.
     const std::string first = cmap.text(node + "ring0_addr");
-    if (entry.name.empty() && !is_address(first)) entry.name = first;
-    entry.joined = cmap.text("runtime.members." + std::to_string(*id) + ".status") == "joined";
-    if (position == own) all.own = *id;
+    if (entry.name.empty() && !is_ip_address(first)) entry.name = first;
+    entry.is_corosync_member = cmap.text("runtime.members." + std::to_string(*id) + ".status") == "joined";
+    if (position == local_position) all.local_node_id = *id;
     all.nodes.push_back(std::move(entry));
   }
   return all;
@@ -79,7 +79,7 @@ std::optional<Names> corosync_members() {
   try {
     Names members;
     for (const ClusterNode& node : corosync_nodes(0).nodes)
-      if (node.joined) members.insert(node.name);
+      if (node.is_corosync_member) members.insert(node.name);
     return members;
   } catch (const Failure&) {
     return std::nullopt;

@@ -10,21 +10,22 @@ namespace o2member {
 
 struct ClusterNode {
   std::string name;
-  uint32_t id = 0;      ///< corosync's nodeid, starting at 1
-  std::string address;  ///< dotted IPv4, or a host name
-  bool joined = false;  ///< currently a member of corosync
+  uint32_t id = 0;                  ///< corosync's nodeid, starting at 1
+  std::string address;              ///< an IPv4 address in dotted notation, or a host name
+  bool is_corosync_member = false;  ///< whether the node is currently a corosync member
 };
 
 struct ClusterNodes {
   std::string cluster;
   std::vector<ClusterNode> nodes;
-  uint32_t own = 0;    ///< id of this machine
-  uint32_t token = 0;  ///< corosync's token timeout in ms
+  uint32_t local_node_id = 0;     ///< the corosync nodeid of this machine
+  uint32_t token_timeout_ms = 0;  ///< corosync's token timeout in ms
 };
 
 /// Returns all configured nodes, running or not, from corosync's cmap (corosync.conf(5), cmap_keys(7)).
-/// `link` selects the corosync link whose addresses are returned. Throws Failure.
-ClusterNodes corosync_nodes(int link);
+/// `link_number` selects the corosync network link whose addresses are returned. Throws Failure if cmap
+/// cannot be read.
+ClusterNodes corosync_nodes(int link_number);
 
 /// Returns the current members of corosync, or nullopt if corosync does not respond.
 std::optional<Names> corosync_members();

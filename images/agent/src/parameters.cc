@@ -26,7 +26,7 @@ void check_path(const std::string& name, const std::string& path) {
 
 }  // namespace
 
-Environment environment_of_process() {
+Environment read_process_environment() {
   Environment environment;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text = *variable;
@@ -62,9 +62,9 @@ Parameters Parameters::from(const Environment& environment) {
     const std::string text = value_of(environment, std::string("OCF_RESKEY_") + name);
     if (!text.empty()) value = static_cast<int>(parse_number(text, max));
   };
-  read_number("link", kMaxLink, parameters.link);
+  read_number("link", kMaxCorosyncLinkNumber, parameters.link);
   read_number("port", kMaxPort, parameters.port);
-  read_number("stall_timeout", 3600, parameters.stall_timeout);
+  read_number("stall_timeout", 3600, parameters.stall_timeout_seconds);
   parameters.force_unmount = is_true(value_of(environment, "OCF_RESKEY_force_unmount"));
   for (std::string* path : {&parameters.directory, &parameters.configfs}) *path = strip_trailing_slash(*path);
   return parameters;
@@ -86,9 +86,10 @@ void Parameters::check(const Environment& environment) const {
   if (cluster.find('/') != std::string::npos)
     fail_misconfigured("parameter cluster must be a name, not " + cluster);
 
-  if (link < 0) fail_misconfigured("parameter link must be a number from 0 to " + std::to_string(kMaxLink));
+  if (link < 0)
+    fail_misconfigured("parameter link must be a number from 0 to " + std::to_string(kMaxCorosyncLinkNumber));
   if (port < 1) fail_misconfigured("parameter port must be a number from 1 to " + std::to_string(kMaxPort));
-  if (stall_timeout < 0)
+  if (stall_timeout_seconds < 0)
     fail_misconfigured("parameter stall_timeout must be a number of seconds from 0 to 3600");
   if (!force_unmount && !is_false(value_of(environment, "OCF_RESKEY_force_unmount", "false")))
     fail_misconfigured("parameter force_unmount must be true or false");
@@ -108,22 +109,22 @@ Notification Notification::from(const Environment& environment) {
   Notification notification;
   notification.type = meta_attribute(environment, "notify_type");
   notification.operation = meta_attribute(environment, "notify_operation");
-  // A resource that runs on one node at a time gets no lists. Only Pacemaker's controller sets on_node, which
-  // distinguishes this case from a manual call.
+  // Pacemaker passes no node lists to a resource that runs on one node at a time. That case differs from a
+  // manual call by the meta attribute on_node, which only Pacemaker's controller sets.
   const bool is_single_instance =
       !is_true(meta_attribute(environment, "notify")) && !meta_attribute(environment, "on_node").empty();
   notification.is_manual_call =
       !is_single_instance && !environment.contains("OCF_RESKEY_CRM_meta_notify_active_uname");
-  notification.active = split_names(meta_attribute(environment, "notify_active_uname"));
-  notification.start = split_names(meta_attribute(environment, "notify_start_uname"));
-  notification.stop = split_names(meta_attribute(environment, "notify_stop_uname"));
+  notification.active_nodes = split_names(meta_attribute(environment, "notify_active_uname"));
+  notification.starting_nodes = split_names(meta_attribute(environment, "notify_start_uname"));
+  notification.stopping_nodes = split_names(meta_attribute(environment, "notify_stop_uname"));
   return notification;
 }
 
-Names Notification::members() const {
-  Names names = minus(active, stop);
+Names Notification::expected_members() const {
+  Names names = set_minus(active_nodes, stopping_nodes);
   // A transition runs stops before starts, so a restarting node is not a member during the stop phase.
-  if (operation != "stop") names.insert(start.begin(), start.end());
+  if (operation != "stop") names.insert(starting_nodes.begin(), starting_nodes.end());
   return names;
 }
 

@@ -32,10 +32,11 @@ cs_error_t retry_while_busy(Host& host, Milliseconds timeout, const std::functio
   }
 }
 
-// An exception must not propagate through corosync's C code. The event is lost in that case, so dispatch()
-// fails and the watch reconnects, starting again from the links in configfs.
+// Calls an event handler and catches its exceptions, which must not propagate through corosync's C code.
+// After an exception the event is lost, so dispatch() fails and the daemon reconnects, starting again from
+// the links in configfs.
 template <typename Work>
-void ProcessGroup::call_guarded(cpg_handle_t handle, const Work& work) {
+void ProcessGroup::call_catching_exceptions(cpg_handle_t handle, const Work& work) {
   void* context = nullptr;
   cpg_context_get(handle, &context);
   ProcessGroup& group = *static_cast<ProcessGroup*>(context);
@@ -43,13 +44,13 @@ void ProcessGroup::call_guarded(cpg_handle_t handle, const Work& work) {
     work(group);
   } catch (const std::exception& failure) {
     group.host_.log(failure.what());
-    group.failed_ = true;
+    group.handler_failed_ = true;
   }
 }
 
 void ProcessGroup::deliver_callback(cpg_handle_t handle, const cpg_name* /*group*/, uint32_t node,
                                     uint32_t /*pid*/, void* data, size_t size) {
-  call_guarded(handle, [&](ProcessGroup& group) { group.on_message(node, data, size); });
+  call_catching_exceptions(handle, [&](ProcessGroup& group) { group.on_message(node, data, size); });
 }
 
 void ProcessGroup::confchg_callback(cpg_handle_t handle, const cpg_name* /*group*/,
@@ -60,8 +61,9 @@ void ProcessGroup::confchg_callback(cpg_handle_t handle, const cpg_name* /*group
   NodeSet lost;
   for (size_t i = 0; i < gone_count; ++i)
     if (gone[i].nodeid < kMaxNodes) (gone[i].reason == CPG_REASON_LEAVE ? left : lost).set(gone[i].nodeid);
-  // A restarted watch may rejoin before the departure of its predecessor is reported.
-  call_guarded(handle, [&](ProcessGroup& group) {
+  // A node that is still in the group is not reported as left or lost. A restarted daemon may rejoin before
+  // corosync reports that its previous process has gone.
+  call_catching_exceptions(handle, [&](ProcessGroup& group) {
     group.on_view_change(view, to_node_set(joined, joined_count), left & ~view, lost & ~view);
   });
 }
@@ -73,7 +75,7 @@ int ProcessGroup::descriptor() const {
 
 bool ProcessGroup::dispatch() {
   const cs_error_t error = cpg_dispatch(handle_, CS_DISPATCH_ALL);
-  return (error == CS_OK || error == CS_ERR_TRY_AGAIN) && !failed_;
+  return (error == CS_OK || error == CS_ERR_TRY_AGAIN) && !handler_failed_;
 }
 
 void ProcessGroup::disconnect() {
@@ -86,7 +88,7 @@ uint32_t ProcessGroup::open() {
   if (const cs_error_t error = cpg_initialize(&handle_, &callbacks); error != CS_OK)
     fail(std::string("cannot connect to corosync's process group service: ") + cs_strerror(error));
   connected_ = true;
-  failed_ = false;
+  handler_failed_ = false;
   cpg_context_set(handle_, this);
   uint32_t node_id = 0;
   cpg_local_get(handle_, &node_id);
@@ -119,7 +121,7 @@ UsageQuery::Bytes UsageQuery::encode() const {
 }
 
 bool UsageQuery::decode(const void* data, size_t size, UsageQuery& query) {
-  if (size != kSize) return false;
+  if (size != kEncodedSize) return false;
   uint32_t magic = 0;
   const uint8_t* at = wire::get(data, magic, query.type, query.id);
   query.uuid.assign(at, at + 32);

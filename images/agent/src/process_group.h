@@ -30,14 +30,16 @@ class ProcessGroup : NonCopyable {
   uint32_t open();
   /// Joins the named group. Throws Failure.
   void join(const std::string& name);
-  /// Leaves the group cleanly, so that the peers see this node in `left`. Returns false if corosync does not
-  /// accept the request within 10 s.
+  /// Leaves the group cleanly, so that the peers do not treat this node as lost. Returns false if corosync
+  /// does not accept the request within 10 s.
   bool leave_group();
-  /// Returns false if corosync does not accept the message now. Does not block or allocate.
+  /// Sends a message to all members of the group. Returns false if corosync does not accept the message now.
+  /// Does not block or allocate memory.
   bool multicast(const void* data, size_t size);
 
   virtual void on_message(uint32_t from, const void* data, size_t size) = 0;
-  /// The nodes in `left` have called cpg_leave. The nodes in `lost` have disappeared without it.
+  /// Handles a membership change of the group. The nodes in `left` have called cpg_leave(), and the nodes in
+  /// `lost` have disappeared without calling it.
   virtual void on_view_change(const NodeSet& members, const NodeSet& joined, const NodeSet& left,
                               const NodeSet& lost) = 0;
 
@@ -49,28 +51,28 @@ class ProcessGroup : NonCopyable {
                                const cpg_address* joined, size_t joined_count);
 
   template <typename Work>
-  static void call_guarded(cpg_handle_t handle, const Work& work);
+  static void call_catching_exceptions(cpg_handle_t handle, const Work& work);
 
   Host& host_;
   cpg_handle_t handle_ = 0;
   cpg_name name_{};
   bool connected_ = false;
-  bool failed_ = false;
+  bool handler_failed_ = false;
 };
 
-/// A query whether a node uses a volume, or the reply. It is sent in the group of all watches, so that it
-/// also reaches the watches that do not handle this volume.
+/// A message that asks whether a node uses a volume, or the reply to it. It is sent in the process group that
+/// all `o2member watch` daemons join, so that it also reaches the daemons that do not manage this volume.
 struct UsageQuery {
   enum class Type : uint8_t {
     query = 1,       ///< asks every watch whether its node uses the volume
-    not_in_use = 2,  ///< the sender neither watches the volume nor is a member of it
+    not_in_use = 2,  ///< the sender neither manages the volume nor is a member of it
   };
   Type type = Type::query;
   uint64_t id = 0;   ///< a reply repeats the id of its query
-  std::string uuid;  ///< 32 uppercase hexadecimal digits
+  std::string uuid;  ///< the volume's UUID, as 32 uppercase hexadecimal digits
 
-  static constexpr size_t kSize = 4 + 1 + 8 + 32;
-  using Bytes = std::array<uint8_t, kSize>;
+  static constexpr size_t kEncodedSize = 4 + 1 + 8 + 32;
+  using Bytes = std::array<uint8_t, kEncodedSize>;
   Bytes encode() const;
   /// Returns false if the data is not a valid UsageQuery.
   static bool decode(const void* data, size_t size, UsageQuery& query);
@@ -88,7 +90,8 @@ class WatchGroup : public ProcessGroup {
 
  private:
   void on_message(uint32_t from, const void* data, size_t size) override;
-  /// Membership depends only on the view of each volume's group, so the view of this group is ignored.
+  /// Ignores membership changes of this group, because the members of a volume depend only on that volume's
+  /// own process group.
   void on_view_change(const NodeSet&, const NodeSet&, const NodeSet&, const NodeSet&) override {}
 
   const Handler handler_;

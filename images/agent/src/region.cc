@@ -9,7 +9,7 @@ namespace o2member {
 
 namespace {
 
-std::string only_cluster(const Names& clusters, const std::string& root) {
+std::string single_cluster_or_fail(const Names& clusters, const std::string& root) {
   if (clusters.size() > 1)
     throw Failure(Ocf::args, "there are several clusters below " + root + " (" + joined(clusters, ", ") +
                                  "): name one with the parameter cluster");
@@ -30,26 +30,26 @@ Names directories_in(Host& host, const std::string& path) {
 }  // namespace
 
 std::string heartbeat_mode(Host& host) {
-  if (const auto mode = host.read(kHeartbeatMode)) return trimmed(*mode);
+  if (const auto mode = host.read(kHeartbeatModePath)) return trimmed(*mode);
   throw Failure(
       Ocf::installed,
-      std::string(kHeartbeatMode) +
+      std::string(kHeartbeatModePath) +
           " is missing: the module ocfs2_nodemanager is not loaded, or this kernel does not support membership from userspace; `o2member check` shows what to install");
 }
 
-Names clusters_below(Host& host, const std::string& root) {
+Names list_clusters(Host& host, const std::string& root) {
   return directories_in(host, root);
 }
 
-Names regions_of(Host& host, const std::string& cluster_path) {
+Names list_regions(Host& host, const std::string& cluster_path) {
   return directories_in(host, cluster_path + "/heartbeat");
 }
 
-ClusterTree ClusterTree::find(Host& host, const std::string& root, const std::string& wanted) {
-  const Names clusters = clusters_below(host, root);
-  ClusterTree tree;
+ConfigfsCluster ConfigfsCluster::find(Host& host, const std::string& root, const std::string& cluster_name) {
+  const Names clusters = list_clusters(host, root);
+  ConfigfsCluster tree;
   tree.root_ = root;
-  tree.name_ = wanted.empty() ? only_cluster(clusters, root) : wanted;
+  tree.name_ = cluster_name.empty() ? single_cluster_or_fail(clusters, root) : cluster_name;
   if (!clusters.contains(tree.name_))
     throw Failure(Ocf::installed, "no cluster " + tree.name_ + " below " + root + "; existing clusters: " +
                                       (clusters.empty() ? "none" : joined(clusters, ", ")));
@@ -57,20 +57,20 @@ ClusterTree ClusterTree::find(Host& host, const std::string& root, const std::st
     const auto number = host.read(tree.node_path(node) + "/num");
     if (!number) continue;  // the node was removed concurrently
     tree.nodes_[node] = parse_number(trimmed(*number), kMaxNodeNumber);
-    if (host.read_trimmed(tree.node_path(node) + "/local") == "1") tree.own_ = node;
+    if (host.read_trimmed(tree.node_path(node) + "/local") == "1") tree.local_node_ = node;
   }
-  if (tree.own_.empty())
+  if (tree.local_node_.empty())
     throw Failure(Ocf::installed, "no node in " + tree.path() +
                                       "/node is marked as local; run `o2member sync` to mark this machine");
   return tree;
 }
 
 std::optional<Region> Region::find(Host& host, const std::string& root, const std::string& uuid,
-                                   Clock::time_point since) {
+                                   Clock::time_point alive_at) {
   if (uuid.empty()) return std::nullopt;
-  for (const std::string& name : clusters_below(host, root))
+  for (const std::string& name : list_clusters(host, root))
     if (host.is_directory(root + "/" + name + "/heartbeat/" + uuid))
-      return Region(host, ClusterTree::find(host, root, name), uuid, since);
+      return Region(host, ConfigfsCluster::find(host, root, name), uuid, alive_at);
   return std::nullopt;
 }
 
@@ -87,7 +87,7 @@ Names Region::members() const {
   return names;
 }
 
-Timestamps Region::alive_since() const {
+Timestamps Region::member_link_times() const {
   constexpr long kMaxTimestamp = 1L << 60;
   Timestamps timestamps;
   for (const std::string& node : members()) {
@@ -102,22 +102,24 @@ void Region::create() {
   if (error != 0 && error != EEXIST) fail("cannot create " + path() + ": " + errno_text(error));
 }
 
-void Region::join(const Names& others) {
+void Region::join(const Names& other_members) {
   const int error = try_remove();
   if (error != ENOENT && error != ENOTEMPTY && error != 0) fail(path() + ": " + errno_text(error));
   create();
-  // Clean up after an earlier attempt: this node must be linked last, and stale members must not stay.
+  // Remove the links that an earlier mount attempt may have left. The link of this node must be created last,
+  // and nodes that are no longer members must lose their links.
   remove(tree_.local_node());
-  for (const std::string& node : minus(members(), others)) remove(node);
-  for (const std::string& node : minus(others, members()))
+  for (const std::string& node : set_minus(members(), other_members)) remove(node);
+  for (const std::string& node : set_minus(other_members, members()))
     if (node != tree_.local_node()) add(node);
   add(tree_.local_node());
 }
 
-std::map<std::string, std::string, std::less<>> Region::take_over() {
+std::map<std::string, std::string, std::less<>> Region::adopt_existing_links() {
   auto existing = links();
   if (!existing.contains(tree_.local_node()) && try_remove() == EBUSY)
-    fail(path() + " is in use, but contains no link for this node");
+    fail("cannot determine the members of a volume: the kernel uses the heartbeat region " + path() +
+         ", but the symlink that makes this node a member is missing there; unmount the volume on this node");
   create();
   return existing;
 }
@@ -128,9 +130,12 @@ void Region::add(const std::string& node) {
                   "node " + node + " is not configured in " + tree_.path() +
                       "/node; check that corosync uses the same name, and run `o2member sync`");
   const int error = host_.make_link(tree_.node_path(node), path() + "/" + node);
-  if (error != 0) fail("the kernel refuses to link " + node + " into " + path() + ": " + errno_text(error));
-  // If this write fails, any fencing of the node counts as confirmation, regardless of its time.
-  const auto since = std::chrono::duration_cast<Milliseconds>(since_.time_since_epoch());
+  if (error != 0)
+    fail("the kernel refuses to link " + node + " into the heartbeat region " + path() + ": " +
+         errno_text(error));
+  // An error in writing the link time is ignored. Without that file, any fencing of the node counts as proof
+  // that the node is dead, regardless of when the fencing happened.
+  const auto since = std::chrono::duration_cast<Milliseconds>(alive_at_.time_since_epoch());
   host_.write(link_time_path(node), std::to_string(since.count()) + "\n");
   host_.log("member of " + uuid_ + ": " + node);
 }
@@ -140,7 +145,7 @@ void Region::remove(const std::string& node) {
   if (!all.contains(node)) return;
   const int error = host_.remove_file(path() + "/" + all.at(node));
   if (error != 0 && error != ENOENT)
-    fail("cannot remove the link of " + node + " in " + path() + ": " + errno_text(error));
+    fail("cannot remove the membership symlink of node " + node + " in " + path() + ": " + errno_text(error));
   host_.remove_file(link_time_path(node));
   host_.log("no member of " + uuid_ + " any more: " + node);
 }
@@ -159,7 +164,7 @@ void Region::leave() {
   if (last != 0 && last != ENOENT) fail("cannot remove " + path() + ": " + errno_text(last));
 }
 
-std::optional<std::string> fs_state(Host& host, const std::string& uuid) {
+std::optional<std::string> read_debugfs_fs_state(Host& host, const std::string& uuid) {
   try {
     return host.read("/sys/kernel/debug/ocfs2/" + uuid + "/fs_state");
   } catch (const Failure&) {
@@ -167,12 +172,12 @@ std::optional<std::string> fs_state(Host& host, const std::string& uuid) {
   }
 }
 
-bool in_recovery(Host& host, const std::string& uuid, long node) {
-  // The line looks like this: "Recovery => Pid: 77  Nodes: 1 3".
-  if (const auto state = fs_state(host, uuid))
+bool is_recovering_node(Host& host, const std::string& uuid, long node_number) {
+  // The recovery line of fs_state looks like this: "Recovery => Pid: 77  Nodes: 1 3".
+  if (const auto state = read_debugfs_fs_state(host, uuid))
     return std::ranges::any_of(split_rows(*state, 2), [&](const auto& words) {
       return words[0] == "Recovery" &&
-             std::count(std::ranges::find(words, "Nodes:"), words.end(), std::to_string(node)) > 0;
+             std::count(std::ranges::find(words, "Nodes:"), words.end(), std::to_string(node_number)) > 0;
     });
   if (host.read_trimmed("/proc/2/comm") != "kthreadd")
     fail(

@@ -10,7 +10,7 @@ namespace {
 class RegionTest : public testing::Test {
  protected:
   FakeHost host;
-  const ClusterTree tree = ClusterTree::find(host, kRoot, "lab");
+  const ConfigfsCluster tree = ConfigfsCluster::find(host, kRoot, "lab");
   Region region{host, tree, kUuid};
   const std::string path = std::string(kRoot) + "/lab/heartbeat/" + kUuid;
 };
@@ -20,24 +20,24 @@ TEST_F(RegionTest, UnreadableLinksThrow) {
   for (const std::string& what : {path, path + "/node2"}) {
     host.unreadable = {{what, EMFILE}};
     EXPECT_THROW(region.links(), Failure) << what;
-    EXPECT_THROW(region.take_over(), Failure) << what;
+    EXPECT_THROW(region.adopt_existing_links(), Failure) << what;
   }
   host.unreadable.clear();
   EXPECT_EQ(region.members(), (Names{"node1", "node2"}));
 }
 
 TEST_F(RegionTest, TakeOverCreatesTheRegionOrKeepsItsLinks) {
-  EXPECT_TRUE(region.take_over().empty());
+  EXPECT_TRUE(region.adopt_existing_links().empty());
   EXPECT_TRUE(host.region_exists());
   host.add_links({"node1", "node2"});
-  EXPECT_EQ(region.take_over().size(), 2U);
+  EXPECT_EQ(region.adopt_existing_links().size(), 2U);
   EXPECT_EQ(host.members(), (Names{"node1", "node2"}));
 }
 
 TEST_F(RegionTest, TakeOverFailsIfTheRegionIsInUseWithoutTheLocalLink) {
   host.add_links({"node2"});
   host.domains = {kUuid};
-  EXPECT_THROW(region.take_over(), Failure);
+  EXPECT_THROW(region.adopt_existing_links(), Failure);
   EXPECT_EQ(host.members(), Names{"node2"});
 }
 
@@ -47,15 +47,15 @@ TEST_F(RegionTest, RecordsTheLinkTimeUntilTheMemberIsRemoved) {
   host.add_links({"node3"});
   later.join({"node2", "node3"});
   const Timestamps both = {{"node1", begun}, {"node2", begun}};
-  EXPECT_EQ(region.alive_since(), both) << "node3 was linked by another tool and has no recorded time";
+  EXPECT_EQ(region.member_link_times(), both) << "node3 was linked by another tool and has no recorded time";
   later.remove("node2");
   host.add_links({"node2"});
-  EXPECT_FALSE(region.alive_since().contains("node2"));
+  EXPECT_FALSE(region.member_link_times().contains("node2"));
 }
 
 TEST_F(RegionTest, UnreadableNodeNumberThrows) {
   host.unreadable = {{std::string(kRoot) + "/lab/node/node2/num", ENOMEM}};
-  EXPECT_THROW(ClusterTree::find(host, kRoot, "lab"), Failure);
+  EXPECT_THROW(ConfigfsCluster::find(host, kRoot, "lab"), Failure);
 }
 
 using VolumeRead = RegionTest;

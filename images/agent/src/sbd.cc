@@ -19,10 +19,10 @@ constexpr long kMaxTimeoutSeconds = 24L * 3600;
 /// The columns of `sbd list`. A fourth column, the sender, is optional.
 enum Column { kNumber, kNode, kMessage, kColumns };
 
-/// The slots of one node on all disks.
-class Slots {
+/// The sbd message slots of one node, one slot on each sbd disk.
+class SbdSlots {
  public:
-  Slots(Host& host, const std::vector<std::string>& disks, const std::string& node)
+  SbdSlots(Host& host, const std::vector<std::string>& disks, const std::string& node)
       : host_(host), node_(node) {
     for (const std::string& disk : disks) slots_.emplace_back().disk = disk;
   }
@@ -41,7 +41,8 @@ class Slots {
     return seconds(longest);
   }
 
-  // Runs in the background, because `sbd message` blocks for msgwait and its result is unreliable.
+  // Starts `sbd message` in the background and ignores its result. The command blocks for sbd's msgwait
+  // timeout, and its exit status is unreliable.
   void send(const std::string& message) {
     std::vector<std::string> argv = {"sh", "-c", "sbd \"$@\" >/dev/null 2>&1 &", "sh"};
     for (const Slot& slot : slots_) argv.insert(argv.end(), {"-d", slot.disk});
@@ -88,8 +89,8 @@ class Slots {
     Clock::time_point since;
   };
 
-  /// A majority is enough: a node outside the cluster that cannot read a majority of the disks is reset by
-  /// its watchdog.
+  /// Returns whether `predicate` holds on a majority of the disks. A majority is enough for fencing: a node
+  /// outside the cluster that cannot read a majority of the disks is reset by its watchdog.
   bool is_majority(const std::function<bool(const Slot&)>& predicate) const {
     return 2 * static_cast<size_t>(std::ranges::count_if(slots_, predicate)) > slots_.size();
   }
@@ -99,7 +100,8 @@ class Slots {
   std::vector<Slot> slots_;
 };
 
-// Returns the words of `value`, or else those of the variable `name` in sbd's configuration file.
+// Returns the words of the sbd setting `name`. They come from `value` if that is not empty, and otherwise
+// from sbd's configuration file.
 std::vector<std::string> sbd_setting(Host& host, const std::string& name, std::string value = "") {
   for (const char* path : {"/etc/default/sbd", "/etc/sysconfig/sbd"}) {
     if (!value.empty()) break;
@@ -111,7 +113,7 @@ std::vector<std::string> sbd_setting(Host& host, const std::string& name, std::s
 }
 
 // Returns the node name that sbd will use at its next start.
-std::string configured_name(Host& host) {
+std::string configured_sbd_node_name(Host& host) {
   std::string name = host.read_trimmed("/proc/sys/kernel/hostname");
   const std::vector<std::string> options = sbd_setting(host, "SBD_OPTS");
   for (size_t i = 0; i < options.size(); ++i)
@@ -122,7 +124,7 @@ std::string configured_name(Host& host) {
 
 // Maps each disk to the slot that the local sbd reads, from the process titles: "sbd: watcher: DISK - slot:
 // NUMBER - uuid: ...".
-Environment slots_being_read(Host& host) {
+Environment slots_read_by_local_sbd(Host& host) {
   Environment slots;
   for (const Process& process : processes(host)) {
     if (process.name != "sbd") continue;
@@ -138,16 +140,17 @@ std::vector<std::string> sbd_disks(Host& host, const Environment& environment) {
   return sbd_setting(host, "SBD_DEVICE", value_of(environment, "SBD_DEVICE"));
 }
 
-void check_own_slot(Host& host, const std::string& own) {
+void check_sbd_reads_own_slot(Host& host, const std::string& local_node) {
   const std::vector<std::string> disks = sbd_disks(host, {});
   if (disks.empty()) return;
-  const Environment read = slots_being_read(host);
+  const Environment read = slots_read_by_local_sbd(host);
   for (const std::string& disk : disks)
     for (const auto& words : split_rows(host.run({"sbd", "-d", disk, "list"}).output, kColumns)) {
-      if (to_lower(words[kNode]) != to_lower(own)) continue;
-      if (read.contains(disk) ? read.at(disk) != words[kNumber] : configured_name(host) != to_lower(own))
-        throw Failure(Ocf::args, "sbd here does not read the slot " + own + " of " + disk +
-                                     ": set SBD_OPTS=\"-n " + own +
+      if (to_lower(words[kNode]) != to_lower(local_node)) continue;
+      if (read.contains(disk) ? read.at(disk) != words[kNumber]
+                              : configured_sbd_node_name(host) != to_lower(local_node))
+        throw Failure(Ocf::args, "sbd here does not read the slot " + local_node + " of " + disk +
+                                     ": set SBD_OPTS=\"-n " + local_node +
                                      "\" in /etc/default/sbd and restart corosync");
       if (read.empty())
         throw Failure(
@@ -157,19 +160,20 @@ void check_own_slot(Host& host, const std::string& own) {
     }
 }
 
-bool trusts_sbd_message(const std::string& command) {
+bool runs_unverified_sbd_message(const std::string& command) {
   const size_t sbd = command.find("sbd ");
   return sbd != std::string::npos && command.find(" message ", sbd) != std::string::npos;
 }
 
-Names sbd_nodes(Host& host, const std::vector<std::string>& disks) {
+Names nodes_with_sbd_slot(Host& host, const std::vector<std::string>& disks) {
   Names nodes;
   for (const std::string& disk : disks) {
     const CommandResult list = host.run({"sbd", "-d", disk, "list"});
     for (const auto& words : split_rows(list.status == 0 ? list.output : "", kColumns))
       nodes.insert(words[kNode]);
   }
-  if (nodes.empty()) fail("no node has a slot on sbd's disks");
+  if (nodes.empty())
+    fail("no node has a message slot on the sbd disks: check SBD_DEVICE, and that sbd runs on the nodes");
   return nodes;
 }
 
@@ -179,22 +183,22 @@ void fence_by_sbd(Host& host, const std::vector<std::string>& disks, const std::
   if (disks.empty())
     throw Failure(Ocf::configured, "sbd has no disk: SBD_DEVICE is not set in /etc/default/sbd");
   const Clock::time_point start_time = host.now();
-  Slots slots(host, disks, node);
+  SbdSlots slots(host, disks, node);
   const Milliseconds msgwait = slots.timeout("msgwait");
-  if (msgwait.count() == 0) fail("cannot read msgwait from sbd's disks: " + slots.text());
+  if (msgwait.count() == 0) fail("cannot read msgwait from the header of the sbd disks: " + slots.text());
   if (msgwait + kWriteTimeout > timeout)
     throw Failure(Ocf::configured, "sbd needs " + std::to_string((msgwait + kWriteTimeout).count()) +
                                        " ms to fence a node, but the timeout is " +
-                                       std::to_string(timeout.count()));
+                                       std::to_string(timeout.count()) + " ms");
   const Milliseconds watchdog = slots.timeout("watchdog");
 
   slots.send(message);
   bool message_seen = false;     // the latest message has been read back
   bool sbd_was_running = false;  // sbd was running on the target when the latest message was sent
   Clock::time_point sent_at = host.now();
-  // An sbd that has lost its disks reads no message, and keeps feeding the watchdog while its node is in the
-  // cluster (sbd(8), "Pacemaker integration"). If corosync is configured, the node therefore counts as a
-  // member until corosync reports otherwise.
+  // An sbd daemon that has lost its disks reads no fence message, and keeps feeding the watchdog while its
+  // node is in the cluster (sbd(8), "Pacemaker integration"). If corosync is configured, the target therefore
+  // counts as a cluster member until corosync reports otherwise.
   bool in_cluster = host.read("/etc/corosync/corosync.conf").has_value();
   bool warned = false;
   Clock::time_point last_in_cluster = start_time;
@@ -217,10 +221,13 @@ void fence_by_sbd(Host& host, const std::vector<std::string>& disks, const std::
       // which then misses the message. The restarted sbd cannot miss a second message, so when the slot is
       // cleared again, the node has rebooted.
       if (sbd_was_running && now - sent_at >= watchdog) return;
-      // A node that boots faster than its watchdog expires would be reset forever, so it is powered off.
-      host.log("sbd has restarted on " + node + " before msgwait was over: " +
-               (sbd_was_running ? "powering the node off; set SBD_DELAY_START=yes there"
-                                : "sending the message again"));
+      // A node that boots faster than its watchdog timeout would be reset again and again without a
+      // confirmation, so the second retry powers the node off.
+      host.log(
+          "sbd has restarted on " + node + " before msgwait was over: " +
+          (sbd_was_running
+               ? "powering the node off, because its reset cannot be confirmed; set SBD_DELAY_START=yes in /etc/default/sbd on that node"
+               : "sending the message again"));
       slots.send(sbd_was_running ? "off" : message);
       sent_at = now;
       sbd_was_running = true;

@@ -167,10 +167,10 @@ TEST_F(Sbd, ReadsDisksFromTheSbdConfiguration) {
 }
 
 TEST_F(Sbd, DetectsCommandsThatRelyOnSbdMessage) {
-  EXPECT_TRUE(trusts_sbd_message("sh -c \"sbd -d /dev/a message \\$0 reset\""));
-  EXPECT_TRUE(trusts_sbd_message("/usr/sbin/sbd message node2 off"));
-  EXPECT_FALSE(trusts_sbd_message("o2member sbd"));
-  EXPECT_FALSE(trusts_sbd_message("/usr/local/sbin/power off"));
+  EXPECT_TRUE(runs_unverified_sbd_message("sh -c \"sbd -d /dev/a message \\$0 reset\""));
+  EXPECT_TRUE(runs_unverified_sbd_message("/usr/sbin/sbd message node2 off"));
+  EXPECT_FALSE(runs_unverified_sbd_message("o2member sbd"));
+  EXPECT_FALSE(runs_unverified_sbd_message("/usr/local/sbin/power off"));
 }
 
 TEST_F(Sbd, FailsWhileTheNodeIsACorosyncMember) {
@@ -212,7 +212,7 @@ class FenceAgent : public testing::Test {
                                                     "0\tnode1\tclear\t\n1\tnode2\t" + message + "\tnode1\n"};
   }
   int run(const std::string& options) {
-    return fence_agent(host, options, output, [] { return Names{"node1"}; });
+    return run_fence_agent(host, options, output, [] { return Names{"node1"}; });
   }
   FakeHost host;
   std::string output;

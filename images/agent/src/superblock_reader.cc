@@ -19,19 +19,19 @@ constexpr Milliseconds kReadTimeout{60'000};
 struct SuperblockReader::Superblock {
   char uuid[33];
   char cluster[17];
-  bool local, other_stack, global_heartbeat;
+  bool local, uses_non_o2cb_stack, global_heartbeat;
 
   void set(const Volume& volume) {
     std::strncpy(uuid, volume.uuid.c_str(), sizeof uuid - 1);
     std::strncpy(cluster, volume.cluster.c_str(), sizeof cluster - 1);
     local = volume.local;
-    other_stack = volume.other_stack;
+    uses_non_o2cb_stack = volume.uses_non_o2cb_stack;
     global_heartbeat = volume.global_heartbeat;
   }
-  Volume get() const { return {uuid, local, other_stack, global_heartbeat, cluster}; }
+  Volume get() const { return {uuid, local, uses_non_o2cb_stack, global_heartbeat, cluster}; }
 };
 
-std::shared_ptr<SuperblockReader::Superblock[]> SuperblockReader::map_shared(size_t count) {
+std::shared_ptr<SuperblockReader::Superblock[]> SuperblockReader::allocate_shared_superblocks(size_t count) {
   const size_t size = std::max<size_t>(count, 1) * sizeof(Superblock);
   void* all = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (all == MAP_FAILED) fail("cannot map shared memory: " + errno_text(errno));
@@ -39,8 +39,9 @@ std::shared_ptr<SuperblockReader::Superblock[]> SuperblockReader::map_shared(siz
 }
 
 SuperblockReader::SuperblockReader(const std::vector<std::string>& volumes, const Read& read)
-    : superblocks_(map_shared(volumes.size())),
-      // The job gets the device's index, because a path may exceed the name length that JobRunner accepts.
+    : superblocks_(allocate_shared_superblocks(volumes.size())),
+      // The job receives the device's index in `volumes` instead of its path, because a path may exceed the
+      // 63 bytes that JobRunner::submit() accepts.
       runner_(
           [volumes, read, all = superblocks_.get()](const char* at) {
             const size_t number = std::strtoul(at, nullptr, 10);
@@ -52,7 +53,7 @@ SuperblockReader::SuperblockReader(const std::vector<std::string>& volumes, cons
   for (const std::string& name : volumes) devices_.push_back({.name = name});
 }
 
-bool SuperblockReader::has_pending() const {
+bool SuperblockReader::has_unread_devices() const {
   return std::ranges::any_of(devices_,
                              [](const Device& device) { return device.state != Device::State::read; });
 }

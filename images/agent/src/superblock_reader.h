@@ -17,14 +17,16 @@ class SuperblockReader {
   };
   using Read = std::function<std::optional<Volume>(const std::string& device)>;
 
-  /// Each of `volumes` is a device path, or a UUID that needs no read. `read` runs in a child process.
+  /// Each entry of `volumes` is a device path or a UUID. For a path, the function `read` is called in a child
+  /// process to read the superblock. A UUID is used as it is.
   SuperblockReader(const std::vector<std::string>& volumes, const Read& read);
 
-  bool has_pending() const;
+  bool has_unread_devices() const;
   int descriptor() const { return runner_.descriptor(); }
   /// Starts the reads that are due. Returns the volumes that were identified since the last call.
   std::vector<Found> update(Clock::time_point now);
-  /// Reads a device again after a delay. Used if its superblock was rejected, which the user may fix.
+  /// Schedules another read of a device's superblock. The caller uses this after it has rejected the
+  /// superblock, because the administrator may fix the volume.
   void retry(const std::string& name, Clock::time_point now);
 
  private:
@@ -36,7 +38,7 @@ class SuperblockReader {
   };
   /// The result for one device, in memory shared with the child process.
   struct Superblock;
-  static std::shared_ptr<Superblock[]> map_shared(size_t count);
+  static std::shared_ptr<Superblock[]> allocate_shared_superblocks(size_t count);
 
   std::vector<Device> devices_;
   const std::shared_ptr<Superblock[]> superblocks_;

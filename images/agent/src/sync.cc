@@ -9,14 +9,14 @@ namespace o2member {
 
 namespace {
 
-constexpr const char* kClusterStack = "/sys/fs/ocfs2/cluster_stack";
+constexpr const char* kClusterStackPath = "/sys/fs/ocfs2/cluster_stack";
 constexpr Milliseconds kLockTimeout{30'000};
 
 }  // namespace
 
-void check_nodes(const ClusterNodes& wanted) {
-  std::string own;
-  for (const ClusterNode& node : wanted.nodes) {
+void validate_corosync_nodes(const ClusterNodes& corosync_config) {
+  std::string local_name;
+  for (const ClusterNode& node : corosync_config.nodes) {
     const std::string label = node.name.empty() ? "node " + std::to_string(node.id) : node.name;
     if (node.name.empty() || node.name.find('/') != std::string::npos)
       throw Failure(Ocf::configured, label + " needs a name: set nodelist.node.name in corosync.conf");
@@ -25,42 +25,43 @@ void check_nodes(const ClusterNodes& wanted) {
           Ocf::configured,
           label + " has nodeid " + std::to_string(node.id) +
               ", but the highest OCFS2 node number is 254: set nodelist.node.nodeid in corosync.conf");
-    if (node.id == wanted.own) own = node.name;
+    if (node.id == corosync_config.local_node_id) local_name = node.name;
   }
-  if (own.empty()) throw Failure(Ocf::args, "this machine is not in corosync's nodelist");
-  if (wanted.cluster.empty())
+  if (local_name.empty()) throw Failure(Ocf::args, "this machine is not in corosync's nodelist");
+  if (corosync_config.cluster.empty())
     throw Failure(Ocf::configured, "the cluster has no name: set totem.cluster_name in corosync.conf");
 }
 
-void ConfigfsSync::run(const ClusterNodes& wanted) {
-  check_nodes(wanted);
+void ConfigfsSync::run(const ClusterNodes& corosync_config) {
+  validate_corosync_nodes(corosync_config);
   // Resolve names before taking the lock, because DNS may be slow and other agents may be waiting.
   std::vector<std::string> addresses;
-  for (const ClusterNode& node : wanted.nodes) addresses.push_back(resolve_(node.address));
-  // Volumes start in parallel at boot. Without the lock, one agent would mistake a node that another agent
-  // has half created for an outdated node.
+  for (const ClusterNode& node : corosync_config.nodes) addresses.push_back(resolve_(node.address));
+  // Volumes start in parallel at boot, each with its own agent process. Without the lock, one agent could see
+  // a configfs node that another agent is still creating, and remove it as outdated.
   const auto guard = host_.lock("sync", kLockTimeout);
   if (!guard) fail("timed out waiting for another o2member process that is updating configfs");
   prepare_kernel();
-  cluster_path_ = options_.configfs + "/" + (options_.cluster.empty() ? wanted.cluster : options_.cluster);
+  cluster_path_ =
+      options_.configfs + "/" + (options_.cluster.empty() ? corosync_config.cluster : options_.cluster);
   if (!host_.is_directory(cluster_path_)) {
     const int error = host_.make_directory(cluster_path_);
     if (error != 0)
       fail("cannot create " + cluster_path_ + ": " + errno_text(error) +
            "; the kernel supports only one cluster, and already has: " +
-           joined(clusters_below(host_, options_.configfs)));
+           joined(list_clusters(host_, options_.configfs)));
   }
   Names names;
-  for (const ClusterNode& node : wanted.nodes) names.insert(node.name);
+  for (const ClusterNode& node : corosync_config.nodes) names.insert(node.name);
   // Remove old nodes first, because a new node may reuse the number of an old one.
   for (const std::string& name : host_.list_or_empty(cluster_path_ + "/node"))
     if (!names.contains(name) && remove_node(name) != 0)
       host_.log(name +
                 " is no longer in corosync's nodelist; it stays in configfs until no volume is mounted here");
   std::string failed;
-  for (size_t i = 0; i < wanted.nodes.size(); ++i) {
-    const ClusterNode& node = wanted.nodes[i];
-    if (!sync_node(node, addresses[i], node.id == wanted.own)) failed += " " + node.name;
+  for (size_t i = 0; i < corosync_config.nodes.size(); ++i) {
+    const ClusterNode& node = corosync_config.nodes[i];
+    if (!sync_node(node, addresses[i], node.id == corosync_config.local_node_id)) failed += " " + node.name;
   }
   if (!failed.empty()) fail("these nodes in configfs do not match corosync:" + failed);
 }
@@ -77,14 +78,14 @@ void ConfigfsSync::prepare_kernel() {
           options_.configfs +
               " does not exist: check that ocfs2_nodemanager can be loaded and that configfs is mounted");
   }
-  const std::string stack = trimmed(host_.read(kClusterStack).value_or("o2cb"));
-  if (stack != "o2cb" && !write_attribute(kClusterStack, "o2cb"))
-    fail(std::string(kClusterStack) + " is " + stack + " and cannot be changed to o2cb");
+  const std::string stack = trimmed(host_.read(kClusterStackPath).value_or("o2cb"));
+  if (stack != "o2cb" && !write_attribute(kClusterStackPath, "o2cb"))
+    fail(std::string(kClusterStackPath) + " is " + stack + " and cannot be changed to o2cb");
   if (const std::string mode = heartbeat_mode(host_);
-      mode != "user" && !write_attribute(kHeartbeatMode, "user"))
-    throw Failure(Ocf::installed, std::string(kHeartbeatMode) + " is " + mode +
+      mode != "user" && !write_attribute(kHeartbeatModePath, "user"))
+    throw Failure(Ocf::installed, std::string(kHeartbeatModePath) + " is " + mode +
                                       " and cannot be changed while there is a cluster: " +
-                                      joined(clusters_below(host_, options_.configfs)));
+                                      joined(list_clusters(host_, options_.configfs)));
 }
 
 bool ConfigfsSync::sync_node(const ClusterNode& node, const std::string& address, bool is_local) {
@@ -111,7 +112,8 @@ bool ConfigfsSync::sync_node(const ClusterNode& node, const std::string& address
   if (error == 0) return create_node(node, address, is_local);
   host_.log(node.name + " has number " + number + " and address " + current + ", but corosync has " +
             std::to_string(node.id) + " and " + wanted +
-            "; it can be changed when no volume is mounted here: " + errno_text(error));
+            "; the configfs node can be updated only while no volume is mounted on this machine: " +
+            errno_text(error));
   return false;
 }
 
@@ -134,7 +136,7 @@ bool ConfigfsSync::create_node(const ClusterNode& node, const std::string& addre
 }
 
 int ConfigfsSync::remove_node(const std::string& name) {
-  return regions_of(host_, cluster_path_).empty() ? host_.remove_directory(node_path(name)) : EBUSY;
+  return list_regions(host_, cluster_path_).empty() ? host_.remove_directory(node_path(name)) : EBUSY;
 }
 
 bool ConfigfsSync::write_attribute(const std::string& path, const std::string& value) {

@@ -9,7 +9,7 @@ namespace o2member {
 
 /// Throws Failure if OCFS2 cannot use the node list, for example because a name is missing or an id is too
 /// large.
-void check_nodes(const ClusterNodes& wanted);
+void validate_corosync_nodes(const ClusterNodes& corosync_config);
 
 /// Makes the nodes in configfs match corosync's node list. A node's number is its corosync nodeid, so it is
 /// stable and equal on all nodes. Existing nodes are not changed while any region exists. In particular, a
@@ -17,12 +17,12 @@ void check_nodes(const ClusterNodes& wanted);
 class ConfigfsSync {
  public:
   using Resolve = std::function<std::string(const std::string&)>;
-  ConfigfsSync(Host& host, SyncOptions options, Resolve resolve = resolve_ipv4)
+  ConfigfsSync(Host& host, O2cbClusterOptions options, Resolve resolve = resolve_ipv4)
       : host_(host), options_(std::move(options)), resolve_(std::move(resolve)) {}
 
-  /// Applies all changes that are possible, under a machine-wide lock. Then throws Failure if any node could
-  /// not be updated.
-  void run(const ClusterNodes& wanted);
+  /// Applies every possible change to configfs, under a machine-wide lock. Throws Failure at the end if any
+  /// node could not be updated.
+  void run(const ClusterNodes& corosync_config);
 
  private:
   void prepare_kernel();
@@ -30,13 +30,14 @@ class ConfigfsSync {
   /// returns false on failure.
   bool sync_node(const ClusterNode& node, const std::string& address, bool is_local);
   bool create_node(const ClusterNode& node, const std::string& address, bool is_local);
-  /// Returns 0 or an errno. Fails with EBUSY while any region exists, because the node may be in use.
+  /// Removes a node from configfs. Returns 0 or an errno. Fails with EBUSY while any heartbeat region exists,
+  /// because the node may be in use.
   int remove_node(const std::string& name);
   std::string node_path(const std::string& name) const { return cluster_path_ + "/node/" + name; }
   bool write_attribute(const std::string& path, const std::string& value);
 
   Host& host_;
-  SyncOptions options_;
+  O2cbClusterOptions options_;
   Resolve resolve_;
   std::string cluster_path_;
 };

@@ -10,8 +10,9 @@ namespace {
 class SyncTest : public testing::Test {
  protected:
   FakeHost host{Names{"a", "b"}, "a"};  // a is 1 at 10.77.0.1, b is 2
-  SyncOptions options;
-  ClusterNodes wanted{.cluster = "lab", .nodes = {{"a", 1, "10.77.0.1"}, {"b", 2, "b.example"}}, .own = 1};
+  O2cbClusterOptions options;
+  ClusterNodes wanted{
+      .cluster = "lab", .nodes = {{"a", 1, "10.77.0.1"}, {"b", 2, "b.example"}}, .local_node_id = 1};
 
   // Runs a sync. Returns the error text, or an empty string on success.
   std::string sync() {
@@ -112,9 +113,9 @@ TEST_F(SyncTest, RejectsAnInvalidNodeListBeforeAnyChange) {
   wanted.nodes[2] = {"", 3, "10.77.0.3"};
   EXPECT_THAT(sync(), HasSubstr("node 3 needs a name"));
   wanted.nodes.pop_back();
-  wanted.own = 9;
+  wanted.local_node_id = 9;
   EXPECT_THAT(sync(), HasSubstr("not in corosync's nodelist"));
-  wanted.own = 1;
+  wanted.local_node_id = 1;
   wanted.cluster = "";
   EXPECT_THAT(sync(), HasSubstr("totem.cluster_name"));
   EXPECT_EQ(host.calls_text(), "");

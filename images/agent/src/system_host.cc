@@ -26,7 +26,7 @@ namespace o2member {
 namespace {
 
 constexpr timeval kConnectTimeout{3, 0};
-constexpr size_t kSector = 4096;  // the largest sector size, for O_DIRECT alignment
+constexpr size_t kMaxSectorBytes = 4096;  // the largest sector size, for O_DIRECT alignment
 constexpr Milliseconds kLogWriteTimeout{1000};
 
 class Fd : public NonCopyable {
@@ -43,16 +43,17 @@ class Fd : public NonCopyable {
   int fd_;
 };
 
-int exit_code(int raw) {
-  return WIFSIGNALED(raw) ? 128 + WTERMSIG(raw) : WEXITSTATUS(raw);
+int exit_code(int wait_status) {
+  return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
 }
 
-int errno_of(int call) {
-  return call == 0 ? 0 : errno;
+int errno_of(int return_value) {
+  return return_value == 0 ? 0 : errno;
 }
 
-/// Drops the text if stderr is not writable within `timeout`, because logging must not block the agent.
-void to_stderr(const char* text, size_t size, Milliseconds timeout) {
+/// Writes `text` to stderr. Drops the text if stderr is not writable within `timeout`, because logging must
+/// not block the agent.
+void write_to_stderr(const char* text, size_t size, Milliseconds timeout) {
   pollfd ready{2, POLLOUT, 0};
   if (::poll(&ready, 1, static_cast<int>(timeout.count())) != 1) return;
   // A write error on stderr cannot be reported anywhere.
@@ -79,7 +80,7 @@ class SystemHost : public Host {
 
   int write(const std::string& path, const std::string& text) override { return write_whole(path, text, 0); }
 
-  int replace(const std::string& path, const std::string& text) override {
+  int replace_file(const std::string& path, const std::string& text) override {
     const std::string temporary = path + ".new";
     int error = write_whole(temporary, text, O_SYNC);
     if (error == 0) error = errno_of(::rename(temporary.c_str(), path.c_str()));
@@ -95,17 +96,17 @@ class SystemHost : public Host {
 
   std::optional<std::string> read_at(const std::string& path, long offset, size_t size,
                                      ReadFrom from) override {
-    // The page cache may be stale after another node has written. Fall back to it only if the file does not
-    // support O_DIRECT.
+    // With ReadFrom::disk the read uses O_DIRECT, because the page cache may be stale after another node has
+    // written. A buffered read is the fallback only if the file does not support O_DIRECT.
     int raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | (from == ReadFrom::disk ? O_DIRECT : 0));
     if (raw < 0 && errno == EINVAL) raw = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     const Fd fd(raw);
     if (!fd) return std::nullopt;
-    const long begin = offset - offset % static_cast<long>(kSector);
+    const long begin = offset - offset % static_cast<long>(kMaxSectorBytes);
     const auto skip = static_cast<size_t>(offset - begin);
-    const size_t aligned_size = (skip + size + kSector - 1) / kSector * kSector;
+    const size_t aligned_size = (skip + size + kMaxSectorBytes - 1) / kMaxSectorBytes * kMaxSectorBytes;
     const std::unique_ptr<char, decltype(&std::free)> data(
-        static_cast<char*>(std::aligned_alloc(kSector, aligned_size)), &std::free);
+        static_cast<char*>(std::aligned_alloc(kMaxSectorBytes, aligned_size)), &std::free);
     if (!data || ::pread(fd.get(), data.get(), aligned_size, begin) < static_cast<ssize_t>(skip + size))
       return std::nullopt;
     return std::string(data.get() + skip, size);
@@ -117,15 +118,16 @@ class SystemHost : public Host {
     if (pid < 0) fail("cannot fork a process to read " + path + ": " + errno_text(errno));
     if (pid == 0) {
       ::close_range(0, ~0U, 0);
-      ::_exit(read_at(path, 0, kSector, ReadFrom::disk) ? 0 : 1);
+      ::_exit(read_at(path, 0, kMaxSectorBytes, ReadFrom::disk) ? 0 : 1);
     }
-    int raw = 0;
-    for (const auto deadline = now() + timeout; ::waitpid(pid, &raw, WNOHANG) == 0; pause(Milliseconds(10)))
+    int wait_status = 0;
+    for (const auto deadline = now() + timeout; ::waitpid(pid, &wait_status, WNOHANG) == 0;
+         pause(Milliseconds(10)))
       if (now() >= deadline) {
         ::kill(pid, SIGKILL);
         return false;
       }
-    return exit_code(raw) == 0;
+    return exit_code(wait_status) == 0;
   }
 
   void signal(pid_t pid, int number) override {
@@ -175,9 +177,9 @@ class SystemHost : public Host {
     pid_t pid = -1;
     const int error = ::posix_spawnp(&pid, argv[0].c_str(), &actions, nullptr, to_argv(argv).data(), environ);
     posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) return {kCommandNotFound, argv[0] + ": " + errno_text(error)};
+    if (error != 0) return {kExitCommandNotFound, argv[0] + ": " + errno_text(error)};
     into.reset();
-    return collect(pid, from.get(), while_waiting);
+    return collect_output(pid, from.get(), while_waiting);
   }
 
   Lock lock(const std::string& name, Milliseconds timeout) override {
@@ -203,7 +205,7 @@ class SystemHost : public Host {
  private:
   static void write_line(const std::string& text) {
     const std::string whole = text + "\n";
-    to_stderr(whole.data(), whole.size(), kLogWriteTimeout);
+    write_to_stderr(whole.data(), whole.size(), kLogWriteTimeout);
   }
 
   static Failure lock_failure(const std::string& name, int error) {
@@ -235,20 +237,20 @@ class SystemHost : public Host {
     }
   }
 
-  // Returns when the program exits, not when the pipe closes, because a background child may keep the pipe
-  // open.
-  static CommandResult collect(pid_t pid, int from, const std::function<void()>& while_waiting) {
-    ::fcntl(from, F_SETFL, O_NONBLOCK);
+  // Reads a program's output from the pipe `pipe_fd` until the program exits. Does not wait for the pipe to
+  // close, because a background child of the program may keep the pipe open.
+  static CommandResult collect_output(pid_t pid, int pipe_fd, const std::function<void()>& while_waiting) {
+    ::fcntl(pipe_fd, F_SETFL, O_NONBLOCK);
     for (std::string output;; while_waiting()) {
-      pollfd ready{from, POLLIN, 0};
+      pollfd ready{pipe_fd, POLLIN, 0};
       ::poll(&ready, 1, 20);
       // A closed pipe always polls as ready, so block in waitpid in that case instead of spinning.
-      const bool closed = drain(from, output);
-      int raw = 0;
-      const pid_t ended = ::waitpid(pid, &raw, closed ? 0 : WNOHANG);
+      const bool closed = drain(pipe_fd, output);
+      int wait_status = 0;
+      const pid_t ended = ::waitpid(pid, &wait_status, closed ? 0 : WNOHANG);
       if (ended < 0 && errno != EINTR) return {126, output + errno_text(errno)};
-      drain(from, output);
-      if (ended == pid) return {exit_code(raw), output};
+      drain(pipe_fd, output);
+      if (ended == pid) return {exit_code(wait_status), output};
     }
   }
 };
@@ -267,10 +269,10 @@ void log_nonblocking(const char* format, ...) {
   const int size = std::vsnprintf(line, sizeof line, format, values);
   va_end(values);
   if (size <= 0) return;
-  to_stderr(line, std::min(static_cast<size_t>(size), sizeof line - 1), Milliseconds(0));
+  write_to_stderr(line, std::min(static_cast<size_t>(size), sizeof line - 1), Milliseconds(0));
 }
 
-bool Host::try_or_log(const std::function<void()>& work, const std::string& prefix) {
+bool Host::run_and_log_failure(const std::function<void()>& work, const std::string& prefix) {
   try {
     work();
     return true;
@@ -285,9 +287,9 @@ Host& system_host() {
   return host;
 }
 
-std::vector<char*> to_argv(const std::vector<std::string>& words) {
-  std::vector<char*> argv(words.size() + 1);
-  std::ranges::transform(words, argv.begin(),
+std::vector<char*> to_argv(const std::vector<std::string>& arguments) {
+  std::vector<char*> argv(arguments.size() + 1);
+  std::ranges::transform(arguments, argv.begin(),
                          [](const auto& word) { return const_cast<char*>(word.c_str()); });
   return argv;
 }

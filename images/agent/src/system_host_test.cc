@@ -79,11 +79,11 @@ TEST_F(SystemHostTest, LoggingDoesNotBlockOnAFullPipe) {
 
 TEST_F(SystemHostTest, ReplaceIsAtomic) {
   const std::string path = dir_ + "/file";
-  ASSERT_EQ(host_->replace(path, "first"), 0);
-  ASSERT_EQ(host_->replace(path, "second"), 0);
+  ASSERT_EQ(host_->replace_file(path, "first"), 0);
+  ASSERT_EQ(host_->replace_file(path, "second"), 0);
   EXPECT_EQ(host_->read(path), "second");
   std::filesystem::create_directory(path + ".new");  // makes the write of the temporary file fail
-  EXPECT_NE(host_->replace(path, "third"), 0);
+  EXPECT_NE(host_->replace_file(path, "third"), 0);
   EXPECT_EQ(host_->read(path), "second");
 }
 

@@ -37,20 +37,20 @@ std::string trimmed(std::string_view text) {
   return std::string(text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1));
 }
 
-std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t columns) {
+std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t min_columns) {
   std::vector<std::vector<std::string>> rows;
   for (const std::string& line : split_lines(text))
-    if (auto words = split_words(line); words.size() >= columns) rows.push_back(std::move(words));
+    if (auto words = split_words(line); words.size() >= min_columns) rows.push_back(std::move(words));
   return rows;
 }
 
-std::string replaced(std::string text, std::string_view what, std::string_view by) {
-  for (size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size())
-    text.replace(at, what.size(), by);
+std::string replaced(std::string text, std::string_view old_text, std::string_view new_text) {
+  for (size_t at = 0; (at = text.find(old_text, at)) != std::string::npos; at += new_text.size())
+    text.replace(at, old_text.size(), new_text);
   return text;
 }
 
-Names minus(Names all, const Names& without) {
+Names set_minus(Names all, const Names& without) {
   for (const std::string& name : without) all.erase(name);
   return all;
 }
@@ -69,7 +69,7 @@ std::string strip_trailing_slash(std::string path) {
   return path;
 }
 
-std::string unescaped(std::string_view text) {
+std::string decode_octal_escapes(std::string_view text) {
   std::string plain(text);
   for (size_t at = 0; (at = plain.find('\\', at)) != std::string::npos; ++at)
     if (const std::string code = plain.substr(at + 1, 3);

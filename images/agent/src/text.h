@@ -10,7 +10,8 @@
 
 namespace o2member {
 
-/// A set of names, usually of nodes. A set avoids substring matches, such as node1 in node10.
+/// A set of names, usually node names. Unlike a search in a space-separated list, a lookup of node1 does not
+/// match node10.
 using Names = std::set<std::string, std::less<>>;
 
 /// Maps variable or option names to their values.
@@ -22,12 +23,12 @@ std::vector<std::string> split(std::string_view text, std::string_view separator
 std::vector<std::string> split_words(std::string_view text);
 Names split_names(std::string_view text);
 std::vector<std::string> split_lines(std::string_view text);
-/// Splits each line into words, and drops lines with fewer than `columns` words.
-std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t columns);
+/// Splits each line into words, and drops lines with fewer than `min_columns` words.
+std::vector<std::vector<std::string>> split_rows(std::string_view text, size_t min_columns);
 /// Removes leading and trailing whitespace.
 std::string trimmed(std::string_view text);
 std::string to_lower(std::string text);
-std::string replaced(std::string text, std::string_view what, std::string_view by);
+std::string replaced(std::string text, std::string_view old_text, std::string_view new_text);
 template <typename Parts>
 std::string joined(const Parts& parts, std::string_view separator = " ") {
   std::string text;
@@ -35,7 +36,7 @@ std::string joined(const Parts& parts, std::string_view separator = " ") {
   return text.erase(0, separator.size());
 }
 /// Returns the set difference of `all` and `without`.
-Names minus(Names all, const Names& without);
+Names set_minus(Names all, const Names& without);
 /// Returns the value of a variable, or `fallback` if it is unset or empty.
 std::string value_of(const Environment& environment, const std::string& name,
                      const std::string& fallback = "");
@@ -43,7 +44,7 @@ std::string last_component(const std::string& path);
 /// Removes all trailing slashes, but keeps "/".
 std::string strip_trailing_slash(std::string path);
 /// Decodes the octal escapes (\ooo) that /proc/self/mountinfo and NFS's etab use for whitespace (proc(5)).
-std::string unescaped(std::string_view text);
+std::string decode_octal_escapes(std::string_view text);
 /// Returns whether `path` is `directory` or is below it. Both must be absolute, without a trailing slash.
 bool is_within(std::string_view path, std::string_view directory);
 /// Parses a decimal number from 0 to `max`. Returns -1 for anything else.

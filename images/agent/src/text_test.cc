@@ -14,9 +14,9 @@ TEST(Text, SplitNamesIgnoresWhitespace) {
 }
 
 TEST(Text, Unescaped) {
-  EXPECT_EQ(unescaped("/a\\040b\\011\\134"), "/a b\t\\");
-  EXPECT_EQ(unescaped("\\04"), "\\04");
-  EXPECT_EQ(unescaped("\\089"), "\\089");
+  EXPECT_EQ(decode_octal_escapes("/a\\040b\\011\\134"), "/a b\t\\");
+  EXPECT_EQ(decode_octal_escapes("\\04"), "\\04");
+  EXPECT_EQ(decode_octal_escapes("\\089"), "\\089");
 }
 
 TEST(Text, IsWithin) {
@@ -35,8 +35,8 @@ TEST(Text, NumberOf) {
 }
 
 TEST(Text, StateFileKeysAreUniquePerDirectory) {
-  EXPECT_NE(StateFile::key("/a/b"), StateFile::key("/a%-b"));
-  EXPECT_EQ(StateFile::key("/a/b").find('/'), std::string::npos);
+  EXPECT_NE(StateFile::encode_directory("/a/b"), StateFile::encode_directory("/a%-b"));
+  EXPECT_EQ(StateFile::encode_directory("/a/b").find('/'), std::string::npos);
 }
 
 TEST(Xml, IgnoresTextAroundTheRootElement) {

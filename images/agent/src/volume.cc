@@ -11,21 +11,21 @@ namespace o2member {
 
 namespace {
 
-constexpr size_t kReadSize = 512;           // the superblock fits the smallest block
-constexpr long kSuperblockBlock = 2;        // OCFS2_SUPER_BLOCK_BLKNO
-constexpr size_t kSuperblockOffset = 0xc0;  // id2 in struct ocfs2_dinode
-constexpr size_t kIncompat = kSuperblockOffset + 0x20;
-constexpr size_t kBlockSizeBits = kSuperblockOffset + 0x38;
-constexpr size_t kUuid = kSuperblockOffset + 0x90;
+constexpr size_t kSuperblockReadBytes = 512;  // the superblock fits the smallest block
+constexpr long kSuperblockBlockNumber = 2;    // OCFS2_SUPER_BLOCK_BLKNO
+constexpr size_t kSuperblockOffset = 0xc0;    // id2 in struct ocfs2_dinode
+constexpr size_t kIncompatFeaturesOffset = kSuperblockOffset + 0x20;
+constexpr size_t kBlockSizeBitsOffset = kSuperblockOffset + 0x38;
+constexpr size_t kUuidOffset = kSuperblockOffset + 0x90;
 constexpr size_t kUuidSize = 16;
-constexpr size_t kStack = kSuperblockOffset + 0xa0;
-constexpr size_t kStackFlags = kStack + 4;
-constexpr size_t kClusterName = kStack + 8;
+constexpr size_t kStackNameOffset = kSuperblockOffset + 0xa0;
+constexpr size_t kStackFlagsOffset = kStackNameOffset + 4;
+constexpr size_t kClusterNameOffset = kStackNameOffset + 8;
 constexpr size_t kClusterNameSize = 16;
-constexpr uint32_t kLocalMount = 0x0008;
-constexpr uint32_t kUserspaceStack = 0x0080;
-constexpr uint32_t kClusterInfo = 0x4000;
-constexpr uint8_t kGlobalHeartbeat = 0x01;
+constexpr uint32_t kIncompatLocalMount = 0x0008;
+constexpr uint32_t kIncompatUserspaceStack = 0x0080;
+constexpr uint32_t kIncompatClusterInfo = 0x4000;
+constexpr uint8_t kStackFlagGlobalHeartbeat = 0x01;
 
 uint32_t le32_at(const std::string& data, size_t offset) {
   uint32_t value = 0;
@@ -33,16 +33,17 @@ uint32_t le32_at(const std::string& data, size_t offset) {
   return le32toh(value);
 }
 
-Volume parse(const std::string& data) {
+Volume parse_superblock(const std::string& data) {
   Volume volume;
-  for (const char byte : data.substr(kUuid, kUuidSize))
+  for (const char byte : data.substr(kUuidOffset, kUuidSize))
     for (const int shift : {4, 0}) volume.uuid += "0123456789ABCDEF"[byte >> shift & 15];
-  const uint32_t incompat = le32_at(data, kIncompat);
-  volume.local = (incompat & kLocalMount) != 0;
-  if ((incompat & (kClusterInfo | kUserspaceStack)) != 0) {
-    volume.other_stack = data.compare(kStack, 4, "o2cb") != 0;
-    volume.global_heartbeat = !volume.other_stack && (data[kStackFlags] & kGlobalHeartbeat) != 0;
-    volume.cluster = data.substr(kClusterName, kClusterNameSize).c_str();
+  const uint32_t incompat = le32_at(data, kIncompatFeaturesOffset);
+  volume.local = (incompat & kIncompatLocalMount) != 0;
+  if ((incompat & (kIncompatClusterInfo | kIncompatUserspaceStack)) != 0) {
+    volume.uses_non_o2cb_stack = data.compare(kStackNameOffset, 4, "o2cb") != 0;
+    volume.global_heartbeat =
+        !volume.uses_non_o2cb_stack && (data[kStackFlagsOffset] & kStackFlagGlobalHeartbeat) != 0;
+    volume.cluster = data.substr(kClusterNameOffset, kClusterNameSize).c_str();
   }
   return volume;
 }
@@ -67,12 +68,12 @@ std::string disk_identity(Host& host, dev_t number) {
 
 std::optional<Volume> Volume::read(Host& host, const std::string& device, Host::ReadFrom from) {
   for (long bits = 9; bits <= 12; ++bits) {
-    const auto data = host.read_at(device, kSuperblockBlock << bits, kReadSize, from);
-    // An earlier format with another block size may have left a superblock here, so the block size must match
-    // the location.
+    const auto data = host.read_at(device, kSuperblockBlockNumber << bits, kSuperblockReadBytes, from);
+    // An earlier mkfs with another block size may have left a stale superblock at this offset. A superblock
+    // counts only if its block size matches the offset at which it was found.
     if (data && data->compare(0, 6, "OCFSV2") == 0 &&
-        le32_at(*data, kBlockSizeBits) == static_cast<uint32_t>(bits))
-      return parse(*data);
+        le32_at(*data, kBlockSizeBitsOffset) == static_cast<uint32_t>(bits))
+      return parse_superblock(*data);
   }
   return std::nullopt;
 }
@@ -81,19 +82,20 @@ void Volume::check(const std::string& device, const std::string& cluster_name) c
   const auto refuse = [&](const std::string& text) { throw Failure(Ocf::args, device + text); };
   if (local)
     refuse(" was formatted for a single node; to share it, run `tunefs.ocfs2 -M cluster` or format it again");
-  if (other_stack)
+  if (uses_non_o2cb_stack)
     refuse(
-        " belongs to a cluster stack other than o2cb; `tunefs.ocfs2 --update-cluster-stack` binds it to this one");
+        " belongs to a cluster stack other than o2cb; run `tunefs.ocfs2 --update-cluster-stack` to switch the volume to o2cb");
   if (global_heartbeat)
-    refuse(" requires global disk heartbeat; `tunefs.ocfs2 --update-cluster-stack` changes that");
+    refuse(
+        " requires global disk heartbeat, which o2member does not support; run `tunefs.ocfs2 --update-cluster-stack` to remove that requirement");
   if (!cluster.empty() && !cluster_name.empty() && cluster != cluster_name)
     refuse(" belongs to cluster " + cluster + ", but this cluster is " + cluster_name +
-           "; `tunefs.ocfs2 --update-cluster-stack` binds it to this one");
+           "; run `tunefs.ocfs2 --update-cluster-stack` to assign the volume to this cluster");
 }
 
 // debugfs.ocfs2 bypasses the page cache. It exits with 0 even after an error, so its output must be
 // validated.
-std::optional<std::set<long>> slot_holders(Host& host, const std::string& device) {
+std::optional<std::set<long>> nodes_in_slot_map(Host& host, const std::string& device) {
   const CommandResult result = host.run({"debugfs.ocfs2", "-R", "slotmap", device});
   const std::vector<std::string> words = split_words(result.output);
   if (result.status != 0 || words.size() < 2 || words.size() % 2 != 0 || words[0] != "Slot#")
@@ -104,7 +106,7 @@ std::optional<std::set<long>> slot_holders(Host& host, const std::string& device
   return nodes;
 }
 
-std::map<long, std::string> heartbeats(Host& host, const std::string& device) {
+std::map<long, std::string> read_disk_heartbeats(Host& host, const std::string& device) {
   enum Column { node = 1, sequence = 2, generation = 3 };
   std::map<long, std::string> beats;
   for (const auto& words : split_rows(host.run({"debugfs.ocfs2", "-R", "hb", device}).output, generation + 1))

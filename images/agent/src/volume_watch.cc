@@ -31,29 +31,30 @@ bool FenceRunner::next_result(Result& result) {
 }
 
 void PendingFences::add(uint32_t node, uint32_t request_id, Clock::time_point lost_at) {
-  waiting_.set(node);
+  awaiting_result_.set(node);
   request_ids_[node] = request_id;
   lost_at_[node] = lost_at;
 }
 
 void PendingFences::deliver(const FenceRunner::Result& result, MembershipProtocol& protocol,
                             Clock::time_point now) {
-  if (!waiting_.test(result.node)) return;
-  waiting_.reset(result.node);
+  if (!awaiting_result_.test(result.node)) return;
+  awaiting_result_.reset(result.node);
   protocol.on_fence_result(result.node, request_ids_[result.node],
                            result.success && lost_at_[result.node] <= result.started_at, now);
 }
 
-VolumeWatch::VolumeWatch(Host& host, FenceRunner& fences, WatchGroup& watch_group, const ClusterTree& tree,
-                         const std::string& uuid, const MembershipProtocol::Timeouts& timeouts,
+VolumeWatch::VolumeWatch(Host& host, FenceRunner& fences, WatchGroup& watch_group,
+                         const ConfigfsCluster& tree, const std::string& uuid,
+                         const MembershipProtocol::Timeouts& timeouts,
                          HasUnconfirmedLink has_unconfirmed_link)
     : ProcessGroup(host),
       host_(host),
-      fences_(fences),
+      fence_runner_(fences),
       watch_group_(watch_group),
       tree_(tree),
       region_(host, tree_, uuid),
-      protocol_(*this, own_number(), timeouts),
+      protocol_(*this, own_node_number(), timeouts),
       has_unconfirmed_link_(std::move(has_unconfirmed_link)) {}
 
 NodeSet configured_node_set(const ClusterNodes& nodes) {
@@ -64,22 +65,22 @@ NodeSet configured_node_set(const ClusterNodes& nodes) {
            std::to_string(kMaxNodeNumber));
     numbers.set(node.id);
   }
-  if (nodes.own > static_cast<uint32_t>(kMaxNodeNumber) || !numbers.test(nodes.own))
+  if (nodes.local_node_id > static_cast<uint32_t>(kMaxNodeNumber) || !numbers.test(nodes.local_node_id))
     fail("this machine is not in corosync's nodelist");
   return numbers;
 }
 
 void VolumeWatch::load_node_names(const ClusterNodes& nodes) {
-  configured_ = configured_node_set(nodes);
+  configured_nodes_ = configured_node_set(nodes);
   for (const ClusterNode& node : nodes.nodes) fence_names_[node.id] = node.name;
-  tree_ = ClusterTree::find(host_, tree_.root(), tree_.name());
+  tree_ = ConfigfsCluster::find(host_, tree_.root(), tree_.name());
   has_unknown_node_ = false;
-  protocol_.configure(configured_);
+  protocol_.set_configured_nodes(configured_nodes_);
   for (const auto& [name, number] : tree_.nodes()) {
     if (number < 0 || number >= static_cast<long>(kMaxNodes)) continue;
     const auto at = static_cast<size_t>(number);
-    if (names_[at] != name) paths_[at] = tree_.region_path(uuid()) + "/" + name;
-    names_[at] = name;
+    if (configfs_names_[at] != name) link_paths_[at] = tree_.region_path(uuid()) + "/" + name;
+    configfs_names_[at] = name;
     // Prefer corosync's name, because configfs keeps the old name of a renamed node while a volume is
     // mounted.
     if (fence_names_[at].empty()) fence_names_[at] = name;
@@ -88,24 +89,24 @@ void VolumeWatch::load_node_names(const ClusterNodes& nodes) {
 
 NodeSet VolumeWatch::read_links() {
   NodeSet linked;
-  const auto links = region_.take_over();
+  const auto links = region_.adopt_existing_links();
   for (size_t number = 0; number < kMaxNodes; ++number) {
-    const auto found = links.find(names_[number]);
-    if (names_[number].empty() || found == links.end()) continue;
-    paths_[number] = tree_.region_path(uuid()) + "/" + found->second;
+    const auto found = links.find(configfs_names_[number]);
+    if (configfs_names_[number].empty() || found == links.end()) continue;
+    link_paths_[number] = tree_.region_path(uuid()) + "/" + found->second;
     linked.set(number);
   }
   return linked;
 }
 
-void VolumeWatch::connect(uint64_t session, const ClusterNodes& nodes) {
+void VolumeWatch::connect(uint64_t session_id, const ClusterNodes& nodes) {
   load_node_names(nodes);
   const NodeSet linked = read_links();
   const uint32_t corosync_id = open();
-  if (corosync_id != own_number())
+  if (corosync_id != own_node_number())
     throw Failure(Ocf::args, "corosync's nodeid of this machine is " + std::to_string(corosync_id) +
-                                 ", but its number in configfs is " + std::to_string(own_number()));
-  protocol_.start(linked, configured_, session);
+                                 ", but its number in configfs is " + std::to_string(own_node_number()));
+  protocol_.start(linked, configured_nodes_, session_id);
   join("o2member:" + uuid());
 }
 
@@ -120,44 +121,46 @@ void VolumeWatch::on_view_change(const NodeSet& view, const NodeSet& joined, con
 }
 
 bool VolumeWatch::leave() {
-  if (!host_.try_or_log([this] { region_.leave(); })) return false;
+  if (!host_.run_and_log_failure([this] { region_.leave(); })) return false;
   if (leave_group()) return true;
-  host_.log("cannot leave the corosync group of " + uuid() + ": the other nodes may fence this node");
+  host_.log("cannot leave the corosync process group of volume " + uuid() +
+            ": the other nodes may fence this node");
   return false;
 }
 
 bool VolumeWatch::link(uint32_t node) {
-  if (names_[node].empty()) {
+  if (configfs_names_[node].empty()) {
     has_unknown_node_ = true;
     return false;
   }
   // o2net accepts a rebooted node only after its old links are gone from all volumes.
-  if (node != own_number() && has_unconfirmed_link_ && has_unconfirmed_link_(node)) return false;
+  if (node != own_node_number() && has_unconfirmed_link_ && has_unconfirmed_link_(node)) return false;
   // Recreate the region, because a failed mount.ocfs2 removes it if it is empty.
   host_.make_directory(tree_.region_path(uuid()));
-  // EEXIST counts as a failure: a link that this watch did not create may belong to an earlier incarnation of
-  // the node.
-  const int error = host_.make_link(tree_.node_path(names_[node]), paths_[node]);
+  // EEXIST counts as a failure, because a link that this daemon did not create may date from before the node
+  // rebooted.
+  const int error = host_.make_link(tree_.node_path(configfs_names_[node]), link_paths_[node]);
   if (error == 0) {
-    log_nonblocking("o2member: member of %s: %s\n", uuid().c_str(), names_[node].c_str());
-  } else if (error != last_error_) {
-    log_nonblocking("o2member: the kernel refuses to link %s into %s: %s\n", names_[node].c_str(),
-                    uuid().c_str(), std::strerror(error));
+    log_nonblocking("o2member: member of %s: %s\n", uuid().c_str(), configfs_names_[node].c_str());
+  } else if (error != last_link_errno_) {
+    log_nonblocking("o2member: the kernel refuses to link %s into the heartbeat region %s: %s\n",
+                    configfs_names_[node].c_str(), uuid().c_str(), std::strerror(error));
   }
-  last_error_ = error;
+  last_link_errno_ = error;
   return error == 0;
 }
 
 bool VolumeWatch::unlink(uint32_t node) {
-  const int error = host_.remove_file(paths_[node]);
-  log_nonblocking("o2member: no member of %s any more: %s%s%s\n", uuid().c_str(), names_[node].c_str(),
-                  error == 0 ? "" : ": ", error == 0 ? "" : std::strerror(error));
+  const int error = host_.remove_file(link_paths_[node]);
+  log_nonblocking("o2member: no member of %s any more: %s%s%s\n", uuid().c_str(),
+                  configfs_names_[node].c_str(), error == 0 ? "" : ": ",
+                  error == 0 ? "" : std::strerror(error));
   return error == 0 || error == ENOENT;
 }
 
-bool VolumeWatch::in_recovery(uint32_t node) {
+bool VolumeWatch::is_recovering_node(uint32_t node) {
   try {
-    const bool recovering = o2member::in_recovery(host_, uuid(), static_cast<long>(node));
+    const bool recovering = o2member::is_recovering_node(host_, uuid(), static_cast<long>(node));
     recovery_error_logged_ = false;
     return recovering;
   } catch (const Failure& failure) {
@@ -178,7 +181,7 @@ void VolumeWatch::send_usage_query(uint64_t id) {
 bool VolumeWatch::fence(uint32_t node, uint32_t request_id, Clock::time_point lost_at) {
   const char* name = fence_names_[node].c_str();
   pending_fences_.add(node, request_id, lost_at);
-  const bool submitted = *name != '\0' && fences_.request(node, name, lost_at, host_.now());
+  const bool submitted = *name != '\0' && fence_runner_.request(node, name, lost_at, host_.now());
   if (submitted) {
     log_nonblocking("o2member: %s: fencing %s\n", uuid().c_str(), name);
   } else {

@@ -13,11 +13,11 @@ class VolumeWatchTest : public testing::Test {
   ClusterNodes nodes{
       .cluster = "lab",
       .nodes = {{"node1", 1, "10.77.0.1"}, {"node2", 2, "10.77.0.2"}, {"far", 9, "far.example"}},
-      .own = 1};
+      .local_node_id = 1};
   FenceRunner fences{"test far ="};
   WatchGroup watch_group{host, [](uint32_t, const UsageQuery&) {}};
   VolumeWatch watch{host,        fences,
-                    watch_group, ClusterTree::find(host, kRoot, "lab"),
+                    watch_group, ConfigfsCluster::find(host, kRoot, "lab"),
                     kUuid,       {.rejoin = Milliseconds(0), .startup = Milliseconds(0)}};
 };
 
@@ -31,9 +31,9 @@ TEST_F(VolumeWatchTest, FencesANodeMissingFromConfigfsByItsCorosyncName) {
 }
 
 TEST_F(VolumeWatchTest, RejectsAnInvalidNodeList) {
-  nodes.own = 3;
+  nodes.local_node_id = 3;
   EXPECT_THROW(watch.load_node_names(nodes), Failure);
-  nodes.own = 1;
+  nodes.local_node_id = 1;
   nodes.nodes.push_back({"too-many", 255, ""});
   EXPECT_THROW(watch.load_node_names(nodes), Failure);
   nodes.nodes.clear();
@@ -58,8 +58,9 @@ TEST_F(VolumeWatchTest, ARenamedNodeIsFencedByItsNewName) {
 }
 
 TEST_F(VolumeWatchTest, DoesNotLinkANodeWhileAnotherVolumeHasItsOldLink) {
-  VolumeWatch second(host, fences, watch_group, ClusterTree::find(host, kRoot, "lab"), std::string(32, 'F'),
-                     {}, [&](uint32_t node) { return watch.protocol().unconfirmed().test(node); });
+  VolumeWatch second(host, fences, watch_group, ConfigfsCluster::find(host, kRoot, "lab"),
+                     std::string(32, 'F'), {},
+                     [&](uint32_t node) { return watch.protocol().unconfirmed_links().test(node); });
   second.load_node_names(nodes);
   watch.protocol().start(NodeSet(0b110), configured_node_set(nodes), 1);
   EXPECT_FALSE(second.link(2));
@@ -72,7 +73,7 @@ TEST(WatchTimeouts, RejoinTimeoutFollowsTheTokenTimeoutUnlessGiven) {
   WatchOptions options;
   EXPECT_EQ(options.effective_timeouts(Milliseconds(10'000)).rejoin.count(), 10'000);
   EXPECT_EQ(options.effective_timeouts(Milliseconds(1000)).rejoin.count(), 2000);
-  options.rejoin_timeout_given = true;
+  options.user_set_rejoin_timeout = true;
   EXPECT_EQ(options.effective_timeouts(Milliseconds(10'000)).rejoin.count(), 2000);
 }
 

@@ -86,16 +86,17 @@ class Quorum : NonCopyable {
 // Runs in a child process, because name resolution may hang. A failure is only logged, since the watch can
 // still handle the nodes that are in configfs.
 int run_sync_job(Host& host, const WatchOptions& options) {
-  return host.try_or_log([&] { ConfigfsSync(host, options).run(corosync_nodes(options.link)); }) ? 0 : 1;
+  return host.run_and_log_failure([&] { ConfigfsSync(host, options).run(corosync_nodes(options.link)); }) ? 0
+                                                                                                          : 1;
 }
 
 int run_health_job(Host& host, const WatchOptions& options) {
   if (options.volumes.empty()) return 0;  // any mounted volumes are not managed by this watch
   try {
-    check_health_or_reset(host, ClusterTree::find(host, options.configfs, options.cluster),
-                          options.stall_timeout, corosync_members);
+    reset_node_if_unhealthy(host, ConfigfsCluster::find(host, options.configfs, options.cluster),
+                            options.stall_timeout, corosync_members);
   } catch (const Failure& failure) {
-    // other codes mean that the cluster does not exist yet
+    // The other error codes mean that the cluster does not exist in configfs yet, which is not worth logging.
     if (failure.code() == Ocf::generic) host.log(failure.what());
   }
   return 0;
@@ -105,7 +106,7 @@ class Watch {
  public:
   explicit Watch(const WatchOptions& options)
       : options_(options),
-        fences_(options.fence, options.fence_timeout),
+        fence_runner_(options.fence_command, options.fence_timeout),
         sync_job_([this](const char*) { return run_sync_job(host_, options_); }, kSyncInterval, kSyncTimeout),
         superblocks_(options.volumes,
                      [this](const std::string& device) { return Volume::read(host_, device); }),
@@ -123,14 +124,15 @@ class Watch {
     ::sigprocmask(SIG_BLOCK, &signals, nullptr);
     ::signal(SIGPIPE, SIG_IGN);
     const int signal_fd = ::signalfd(-1, &signals, SFD_CLOEXEC);
-    // Lock all memory and never return any to the kernel. Paging could need a disk that is itself waiting for
-    // this process.
+    // Lock all pages in memory, and keep malloc from returning memory to the kernel. A page fault could need
+    // I/O on a volume that is itself waiting for this process.
     ::mallopt(M_TRIM_THRESHOLD, -1);
     ::mallopt(M_MMAP_MAX, 0);
     if (::mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
-      host_.log("memory cannot be locked (" + errno_text(errno) + "): the watch may block if a disk hangs");
+      host_.log("mlockall failed (" + errno_text(errno) +
+                "): `o2member watch` may block on a page fault if a disk hangs");
     if (!set_oom_score("-1000"))
-      host_.log("cannot exempt the watch from the OOM killer: " + errno_text(errno));
+      host_.log("cannot exempt `o2member watch` from the OOM killer: " + errno_text(errno));
     while (!stopped_) run_once(signal_fd);
     ::close(signal_fd);
     return leave_all();
@@ -141,14 +143,14 @@ class Watch {
     if (!connected_ && host_.now() >= connect_at_) connect();
     std::vector<pollfd>& poll_fds = poll_fds_;  // reused, so that the loop does not allocate
     poll_fds.assign({{signals, POLLIN, 0},
-                     {fences_.descriptor(), POLLIN, 0},
+                     {fence_runner_.descriptor(), POLLIN, 0},
                      {sync_job_.descriptor(), POLLIN, 0},
                      {superblocks_.descriptor(), POLLIN, 0},
                      {quorum_.descriptor(), POLLIN, 0},
                      {watch_group_.descriptor(), POLLIN, 0},
                      {health_job_.descriptor(), POLLIN, 0}});
     const size_t first_volume = poll_fds.size();
-    Milliseconds timeout = connected_ && !names_stale_ && !superblocks_.has_pending() && found_.empty()
+    Milliseconds timeout = connected_ && !names_stale_ && !superblocks_.has_unread_devices() && found_.empty()
                                ? kIdleInterval
                                : kReconnectInterval;
     for (const auto& volume : volumes_) {
@@ -157,7 +159,7 @@ class Watch {
     }
     ::poll(poll_fds.data(), poll_fds.size(), static_cast<int>(timeout.count()));
     if (poll_fds[0].revents != 0) handle_signal(signals);
-    for (FenceRunner::Result result{}; fences_.next_result(result);) {
+    for (FenceRunner::Result result{}; fence_runner_.next_result(result);) {
       for (const auto& volume : volumes_) volume->on_fence_result(result);
       log_nonblocking("o2member: fencing of node number %u %s\n", result.node,
                       result.success ? "succeeded" : "failed");
@@ -173,7 +175,8 @@ class Watch {
     for (size_t i = 0; i < volumes_.size() && alive; ++i)
       alive = poll_fds[first_volume + i].revents == 0 || volumes_[i]->dispatch();
     if (!alive) {
-      host_.log("lost the connection to corosync; membership stays unchanged until it is restored");
+      host_.log(
+          "lost the connection to corosync; the members of all volumes stay unchanged until the connection is restored");
       disconnect();
       return;
     }
@@ -211,7 +214,8 @@ class Watch {
     if (!connected_) connect_at_ = host_.now();
   }
 
-  // Returns null if another process is updating configfs, or if the lock cannot be checked.
+  // Takes the lock that protects the nodes in configfs, without waiting. Returns null if another process
+  // holds the lock, or if locking fails.
   Lock lock_sync() {
     try {
       return host_.lock("sync", Milliseconds(0));
@@ -226,7 +230,7 @@ class Watch {
     const auto guard = lock_sync();
     if (!guard) return;  // configfs is being updated; retry in the next iteration
     names_stale_ = false;
-    host_.try_or_log([this] {
+    host_.run_and_log_failure([this] {
       const ClusterNodes nodes = corosync_nodes(options_.link);
       for (const auto& volume : volumes_) volume->load_node_names(nodes);
     });
@@ -239,8 +243,8 @@ class Watch {
       if (watched != volumes_.end()) (*watched)->protocol().on_not_in_use(from, query.id, host_.now());
       return;
     }
-    // This node may be a member of a volume that it does not watch, through a manual link or an earlier
-    // watch.
+    // Reply "not in use" only if this node is not a member of the volume. It can be a member of a volume that
+    // this daemon does not manage, through a link that an administrator or an earlier daemon created.
     if (watched == volumes_.end() && !Region(host_, *tree_, query.uuid).has_local_node())
       watch_group_.send({.type = UsageQuery::Type::not_in_use, .id = query.id, .uuid = query.uuid});
   }
@@ -250,16 +254,17 @@ class Watch {
     try {
       const ClusterNodes nodes = corosync_nodes(options_.link);
       if (!synced_) sync_job_.request();
-      // If a region exists, configfs already has the nodes. Do not wait for the sync then, because the peers
-      // consider this node lost and will soon fence it.
+      // If a heartbeat region exists, configfs already has the nodes. The daemon then connects without
+      // waiting for the sync job, because the peers consider this node lost and will soon fence it.
       if (!synced_ && !has_regions()) return;
       const auto guard = host_.lock("sync", Milliseconds(0));
       if (!guard) return;  // configfs is being updated; retry at the next attempt
-      tree_ = ClusterTree::find(host_, options_.configfs, options_.cluster);
-      // Skip this check while a volume may be in use. Exiting would make the peers fence this node through
-      // the very slot that is not being read.
+      tree_ = ConfigfsCluster::find(host_, options_.configfs, options_.cluster);
+      // Check that the local sbd reads this node's slot, but not while a volume may be in use. A failed check
+      // makes the daemon exit. The peers would then fence this node through the slot that sbd does not read,
+      // and recover a node that is still running.
       if (options_.uses_sbd && !options_.volumes.empty() && !was_connected_ && !has_regions())
-        check_own_slot(host_, tree_->local_node());
+        check_sbd_reads_own_slot(host_, tree_->local_node());
       // Connect to the quorum service first, because the handling of group events depends on the quorum
       // state.
       quorum_.connect();
@@ -284,8 +289,8 @@ class Watch {
   }
 
   bool has_regions() {
-    return std::ranges::any_of(clusters_below(host_, options_.configfs), [this](const std::string& name) {
-      return !regions_of(host_, options_.configfs + "/" + name).empty();
+    return std::ranges::any_of(list_clusters(host_, options_.configfs), [this](const std::string& name) {
+      return !list_regions(host_, options_.configfs + "/" + name).empty();
     });
   }
 
@@ -322,11 +327,11 @@ class Watch {
     const ClusterNodes nodes = corosync_nodes(options_.link);
     const auto has_unconfirmed_link = [this](uint32_t node) {
       return std::ranges::any_of(
-          volumes_, [&](const auto& watched) { return watched->protocol().unconfirmed().test(node); });
+          volumes_, [&](const auto& watched) { return watched->protocol().unconfirmed_links().test(node); });
     };
-    auto volume = std::make_unique<VolumeWatch>(host_, fences_, watch_group_, *tree_, found.volume.uuid,
-                                                options_.effective_timeouts(Milliseconds(nodes.token)),
-                                                has_unconfirmed_link);
+    auto volume = std::make_unique<VolumeWatch>(
+        host_, fence_runner_, watch_group_, *tree_, found.volume.uuid,
+        options_.effective_timeouts(Milliseconds(nodes.token_timeout_ms)), has_unconfirmed_link);
     volume->connect(new_session_id(), nodes);
     volume->protocol().on_quorum_change(quorum_.quorate(), host_.now());
     volumes_.push_back(std::move(volume));
@@ -343,23 +348,28 @@ class Watch {
     int failures = 0;
     for (const auto& volume : volumes_) failures += volume->leave() ? 0 : 1;
     if (failures > 0)
-      host_.log(std::to_string(failures) +
-                " volumes could not be left; restart the watch, or the other nodes will fence this node");
-    // A volume whose superblock was never read may nevertheless be mounted.
-    return failures == 0 && !((superblocks_.has_pending() || !found_.empty()) && has_regions()) ? 0 : 1;
+      host_.log(
+          std::to_string(failures) +
+          " volumes were not released cleanly at shutdown; restart `o2member watch`, or the other nodes will fence this node");
+    // The exit code is also 1 if a heartbeat region remains while a volume has not been added yet, because
+    // that volume may be mounted.
+    return failures == 0 && !((superblocks_.has_unread_devices() || !found_.empty()) && has_regions()) ? 0
+                                                                                                       : 1;
   }
 
   const WatchOptions& options_;
   Host& host_ = system_host();
   Lock lock_;
-  FenceRunner fences_;
+  FenceRunner fence_runner_;
   RecurringJob sync_job_;
   SuperblockReader superblocks_;
-  RecurringJob health_job_;  ///< its supervisor kills the watch if the watch stops requesting checks
+  /// The periodic check of disks and connections. Its supervisor process kills this daemon if the daemon
+  /// stops requesting checks.
+  RecurringJob health_job_;
   std::vector<SuperblockReader::Found> found_;             ///< volumes that are identified but not added yet
   std::map<std::string, std::string> last_volume_errors_;  ///< the last logged error, by volume name
   WatchGroup watch_group_;
-  std::optional<ClusterTree> tree_;
+  std::optional<ConfigfsCluster> tree_;
   std::vector<std::unique_ptr<VolumeWatch>> volumes_;
   Quorum quorum_{volumes_};
   std::vector<pollfd> poll_fds_;
@@ -367,20 +377,22 @@ class Watch {
   std::string last_error_;
   bool connected_ = false;
   bool was_connected_ = false;
-  bool synced_ = false;       ///< a sync has finished since the last loss of the corosync connection
-  bool names_stale_ = false;  ///< a sync has finished since the volumes last loaded the node names
+  /// The sync job has updated the nodes in configfs since the connection to corosync was last lost.
+  bool synced_ = false;
+  /// The sync job has run since the volumes last loaded the node names from configfs.
+  bool names_stale_ = false;
   bool stopped_ = false;
   bool ready_notified_ = false;
 };
 
 }  // namespace
 
-int watch(const WatchOptions& options) {
+int run_watch_daemon(const WatchOptions& options) {
   // Keep memory reclaim in this process from doing I/O, because that I/O could go to a volume that is waiting
   // for this process. Child processes inherit the flag.
   if (::prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0) != 0)
     log_nonblocking(
-        "o2member: the watch may block on disk I/O when memory is low: PR_SET_IO_FLUSHER failed: %s\n",
+        "o2member: `o2member watch` may block on disk I/O when memory is low: PR_SET_IO_FLUSHER failed: %s\n",
         std::strerror(errno));
   return Watch(options).run();
 }

@@ -20,11 +20,11 @@ class Xml {
     if (document_->load_buffer(text.data(), text.size())) element_ = document_->document_element();
   }
   explicit operator bool() const { return !element_.empty(); }
-  /// Returns the text of the first match, or an empty string.
-  std::string get(const char* path) const { return pugi::xpath_query(path).evaluate_string(element_); }
-  std::vector<Xml> all(const char* path) const {
+  /// Returns the text of the first node that matches the XPath expression, or an empty string.
+  std::string get(const char* xpath) const { return pugi::xpath_query(xpath).evaluate_string(element_); }
+  std::vector<Xml> all(const char* xpath) const {
     std::vector<Xml> found;
-    for (const pugi::xpath_node& match : element_.select_nodes(path))
+    for (const pugi::xpath_node& match : element_.select_nodes(xpath))
       found.emplace_back(*this).element_ = match.node();
     return found;
   }

@@ -23,13 +23,15 @@ class FakeClusterManager : public ClusterManager {
     for (const std::string& node : nodes) all[node] = next_state(node);
     return all;
   }
-  Names stopped_on(const Names& nodes, const std::string&) override { return minus(nodes, running); }
-  Names start_failed_on(const Names& nodes, const std::string&) override {
-    return minus(nodes, minus(nodes, failed));
+  Names nodes_where_stopped(const Names& nodes, const std::string&) override {
+    return set_minus(nodes, running);
+  }
+  Names nodes_where_start_failed(const Names& nodes, const std::string&) override {
+    return set_minus(nodes, set_minus(nodes, failed));
   }
   std::string requirement;  ///< the meta attribute `requires`
-  std::string requires_attribute(const std::string&) override { return requirement; }
-  Names rebooted_since(const Timestamps& since) override {
+  std::string read_requires_meta_attribute(const std::string&) override { return requirement; }
+  Names nodes_rebooted_since(const Timestamps& since) override {
     Names result;
     for (const auto& [node, moment] : since)
       if (rebooted.contains(node)) result.insert(node);

@@ -102,7 +102,7 @@ MountHelperTest::MountHelperTest() {
 
 void MountHelperTest::mount_as_agent() {
   host.add_mount("/mnt", "/dev/sda");
-  StateFile{.uuid = kUuid, .number = "8:0"}.write(host, "/mnt");
+  StateFile{.uuid = kUuid, .major_minor = "8:0"}.write(host, "/mnt");
 }
 
 void MountHelperTest::stop_as_agent() {

@@ -114,7 +114,7 @@ void FakeHost::add_links(const std::vector<std::string>& nodes, const std::strin
 }
 
 void FakeHost::add_mount(const std::string& point, const std::string& device) {
-  mounts.push_back({.device = format_device_number(devices.at(device)),
+  mounts.push_back({.major_minor = format_device_number(devices.at(device)),
                     .point = point,
                     .fstype = "ocfs2",
                     .source = device,
@@ -133,14 +133,14 @@ bool FakeHost::in_use(const std::string& uuid) const {
   return std::ranges::any_of(mounts, [&](const Mount& mount) {
     return mount.fstype == "ocfs2" && std::ranges::any_of(superblocks, [&](const auto& entry) {
              const auto device = devices.find(entry.first);
-             return device != devices.end() && format_device_number(device->second) == mount.device &&
+             return device != devices.end() && format_device_number(device->second) == mount.major_minor &&
                     entry.second == Superblock{.uuid = uuid}.bytes();
            });
   });
 }
 
 // Returns the region's UUID if `link` is a path in an existing region, else an empty string.
-std::string FakeHost::region_of(const std::string& link) const {
+std::string FakeHost::find_region(const std::string& link) const {
   return parent(parent(link)) == regions() && directories_.contains(parent(link))
              ? last_component(parent(link))
              : "";
@@ -188,7 +188,7 @@ int FakeHost::make_config(const std::string& path) {
   return 0;
 }
 
-int FakeHost::set_attribute(const std::string& path, const std::string& text) {
+int FakeHost::set_node_attribute(const std::string& path, const std::string& text) {
   const std::string node = parent(path);
   if (const int error = record_call("set " + last_component(node) + "/" + last_component(path) + " " + text);
       error != 0)
@@ -226,7 +226,7 @@ int FakeHost::remove_directory(const std::string& path) {
 }
 
 int FakeHost::make_link(const std::string& target, const std::string& path) {
-  const std::string uuid = region_of(path);
+  const std::string uuid = find_region(path);
   if (uuid.empty() || target[0] != '/') {
     unexpected_changes.push_back("ln " + target + " " + path);
     return EPERM;
@@ -242,7 +242,7 @@ int FakeHost::make_link(const std::string& target, const std::string& path) {
 
 int FakeHost::remove_file(const std::string& path) {
   if (path.starts_with("/run/o2member/")) return files.erase(path) == 1 ? 0 : ENOENT;
-  const std::string uuid = region_of(path);
+  const std::string uuid = find_region(path);
   if (uuid.empty()) {
     unexpected_changes.push_back("rm " + path);
     return EPERM;
@@ -269,7 +269,7 @@ std::optional<std::string> FakeHost::link_target(const std::string& path) {
 }
 
 int FakeHost::write(const std::string& path, const std::string& text) {
-  if (files.contains(path) && path.starts_with("/sys/")) return set_attribute(path, text);
+  if (files.contains(path) && path.starts_with("/sys/")) return set_node_attribute(path, text);
   if (!path.starts_with("/run/o2member/")) unexpected_changes.push_back("write " + path);
   files[path] = text;
   return 0;
@@ -281,7 +281,7 @@ std::optional<std::string> FakeHost::read(const std::string& path) {
     std::ostringstream text;
     int id = 20;
     for (const Mount& mount : mounts)
-      text << ++id << " 1 " << mount.device << " / " << mount.point << " rw,relatime shared:1 - "
+      text << ++id << " 1 " << mount.major_minor << " / " << mount.point << " rw,relatime shared:1 - "
            << mount.fstype << " " << mount.source << " " << mount.super_options << "\n";
     return text.str();
   }
@@ -349,7 +349,7 @@ CommandResult FakeHost::run(const Argv& argv, const std::function<void()>& while
 }
 
 bool FakeHost::wait_for_blocking_nodes(Milliseconds timeout, const std::function<void()>& while_waiting) {
-  for (const auto deadline = now_ + timeout; minus(blocking_nodes, members()) != blocking_nodes;
+  for (const auto deadline = now_ + timeout; set_minus(blocking_nodes, members()) != blocking_nodes;
        while_waiting()) {
     if (now_ >= deadline) return false;
     pause(Milliseconds(100));

@@ -100,7 +100,7 @@ class FakeHost : public Host {
   int remove_file(const std::string& path) override;
   std::optional<std::string> link_target(const std::string& path) override;
   int write(const std::string& path, const std::string& text) override;
-  int replace(const std::string& path, const std::string& text) override { return write(path, text); }
+  int replace_file(const std::string& path, const std::string& text) override { return write(path, text); }
   std::optional<std::string> read(const std::string& path) override;
   std::optional<std::string> read_at(const std::string& path, long offset, size_t size,
                                      ReadFrom from) override;
@@ -136,10 +136,10 @@ class FakeHost : public Host {
   void throw_if_unreadable(const std::string& path) const;
   bool is_node(const std::string& path) const;
   int make_config(const std::string& path);
-  int set_attribute(const std::string& path, const std::string& text);
+  int set_node_attribute(const std::string& path, const std::string& text);
   int record_call(const std::string& call);
   bool in_use(const std::string& uuid) const;
-  std::string region_of(const std::string& link) const;
+  std::string find_region(const std::string& link) const;
   /// Returns false if any of `blocking_nodes` is still linked after `timeout`.
   bool wait_for_blocking_nodes(Milliseconds timeout, const std::function<void()>& while_waiting);
   CommandResult mount(const Argv& argv, const std::function<void()>& while_waiting);

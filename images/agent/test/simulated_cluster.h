@@ -17,7 +17,7 @@ class SimulatedCluster {
     Node(SimulatedCluster& owner, uint32_t node_number) : cluster(owner), number(node_number) {}
     bool link(uint32_t node) override;
     bool unlink(uint32_t node) override;
-    bool in_recovery(uint32_t node) override { return recovering.test(node); }
+    bool is_recovering_node(uint32_t node) override { return recovering.test(node); }
     bool send(const Message& message) override;
     void send_usage_query(uint64_t query_id) override;
     bool fence(uint32_t node, uint32_t request_id, Clock::time_point lost_at) override;

@@ -58,7 +58,7 @@ inline NodeSet set_of(std::initializer_list<size_t> nodes) {
 struct NoOpActions : MembershipActions {
   bool link(uint32_t /*node*/) override { return true; }
   bool unlink(uint32_t /*node*/) override { return true; }
-  bool in_recovery(uint32_t /*node*/) override { return false; }
+  bool is_recovering_node(uint32_t /*node*/) override { return false; }
   void send_usage_query(uint64_t /*number*/) override {}
 };
 
