@@ -9,7 +9,7 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 mounted=()
 clean_up() {
-  end_all
+  kill_lab_processes
   ((${#mounted[@]} == 0)) || umount "${mounted[@]}"
   rm -rf "$tmp" "$rt"
 }
@@ -54,23 +54,23 @@ refused 'misspelt command' 2 'bisekt: no such command: did you mean bisect' bise
 refused 'unknown flag' 2 "--frobnicate: see .*o2lab run --help" run --frobnicate
 refused 'unknown case pattern' 2 'no case matches Nope\.\*: .*o2lab list.' run 'Nope.*'
 refused 'one of two case patterns unknown' 2 'no case matches Nope' run "$any" Nope
-refused 'a letter is missing' 2 'did you mean Storage\.AdjacentSectorsOfAllNodesAreAllKept\?' run Storage.AdjacentSectrsOfAllNodesAreAllKept
-refused 'small letters' 2 'did you mean Fencing\?' run 'fencing.*'
+refused 'misspelt case name' 2 'did you mean Storage\.AdjacentSectorsOfAllNodesAreAllKept\?' run Storage.AdjacentSectrsOfAllNodesAreAllKept
+refused 'case name in lower case' 2 'did you mean Fencing\?' run 'fencing.*'
 refused 'a case without its suite' 2 "did you mean $any" bisect "${any#*.}"
-refused 'a file of cases' 2 'suites that it defines: Storage' run "$repository/cases/selftest/storage.cc"
+refused 'source file instead of a case name' 2 'suites that it defines: Storage' run "$repository/cases/selftest/storage.cc"
 echo 'node1 true' >"$tmp/steps.txt"
-refused 'a script with another ending' 2 'its name ends in \.sh' run "$tmp/steps.txt"
-check 'the name of a suite means its cases' test "$(lab list Fencing)" = "$(lab list 'Fencing.*')"
+refused 'script without the .sh extension' 2 'its name ends in \.sh' run "$tmp/steps.txt"
+check 'a suite name selects its cases' test "$(lab list Fencing)" = "$(lab list 'Fencing.*')"
 refused 'a suggested command names the program as it was called' 2 "$O2LAB up three-node" down
 refused 'a version as flavour' 2 'make kernel KERNEL=stock KERNEL_SRC=6\.1' run --kernel 6.1 "$any"
 for header in 'Kernel: nope' 'Kernels: node2=nope' 'Topology: nope'; do
   printf '# %s\nnode1 true\n' "$header" >"$tmp/wrong.sh"
   refused "a script with $header" 2 "wrong\\.sh: ${header%%:*}: .*nope" run "$tmp/wrong.sh" --results "$tmp/no-run"
 done
-check 'such a script leaves no run' test ! -e "$tmp/no-run"
+check 'an invalid script creates no run directory' test ! -e "$tmp/no-run"
 printf '# a comment\rnode1 false\r' >"$tmp/dos.sh"
 printf '# Node: 3\nnode1 true\n' >"$tmp/header.sh"
-refused 'run: a script that is not there' 2 'none\.sh: no such script' run "$tmp/none.sh"
+refused 'run: missing script' 2 'none\.sh: no such script' run "$tmp/none.sh"
 refused 'run: a script with CR alone as line end' 2 'save it as UTF-8 with LF' run "$tmp/dos.sh"
 refused 'run: a script whose header is wrong' 2 'header\.sh:1: Node: write Nodes' run "$tmp/header.sh"
 mkdir "$tree/cases"
@@ -87,7 +87,7 @@ copy "$(dirname "$0")/steps.txt" "$(dirname "$0")/absent" node1:/root/
 SCRIPT
 lab new-bug with-files --from-script "$tmp/with-files.sh" >"$tmp/out" 2>"$tmp/err"
 check 'new-bug: copies the files beside the script' cmp "$tmp/steps.txt" "$tree/cases/bugs/with-files/steps.txt"
-check 'new-bug: names those that it lacks' grep -q 'absent: not copied' "$tmp/err"
+check 'new-bug: reports files that it could not copy' grep -q 'absent: not copied' "$tmp/err"
 rm -r "$tree/cases"
 refused 'status --lab: no such lab' 2 'no lab' status --lab none
 # The kernel that this case needs is not built, so the case is skipped and no node boots.
@@ -99,29 +99,29 @@ else
   not_ok 'run --no-skips: a skipped case fails the run' "exit $got (1 wanted):" "$(tail -3 "$tmp/err")"
 fi
 mkdir "$tmp/suite"
-refused 'run: a suite that is not there' 2 '--suite .*none: No such file' run --suite "$tmp/none" -- true
+refused 'run: missing suite directory' 2 '--suite .*none: No such file' run --suite "$tmp/none" -- true
 refused 'run: a suite that is a file' 2 '--suite .*: not a directory' run --suite "$tmp/dos.sh" -- true
 refused 'run: a suite that is empty' 2 '--suite .*: the directory is empty' run --suite "$tmp/suite" -- true
 touch "$tmp/suite/run"
 refused 'run: a suite without a command' 2 'the command is missing' run --suite "$tmp/suite"
 refused 'run: a suite and cases' 2 'cases cannot be combined with a suite' run "$any" --suite "$tmp/suite" -- true
-refused 'run: a suite that is the whole host' 2 'a directory that contains only the suite' run --suite / -- true
+refused 'run: the root directory as a suite' 2 'a directory that contains only the suite' run --suite / -- true
 refused 'run: a suite without an image for its nodes' 3 'make image IMAGE=suite' run --suite "$tmp/suite" -- true
 refused 'run: a time limit without a suite' 2 '--timeout requires --suite' run --timeout 5 "$any"
 refused 'fault: no lab' 2 'no lab runs' fault kill node1
-refused 'up: a format that is none' 2 'options of mkfs\.ocfs2' up --format 'x; reboot'
-refused 'new-bug: a script that is not there' 2 'does not exist' new-bug x --from-script "$tmp/none.sh"
+refused 'up: invalid --format' 2 'options of mkfs\.ocfs2' up --format 'x; reboot'
+refused 'new-bug: missing script' 2 'does not exist' new-bug x --from-script "$tmp/none.sh"
 refused 'list: unknown case pattern' 2 'no case matches Nope' list Nope
 refused "series: unknown case pattern" 2 "no case matches Nope" series "Nope.*"
-refused 'run: a rate without the question' 2 '--rate requires --until-confident' run --rate 0.1 "$any"
-refused 'run: until it fails and until it is known' 2 'excludes' run --until-fail --until-confident 0.9 "$any"
-refused 'run: a confidence that is none' 2 '--until-confident' run --until-confident 1 "$any"
-refused 'run: a part that the series has not' 2 'no such part; there are: none (fixes )?00' run --kernel lab@99 "$any"
-refused 'run: GoogleTest chooses no case of --against' 2 '--gtest_filter has no effect' run --against lab --gtest_filter='A.*'
-refused 'series: nor of a series' 2 '--gtest_list_tests has no effect' series --gtest_list_tests
-refused 'run: another host by anything but ssh' 2 'a remote host needs an SSH URI' run --connect qemu+tcp://kvm1/system "$any"
-refused 'run: a report of GoogleTest on another host' 2 'junit\.xml' run --connect qemu+ssh://kvm1 --gtest_output=xml:a.xml "$any"
-refused 'up: another host' 2 'only .o2lab run. supports a remote host' up --connect qemu+ssh://kvm1
+refused 'run: --rate without --until-confident' 2 '--rate requires --until-confident' run --rate 0.1 "$any"
+refused 'run: --until-fail with --until-confident' 2 'excludes' run --until-fail --until-confident 0.9 "$any"
+refused 'run: invalid confidence' 2 '--until-confident' run --until-confident 1 "$any"
+refused 'run: unknown part of the patch series' 2 'no such part; there are: none (fixes )?00' run --kernel lab@99 "$any"
+refused 'run: --gtest_filter with --against' 2 '--gtest_filter has no effect' run --against lab --gtest_filter='A.*'
+refused 'series: --gtest_list_tests' 2 '--gtest_list_tests has no effect' series --gtest_list_tests
+refused 'run: remote host without SSH' 2 'a remote host needs an SSH URI' run --connect qemu+tcp://kvm1/system "$any"
+refused 'run: --gtest_output with a remote host' 2 'junit\.xml' run --connect qemu+ssh://kvm1 --gtest_output=xml:a.xml "$any"
+refused 'up: remote host' 2 'only .o2lab run. supports a remote host' up --connect qemu+ssh://kvm1
 refused 'run: an unknown second kernel' 2 '--kernel nope: no such flavour' run --against nope "$any"
 # expected NAME REGEX ENTRY: checks that o2lab rejects an expected.toml with this entry.
 expected() {
@@ -129,20 +129,20 @@ expected() {
   printf "[[expected]]\\n$3" >"$tmp/expected.toml"
   refused "expected failures: $1" 2 "expected\\.toml:1: $2" run --expected "$tmp/expected.toml" "$any"
 }
-expected 'no day' 'expires = YYYY-MM-DD is missing' 'case = "Storage.*"\nreason = "r"\nlink = "l"\n'
-expected 'a case that is not there' 'no case is named Nope: remove the entry' \
+expected 'no expiry date' 'expires = YYYY-MM-DD is missing' 'case = "Storage.*"\nreason = "r"\nlink = "l"\n'
+expected 'unknown case' 'no case is named Nope: remove the entry' \
   'case = "Nope"\nreason = "r"\nlink = "l"\nexpires = 2099-01-01\n'
-refused 'run: nothing to go on with' 2 'progress\.jsonl: not found' run --resume "$tmp"
-refused 'run: --resume and more' 2 'no other arguments' run --resume "$tmp" --jobs 2
-refused 'run: no such run to go on with' 2 '--resume .*/none: No such file' run --resume "$tmp/none"
+refused 'run: --resume of a directory without a run' 2 'progress\.jsonl: not found' run --resume "$tmp"
+refused 'run: --resume with other arguments' 2 'no other arguments' run --resume "$tmp" --jobs 2
+refused 'run: --resume of a missing directory' 2 '--resume .*/none: No such file' run --resume "$tmp/none"
 refused 'run: a leg without a plan' 2 '--leg requires --plan' run --leg lab-all "$any"
 echo '{' >"$tmp/bad-plan.json"
-refused 'run: a plan that is none' 2 'bad-plan\.json: not a plan' run --plan "$tmp/bad-plan.json" --leg lab-all
-refused 'plan: a selection that is none' 2 'no such selection' plan --leg lab:some "$any"
+refused 'run: invalid plan' 2 'bad-plan\.json: not a plan' run --plan "$tmp/bad-plan.json" --leg lab-all
+refused 'plan: unknown selection' 2 'no such selection' plan --leg lab:some "$any"
 lab plan --shards 2 --out "$tmp/plan.json" "$any" Membership.MountJoinsAndUmountLeavesOnAllViews 2>"$tmp/err"
 check 'plan: every case has a shard' test "$(grep -c '"shard": [01],' "$tmp/plan.json")" = 2
-refused 'run: a plan with other shards' 2 'has 2 shards, but GTEST_TOTAL_SHARDS is 1' run --plan "$tmp/plan.json" --leg lab-all
-refused 'run: a leg that the plan has not' 2 'of this name: use one of lab-all' run --plan "$tmp/plan.json" --leg debug-all
+refused 'run: shard count differs from the plan' 2 'has 2 shards, but GTEST_TOTAL_SHARDS is 1' run --plan "$tmp/plan.json" --leg lab-all
+refused 'run: unknown leg' 2 'of this name: use one of lab-all' run --plan "$tmp/plan.json" --leg debug-all
 refused 'run: a plan and a kernel' 2 'excludes' run --plan "$tmp/plan.json" --leg lab-all --kernel lab
 sed 's/"schema": 1/"schema": 2/' "$tmp/plan.json" >"$tmp/later-plan.json"
 refused 'plan: an unknown schema' 2 'later-plan\.json: the plan file has format version 2, but this o2lab reads only version 1' plan --check "$tmp/later-plan.json"
@@ -153,20 +153,20 @@ refused 'try: nothing on standard input' 2 'standard input: no patch in it' try 
 refused 'try: no such base' 2 '--base nope: no such kernel' try --base nope "$repository/kernel-config/planted/fence-late.patch"
 refused 'bisect: no case' 2 'name one case' bisect
 refused 'bisect: several cases' 2 'more than one case' bisect 'Storage.*'
-refused 'bisect: ends the wrong way round' 2 'a defect comes after --good and up to --bad' bisect --good 01 --bad none "$any"
-refused 'bisect: no such end' 2 'nope: neither a part nor a patch' bisect --good nope "$any"
+refused 'bisect: --good after --bad' 2 'a defect comes after --good and up to --bad' bisect --good 01 --bad none "$any"
+refused 'bisect: unknown --good' 2 'nope: neither a part nor a patch' bisect --good nope "$any"
 refused 'bisect: nothing to resume' 2 'needs the run directory of a bisection' bisect --resume "$tmp"
-refused 'bisect --step: bad usage is no verdict for git' 202 '--frobnicate' bisect --step --frobnicate
+refused 'bisect --step: bad usage aborts git bisect' 202 '--frobnicate' bisect --step --frobnicate
 refused 'bisect --step: nor is a bad GoogleTest flag' 202 '--gtest_frobnicate' bisect --step --gtest_frobnicate
-refused 'bisect --step: neither is an unknown case' 200 'name one case in full' bisect --step Nope
-refused 'bisect --step: nor a failure that nobody has described' 200 'describe the failure with --verdict or --console' bisect --step "$any"
-refused 'bisect: a pattern that is none' 2 'not a valid regular expression' bisect --verdict '(' "$any"
+refused 'bisect --step: an unknown case aborts git bisect' 200 'name one case in full' bisect --step Nope
+refused 'bisect --step: a missing symptom aborts git bisect' 200 'describe the failure with --verdict or --console' bisect --step "$any"
+refused 'bisect: invalid regular expression' 2 'not a valid regular expression' bisect --verdict '(' "$any"
 refused "morning: an unknown run" 2 "nope: neither a run directory nor the id of a stored run" morning --night nope
 mkdir "$tmp/part"
 echo "{}" | tee "$tmp/part/results.json" >"$tmp/part/merged.json"
-refused "morning: what was merged counts there" 2 "is a part of a merged run" morning --night "$tmp/part"
+refused "morning: a shard that was already merged" 2 "is a part of a merged run" morning --night "$tmp/part"
 refused "morning: mail and JSON" 2 "excludes" morning --mail --json
-refused "morning: against nothing" 2 "--against" morning --against 0
+refused "morning: --against 0" 2 "--against" morning --against 0
 refused "morning: nothing ran" 4 "nothing ran: no stored run has a case" morning --out "$tmp/morning.html"
 refused "series: unknown flag" 2 "--frobnicate: see .*o2lab series --help" series --frobnicate
 refused "series: no such series file" 2 "build\\.sh --parts: SERIES=.*nowhere: no such series file" series --series "$tmp/nowhere"
@@ -174,7 +174,7 @@ refused "series: unknown part" 2 "--at 99: the series has no such part: use none
 printf "%s\n" "# part 00 without a colon" >"$tmp/series"
 refused "series: bad part line" 2 "series:1: a part is headed" series --series "$tmp/series"
 printf "%s\n" "0001-lost.patch" >"$tmp/series"
-refused "series: lost patch" 2 "series:1: no such patch: 0001-lost.patch" series --series "$tmp/series"
+refused "series: missing patch file" 2 "series:1: no such patch: 0001-lost.patch" series --series "$tmp/series"
 printf "%s\n" "# nothing" >"$tmp/series"
 refused "series: no patch at all" 2 "the series has no patch" series --series "$tmp/series"
 refused "series: --jobs 0" 2 "--jobs: .*0 not in range" series --jobs 0
@@ -184,14 +184,14 @@ refused 'a version that Debian does not have' 2 "debian-5\\.10: no such version 
 refused 'up: a variant of debian' 2 'has no variants: use debian or stock@05' up --kernel debian@05
 refused 'flavour that is not built' 3 'kernel/kasan: not built: run .make kernel KERNEL=kasan.' run --kernel kasan
 refused 'up: flavour that is not built' 3 'not built: run .make kernel KERNEL=kasan.' up --kernel kasan
-refused 'up: a command on a topology that is none' 2 '"nope": .*use one of .*one-node' up nope -- true
-refused 'bench: unknown figure' 2 'FIGURES: speed not in {boot,peers,' bench speed
+refused 'up: command with an unknown topology' 2 '"nope": .*use one of .*one-node' up nope -- true
+refused 'bench: unknown benchmark' 2 'FIGURES: speed not in {boot,peers,' bench speed
 VNG=$tmp/none refused 'bench: no such vng' 2 'VNG=.*/none: no such program' bench peers
-tells_of_peers() {
+bench_explains_missing_tools() {
   VNG='' lab bench peers >"$tmp/out" 2>/dev/null && grep -q 'virtme_ng .* no vng in PATH: set VNG=' "$tmp/out" &&
     grep -q 'cloud_ssh .* run .make bench-peers.' "$tmp/out"
 }
-check 'bench: says how to have each peer' tells_of_peers
+check 'bench: explains how to install each missing tool' bench_explains_missing_tools
 refused 'unknown accelerator' 2 "'xen': not one of auto, kvm, tcg" run --accel xen
 refused '--repeat 0' 2 '--repeat: .*0 not in range' run --repeat 0
 refused '--repeat without a number' 2 '--repeat' run --repeat often
@@ -199,7 +199,7 @@ for jobs in 0 -1 17 two 1.5 ''; do
   refused "--jobs ${jobs:-of nothing}" 2 '--jobs' run --jobs "$jobs"
 done
 refused 'unknown selection' 2 '--selection' run --selection daily
-refused 'no such selection of a series' 2 '--selection' series --selection nightly
+refused 'series: unsupported selection' 2 '--selection' series --selection nightly
 refused 'unknown gtest flag' 2 '--gtest_frobnicate: unknown GoogleTest flag' run --gtest_frobnicate
 refused 'gtest flag with a bad value' 2 '--gtest_repeat: "often" is not a whole number' run --gtest_repeat=often
 refused 'gtest flag without its value' 2 '--gtest_filter: needs a value' run --gtest_filter
@@ -208,11 +208,11 @@ refused 'repro: no such bundle' 2 'none\.tar\.zst: no such bundle' repro "$tmp/n
 echo 'no archive' >"$tmp/text.tar.zst"
 refused 'repro: not an archive' 2 'text\.tar\.zst: not a complete' repro "$tmp/text.tar.zst"
 tar -cPf "$tmp/evil.tar.zst" --transform 's,^.*,../../evil,' "$tmp/text.tar.zst"
-refused 'repro: an archive that leads outside' 2 'refused: \.\./\.\./evil: its name leads outside' repro "$tmp/evil.tar.zst"
+refused 'repro: archive with path traversal' 2 'refused: \.\./\.\./evil: its name leads outside' repro "$tmp/evil.tar.zst"
 mkdir "$tmp/linked" && ln -s /etc/passwd "$tmp/linked/link"
 tar -cf "$tmp/link.tar.zst" -C "$tmp" linked
 refused 'repro: an archive with a link' 2 'linked/link: neither a file nor a folder' repro "$tmp/link.tar.zst"
-refused 'repro: a folder that is no bundle' 2 'MANIFEST\.json' repro "$tmp/linked"
+refused 'repro: directory without a manifest' 2 'MANIFEST\.json' repro "$tmp/linked"
 # bundle NAME PIECE: creates a bundle directory whose manifest lists this file entry.
 bundle() {
   mkdir "$tmp/$1"
@@ -221,11 +221,11 @@ bundle() {
 }
 bundle changed '{"name":"a","size":1,"sha256":"00"}'
 echo b >"$tmp/changed/a"
-refused 'repro: a piece that has changed' 2 'changed/a: modified or damaged' repro "$tmp/changed"
+refused 'repro: modified file in the bundle' 2 'changed/a: modified or damaged' repro "$tmp/changed"
 bundle lacking '{"name":"build/kernel/lab/vmlinux","missing":"it was gone"}'
 refused 'repro: without a kernel' 2 'the required file build/kernel/lab/vmlinux is missing: it was gone' repro "$tmp/lacking"
 bundle stranger ''
-refused 'repro: a case that this program has not' 2 'this program has no case Nope\.Nope, and the bundle lacks its own program: the manifest lists none' \
+refused 'repro: unknown case in the bundle' 2 'this program has no case Nope\.Nope, and the bundle lacks its own program: the manifest lists none' \
   repro "$tmp/stranger"
 # If a bundle contains a program, that program runs the case.
 printf program >"$tmp/program"
@@ -234,12 +234,12 @@ mkdir "$tmp/own/bin" && mv "$tmp/program" "$tmp/own/bin/o2lab"
 printf '#!/bin/sh\necho "its own: $*"\nexit 1\n' >"$tmp/own/repro.sh" && chmod +x "$tmp/own/repro.sh"
 code=0
 lab repro "$tmp/own" --repeat 4 --accel tcg --results "$tmp/r" >"$tmp/out" 2>&1 || code=$?
-check 'repro: the program of the bundle answers' test "$code" = 1
-check 'repro: and is told what this one was' grep -qx "its own: --accel tcg --repeat 4 --results $tmp/r" "$tmp/out"
+check 'repro: returns the exit code of the bundled program' test "$code" = 1
+check 'repro: passes its options to the bundled program' grep -qx "its own: --accel tcg --repeat 4 --results $tmp/r" "$tmp/out"
 sed -i 's/"schema":1/"schema":9/' "$tmp/stranger/MANIFEST.json"
-refused 'repro: of another o2lab' 2 'incompatible version of o2lab: schema 9' repro "$tmp/stranger"
+refused 'repro: unknown bundle schema' 2 'incompatible version of o2lab: schema 9' repro "$tmp/stranger"
 check 'repro: nothing that was extracted is left' test -z "$(ls -A "${XDG_CACHE_HOME:-$HOME/.cache}/o2lab/bundles" 2>/dev/null)"
-check 'repro --help: says whose program runs' grep -q 'program in a bundle runs on this host' <(lab repro --help)
+check 'repro --help: warns that the bundled program runs' grep -q 'program in a bundle runs on this host' <(lab repro --help)
 refused '--bundles -1' 2 '--bundles' run --bundles -1
 
 topology 'unknown key' 'cluster\.colour: unknown key' '/^name/a colour = "red"'
@@ -270,20 +270,20 @@ RECORD
 }
 record fake false "$tree"
 refused 'down: the lab of a run' 2 'lab fake is in use by a test run' down --lab fake
-refused 'exec: enters the only lab, of a run too' 2 'node7: lab fake has nodes' exec node7 -- true
-refused 'shell: so does it' 2 'node7: lab fake has nodes' shell node7
-refused 'fault: a case that is under way is left in peace' 2 'no lab of this checkout was left running by .*o2lab up.: choose one with --lab: fake \(run X\.Y\)' \
+refused 'exec: uses the only lab, even that of a run' 2 'node7: lab fake has nodes' exec node7 -- true
+refused 'shell: uses the only lab, even that of a run' 2 'node7: lab fake has nodes' shell node7
+refused 'fault: does not choose the lab of a running case' 2 'no lab of this checkout was left running by .*o2lab up.: choose one with --lab: fake \(run X\.Y\)' \
   fault kill node1
 record second false "$tree"
 record other true "$tmp/elsewhere"
-refused 'shell: another checkout is, too' 2 "no lab of this checkout .* other \\(run X\\.Y of $tmp/elsewhere\\)" shell node1
-refused 'down: so is it' 2 'no lab of this checkout' down
+refused 'shell: does not choose the lab of another checkout' 2 "no lab of this checkout .* other \\(run X\\.Y of $tmp/elsewhere\\)" shell node1
+refused 'down: does not choose the lab of another checkout' 2 'no lab of this checkout' down
 record mine true "$tree"
 refused 'exec: unknown node' 2 'node7: lab mine has nodes 1 to 1' exec node7 -- true
 refused 'shell: unknown node' 2 'nodeX: lab mine has nodes' shell nodeX
 refused 'unknown lab' 2 'no running lab has the ID nope: choose one with --lab: .*mine' exec node1 --lab nope -- true
-refused 'exec: no such time' 2 '--timeout' exec node1 --timeout 0 -- true
-refused 'exec: a node that cannot be reached: as ssh' 255 'node1: ' exec node1 -- true
+refused 'exec: invalid timeout' 2 '--timeout' exec node1 --timeout 0 -- true
+refused 'exec: an unreachable node gives exit 255, like ssh' 255 'node1: ' exec node1 -- true
 rm "$tmp/state/o2lab/labs/"{fake,second,other,mine}.json
 
 kvm=$(lab doctor | grep -E '^[a-zA-Z]+ +KVM ') || true
@@ -314,7 +314,7 @@ for file in kernel/lab/vmlinux kernel/lab/modules.erofs image/default/root.erofs
 done
 make_tree "$tmp/torn"
 echo '{' >"$tmp/torn/build/kernel/lab/build.json"
-O2LAB_ROOT=$tmp/torn refused 'torn build.json' 3 'build\.json: .*run .make kernel' run --accel tcg
+O2LAB_ROOT=$tmp/torn refused 'truncated build.json' 3 'build\.json: .*run .make kernel' run --accel tcg
 O2LAB_ROOT=$tmp/none refused 'no repository' 3 'not built' run --accel tcg
 
 touch "$tmp/file"
@@ -337,10 +337,10 @@ refused 'state folder not usable' 3 "$tmp/file.*cannot be created" status
 unset 'env_of_lab[-1]'
 
 env_of_lab+=(HOME="$tmp/none" XDG_CACHE_HOME=)
-refused 'a home that is not there' 3 "HOME=$tmp/none: no such folder: set HOME or XDG_CACHE_HOME" doctor
-check 'a home that is not there: nor is it afterwards' test ! -e "$tmp/none"
+refused 'missing home directory' 3 "HOME=$tmp/none: no such folder: set HOME or XDG_CACHE_HOME" doctor
+check 'missing home directory is not created' test ! -e "$tmp/none"
 env_of_lab[-2]="HOME=$tmp/file"
-refused 'a home that is none' 3 "$tmp/file.*cannot be created: .*: set XDG_CACHE_HOME to a folder" doctor
+refused 'home directory is a file' 3 "$tmp/file.*cannot be created: .*: set XDG_CACHE_HOME to a folder" doctor
 unset 'env_of_lab[-1]' 'env_of_lab[-1]'
 
 for bad in 'GTEST_TOTAL_SHARDS=2' 'GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=2' 'GTEST_TOTAL_SHARDS=x GTEST_SHARD_INDEX=0'; do
@@ -374,7 +374,7 @@ GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=0 lab run --selection nightly --gtest_lis
 check '--gtest_list_tests ignores shards, as GoogleTest does' cmp "$tmp/tests" "$tmp/tests0"
 for jobs in 2 auto; do
   lab run --jobs $jobs --selection nightly --gtest_list_tests >"$tmp/tests2"
-  check "--jobs $jobs changes nothing of --gtest_list_tests" cmp "$tmp/tests" "$tmp/tests2"
+  check "--jobs $jobs does not affect --gtest_list_tests" cmp "$tmp/tests" "$tmp/tests2"
 done
 lab run --gtest_list_tests --gtest_filter="$any" >"$tmp/tests"
 check '--gtest_list_tests heeds --gtest_filter' test "$(grep -c '^  ' "$tmp/tests")" = 1
@@ -384,10 +384,10 @@ mkdir -p "$tmp/night/shard-0"
 echo '{"shards": 1, "legs": []}' >"$tmp/night/plan.json"
 code=0
 flock "$tmp/night/shard-0/lock" "$repository/lab/nightly/night.sh" shard "$tmp/night" 0 2>"$tmp/err" || code=$?
-check 'night.sh: one process at a time at a shard' test "$code" = 3 -a -n "$(grep 'another process is running shard 0' "$tmp/err")"
+check 'night.sh: only one process runs a shard' test "$code" = 3 -a -n "$(grep 'another process is running shard 0' "$tmp/err")"
 code=0
 "$repository/lab/nightly/night.sh" shard "$tmp/night" 0 || code=$?
-check 'night.sh: a shard of no leg runs nothing' test "$code" = 4
+check 'night.sh: a plan without legs runs nothing' test "$code" = 4
 
 # A nightly run that receives a signal must wait until the current run has written its reports.
 cat >"$tmp/slow" <<'PROGRAM'
@@ -402,8 +402,8 @@ mkdir "$tmp/slurm"
 # shellcheck disable=SC2016 # the generated script expands these
 printf '#!/bin/sh\necho "$*" >"$REPORTS.requeued"\n' >"$tmp/slurm/scontrol"
 chmod +x "$tmp/slurm/scontrol"
-# told_to_end SIGNAL COMMAND…: starts the command, sends it the signal, and sets $code. The reports are in $tmp/reports.
-told_to_end() {
+# run_and_signal SIGNAL COMMAND…: starts the command, sends it the signal, and sets $code. The reports are in $tmp/reports.
+run_and_signal() {
   local signal=$1 pid
   shift
   rm -f "$tmp/reports"*
@@ -416,30 +416,30 @@ told_to_end() {
   code=0
   wait "$pid" || code=$?
 }
-told_to_end TERM "$repository/lab/nightly/night.sh" shard "$tmp/slow-night" 0
+run_and_signal TERM "$repository/lab/nightly/night.sh" shard "$tmp/slow-night" 0
 check 'night.sh: SIGTERM: the reports are written' test "$code" = 143 -a -s "$tmp/reports"
-told_to_end USR1 env NIGHT="$tmp/slow-night" O2LAB_TREE="$repository" O2LAB_STATE="$tmp/state" SLURM_ARRAY_JOB_ID=7 SLURM_ARRAY_TASK_ID=0 \
+run_and_signal USR1 env NIGHT="$tmp/slow-night" O2LAB_TREE="$repository" O2LAB_STATE="$tmp/state" SLURM_ARRAY_JOB_ID=7 SLURM_ARRAY_TASK_ID=0 \
   bash "$repository/lab/nightly/nightly.sbatch"
 check 'nightly.sbatch: near its time limit: the reports are written' test -s "$tmp/reports"
-check 'nightly.sbatch: and the shard goes on later' test "$code" = 0 -a "$(cat "$tmp/reports.requeued")" = 'requeue 7_0'
-check 'nightly.sbatch: Slurm tells the shell, not job steps' grep -q '^#SBATCH --signal=B:USR1@' "$repository/lab/nightly/nightly.sbatch"
+check 'nightly.sbatch: near its time limit: the job is requeued' test "$code" = 0 -a "$(cat "$tmp/reports.requeued")" = 'requeue 7_0'
+check 'nightly.sbatch: Slurm signals the batch shell, not job steps' grep -q '^#SBATCH --signal=B:USR1@' "$repository/lab/nightly/nightly.sbatch"
 # A oneshot unit that a boot target wants would delay the boot until the unit has finished.
-boot_waits_for_none() {
+no_unit_delays_boot() {
   local unit
   for unit in "$repository"/lab/nightly/*.service; do
     ! { grep -q '^WantedBy=.*\.target' "$unit" && grep -q '^Type=oneshot' "$unit"; } || return 1
   done
 }
-check 'nightly units: no boot waits for a night' boot_waits_for_none
+check 'nightly units: do not delay the boot' no_unit_delays_boot
 
 # A bug is a directory with a bug.toml and a case.
 lab new-bug try-one >"$tmp/out"
 check 'new-bug makes a folder' test -s "$tree/cases/bugs/try-one/bug.toml" -a -s "$tree/cases/bugs/try-one/case.cc"
-refused 'new-bug: there already' 2 'try-one: already exists' new-bug try-one
-refused 'new-bug: a name that is none' 2 'lower-case letters, digits and dashes' new-bug 'Try one'
-refused 'repro: the template as it is' 2 'try-one/bug\.toml:[0-9]+: case: Bug\.TryOne: there is no such case: .make runner.' repro try-one
+refused 'new-bug: existing name' 2 'try-one: already exists' new-bug try-one
+refused 'new-bug: invalid name' 2 'lower-case letters, digits and dashes' new-bug 'Try one'
+refused 'repro: unedited template' 2 'try-one/bug\.toml:[0-9]+: case: Bug\.TryOne: there is no such case: .make runner.' repro try-one
 sed -i "s/Bug\.TryOne/$any/" "$tree/cases/bugs/try-one/bug.toml"
-refused 'repro: a symptom that nobody has written' 2 'symptom\.verdict: still TODO' repro try-one
+refused 'repro: symptom is still TODO' 2 'symptom\.verdict: still TODO' repro try-one
 sed -i 's/^verdict = .*/verdict = "stuck"/' "$tree/cases/bugs/try-one/bug.toml"
 lab repro >"$tmp/out"
 check 'repro lists the bugs' grep -qx try-one "$tmp/out"
@@ -448,14 +448,14 @@ sed -i 's/^# series_end/series_end/' "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a part of the series on debian' 2 "bad\\.series_end: has no effect on Debian's unpatched kernel" repro try-one
 sed -i '/^series_end/d' "$tree/cases/bugs/try-one/bug.toml"
 lab new-bug begun >"$tmp/out"
-refused 'repro: a bug that is being written' 2 'begun/bug\.toml:[0-9]+: case: Bug\.Begun' repro
-check 'repro: it hides no other' grep -qx try-one "$tmp/out"
-refused 'repro: nor keeps it from being tried' 2 '--kernel kasan: try-one reproduces on debian' repro try-one --kernel kasan
+refused 'repro: unfinished bug' 2 'begun/bug\.toml:[0-9]+: case: Bug\.Begun' repro
+check 'repro: an unfinished bug does not hide the others' grep -qx try-one "$tmp/out"
+refused 'repro: an unfinished bug does not block the others' 2 '--kernel kasan: try-one reproduces on debian' repro try-one --kernel kasan
 rm -r "$tree/cases/bugs/begun"
 refused 'repro: unknown bug' 2 'another: no such directory in cases/bugs' repro another
-refused 'repro: a kernel on which it does not show' 2 '--kernel kasan: try-one reproduces on debian' repro try-one --kernel kasan
+refused 'repro: kernel on which the bug does not reproduce' 2 '--kernel kasan: try-one reproduces on debian' repro try-one --kernel kasan
 refused 'repro: a kernel that no bug names' 2 '--kernel stokc: try-one reproduces on debian' repro try-one --kernel stokc
-refused 'repro: --all on such a kernel' 2 '--kernel kasan: no bug in cases/bugs reproduces on this kernel' repro --all --kernel kasan
+refused 'repro: --all on a kernel without bugs' 2 '--kernel kasan: no bug in cases/bugs reproduces on this kernel' repro --all --kernel kasan
 refused 'repro: --all and a name' 2 'either --all or bug IDs' repro --all try-one
 sed -i 's/^kernels = .*/kernels = "lab"/' "$tree/cases/bugs/try-one/bug.toml"
 refused 'repro: a key of the wrong type' 2 'bug\.toml:[0-9]+: kernels: is a string; write a list' repro
@@ -481,11 +481,11 @@ else
     code=0
     mapfile -t names <"$tmp/all"
     GTEST_TOTAL_SHARDS=2 GTEST_SHARD_INDEX=$index lab run --accel tcg "${names[@]}" >"$tmp/out" 2>"$tmp/err" || code=$?
-    check "shard $index: all skipped is nothing ran: exit 4" test "$code" = 4
+    check "shard $index: exit 4 if all cases are skipped" test "$code" = 4
     sed -nE 's/^\[ RUN      \] //p' "$tmp/out" | tee -a "$tmp/split" >"$tmp/shard$index"
     check "shard $index has cases" test -s "$tmp/shard$index"
   done
-  check 'two shards hold every case once' cmp "$tmp/all" <(sort "$tmp/split")
+  check 'each case is in exactly one of two shards' cmp "$tmp/all" <(sort "$tmp/split")
 fi
 
 lab --help >"$tmp/out"
@@ -502,14 +502,14 @@ case "$*" in inspect*) exit 1 ;; *' make none') exit 7 ;; esac
 SCRIPT
 chmod +x "$tmp/engine"
 container=$repository/lab/container/o2lab
-check 'container: no engine is one line' test "$(O2LAB_ENGINE=none "$container" make 2>&1 | grep -c '^o2lab: cannot find none: ')" = 1
+check 'container: a missing engine gives a one-line error' test "$(O2LAB_ENGINE=none "$container" make 2>&1 | grep -c '^o2lab: cannot find none: ')" = 1
 code=0
 XDG_CACHE_HOME=$tmp/cache XDG_STATE_HOME=$tmp/state O2LAB_ENGINE=$tmp/engine O2LAB_MOUNT=/srv "$container" make none >/dev/null 2>&1 </dev/null || code=$?
 check 'container: the exit code of the command' test "$code" = 7
 for folder in "$repository" "$tmp/cache/o2lab" "$tmp/state/o2lab" /srv; do
-  check "container: ${folder##*/} at its own path" grep -q -- "^run .*--volume $folder:$folder " "$tmp/asked"
+  check "container: ${folder##*/} is mounted at the same path" grep -q -- "^run .*--volume $folder:$folder " "$tmp/asked"
 done
 check 'container: the command is run by the same user' grep -q -- "^exec .*--user $(id -u):$(id -g) .* make none" "$tmp/asked"
 
-clean 'at the end'
+check_no_leftovers 'at the end'
 summary

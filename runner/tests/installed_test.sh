@@ -7,7 +7,7 @@ set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
 source "$(dirname "$0")/lib.sh"
-trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 unset O2LAB_ROOT KERNEL_SRC SERIES GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 
 DESTDIR=$tmp/stage cmake --install "$repository/build/runner" --prefix /usr >"$tmp/log"
@@ -24,46 +24,46 @@ in_dir() {
   code=0
   (cd "$dir" && limit=300 lab "$@") >"$tmp/out" 2>&1 </dev/null || code=$?
 }
-# says NAME CODE REGEX: checks the exit code and output of the last in_dir.
-says() {
+# check_output NAME CODE REGEX: checks the exit code and output of the last in_dir.
+check_output() {
   if ((code == $2)) && grep -qE "$3" "$tmp/out"; then ok "$1"; else not_ok "$1" "exit $code ($2 wanted), /$3/ wanted:" "$(head -5 "$tmp/out")"; fi
 }
 
 in_dir "$tmp/empty" list
-says 'list: the cases of the package' 0 '^Heartbeat\.'
+check_output 'list: the cases of the package' 0 '^Heartbeat\.'
 in_dir "$tmp/empty" run --help
-says 'runs of an empty directory go to the state directory' 0 "$tmp/state/o2lab/results"
-check 'an empty directory stays so' test -z "$(ls -A "$tmp/empty")"
+check_output 'results default to the state directory if there is no cases/' 0 "$tmp/state/o2lab/results"
+check 'an empty directory stays empty' test -z "$(ls -A "$tmp/empty")"
 in_dir "$tmp/empty" run 'Nope.*'
-says 'an unknown case is refused before anything is built' 2 'no case matches'
+check_output 'an unknown case is refused before anything is built' 2 'no case matches'
 in_dir "$tmp/empty" doctor
-says 'doctor: how to have a kernel' 3 'not built: .*/usr/bin/o2lab build stock'
+check_output 'doctor: explains how to build a kernel' 3 'not built: .*/usr/bin/o2lab build stock'
 in_dir "$tmp/empty" build nope
-says 'build: neither kernel nor image' 2 'KERNEL=nope: no such flavour'
+check_output 'build: neither kernel nor image' 2 'KERNEL=nope: no such flavour'
 
 in_dir "$tmp/own" new-case disk-full
-says 'new-case writes C++' 0 'o2lab run Case\.DiskFull'
+check_output 'new-case writes C++' 0 'o2lab run Case\.DiskFull'
 in_dir "$tmp/own" new-case by-hand --script
-says 'new-case writes a script' 0 'o2lab run Script\.ByHand'
+check_output 'new-case writes a script' 0 'o2lab run Script\.ByHand'
 in_dir "$tmp/own" new-case by-hand --script
-says 'new-case overwrites nothing' 2 'already exists'
+check_output 'new-case overwrites nothing' 2 'already exists'
 in_dir "$tmp/own" list 'Case.*' 'Script.*'
-says 'list compiles a C++ case' 0 '^Case\.DiskFull .* 2 nodes'
-says 'list has the script' 0 '^Script\.ByHand .* 2 nodes'
+check_output 'list compiles a C++ case' 0 '^Case\.DiskFull .* 2 nodes'
+check_output 'list has the script' 0 '^Script\.ByHand .* 2 nodes'
 in_dir "$tmp/own" run --help
-says 'runs of a directory with cases go there' 0 "$tmp/own/results"
+check_output 'results default to ./results if there is a cases/' 0 "$tmp/own/results"
 echo 'int broken = "text";' >"$tmp/own/cases/broken.cc"
 in_dir "$tmp/own" list
-says 'a case that does not compile: file and line' 2 "^o2lab: $tmp/own/cases/broken\\.cc:1:[0-9]+: error: "
+check_output 'a case that does not compile: file and line' 2 "^o2lab: $tmp/own/cases/broken\\.cc:1:[0-9]+: error: "
 rm "$tmp/own/cases/broken.cc"
 cp "$tmp/own/cases/disk-full.cc" "$tmp/own/cases/copy.cc"
 in_dir "$tmp/own" list
-says 'two cases of one name: where' 2 'Case\.DiskFull is already defined in .*copy\.cc'
+check_output 'duplicate case name: the error names the file' 2 'Case\.DiskFull is already defined in .*copy\.cc'
 in_dir "$tmp/own" new-bug lost-write
-says 'new-bug: beside the cases' 0 "^$tmp/own/cases/bugs/lost-write/bug\\.toml"
+check_output 'new-bug: writes into the local cases/bugs' 0 "^$tmp/own/cases/bugs/lost-write/bug\\.toml"
 
 check 'nothing is written to the installed files' test -z "$(find "$files" -newer "$tmp/installed")"
 env_of_lab+=(HOME='' XDG_CACHE_HOME='')
 in_dir "$tmp/empty" list
-says 'no home' 3 'neither XDG_CACHE_HOME nor HOME is set'
+check_output 'no home' 3 'neither XDG_CACHE_HOME nor HOME is set'
 summary

@@ -46,7 +46,7 @@ lab() {
 }
 
 # Prints the pids of all processes that `lab` started, including detached ones.
-ours() {
+lab_pids() {
   printf '%s\n' "$rt" >"$tmp/pattern"
   grep -laFs -f "$tmp/pattern" /proc/[0-9]*/environ /proc/[0-9]*/cmdline | grep -oE '[0-9]+' | sort -un
 }
@@ -54,7 +54,7 @@ ours() {
 # Prints what the labs of this test have left on the host, one item per line.
 leftovers() {
   local pid
-  for pid in $(ours); do printf 'process %s: %s\n' "$pid" "$({ tr "\0" " " <"/proc/$pid/cmdline"; } 2>/dev/null | cut -c1-120)"; done
+  for pid in $(lab_pids); do printf 'process %s: %s\n' "$pid" "$({ tr "\0" " " <"/proc/$pid/cmdline"; } 2>/dev/null | cut -c1-120)"; done
   # libvirt (for an unprivileged user) and ccache create these directories for any caller, so they are not leftovers.
   find "$rt" -mindepth 1 -maxdepth 1 ! -name libvirt ! -name ccache-tmp -printf 'runtime %p\n'
   find "$tmp/state" -type f ! -name "history.db*" -printf 'record %p\n'
@@ -63,7 +63,7 @@ leftovers() {
 }
 
 # Checks that nothing is left on the host; $1 names the check. A process that was just killed gets a few seconds to exit.
-clean() {
+check_no_leftovers() {
   local left
   until_true 3 no_leftovers || true
   left=$(leftovers)
@@ -81,7 +81,7 @@ until_true() {
   done
 }
 
-end_all() {
+kill_lab_processes() {
   local pid
-  for pid in $(ours); do kill -9 "$pid" 2>/dev/null || true; done
+  for pid in $(lab_pids); do kill -9 "$pid" 2>/dev/null || true; done
 }

@@ -51,19 +51,19 @@ named() { jq -r ".cases[] | select(.standing == \"$1\") | .case" "$tmp/morning.j
 
 for _ in 1 2 3; do night usual 3; done
 morning >"$tmp/quiet"
-check 'a usual night has nothing new but what the flake may be' test "$(grep -cE '^(slower|new report)' "$tmp/quiet")" = 0
+check 'a normal nightly run reports no slowdown and no new kernel report' test "$(grep -cE '^(slower|new report)' "$tmp/quiet")" = 0
 night worse 5
 morning --json >"$tmp/morning.json"
 check 'something is new: exit 1' test "$code" = 1
 check 'the regression is named in both cases that have it' cmp <(named 'new failure') <(printf '%s\n' "${failing[@]}" | sort)
-check 'the flake is called one' test "$(named flaky)" = "$flake"
+check 'the flaky case is classified as flaky' test "$(named flaky)" = "$flake"
 check 'the slowdown is named by its interval' \
   test "$(jq -r '.times.slower[] | select(.interval | test("own_link")) | .case' "$tmp/morning.json")" = "$slow"
-check 'the control is not named' test "$(grep -c "$control" "$tmp/morning.json")" = 0
+check 'the unaffected case is not listed' test "$(grep -c "$control" "$tmp/morning.json")" = 0
 check 'the report is counted once' test "$(jq '[.reports[] | select(.new)] | length' "$tmp/morning.json")" = 1
 morning --mail >"$tmp/mail"
-check 'the mail is short lines' test "$(awk 'length > 78' "$tmp/mail" | wc -l)" = 0
+check 'the mail has no line over 78 columns' test "$(awk 'length > 78' "$tmp/mail" | wc -l)" = 0
 check 'the mail names the regression' grep -q "${failing[1]}" "$tmp/mail"
-check 'the page leads to the case' grep -q "href=\"[^\"]*index\.html#${failing[1]}" "$tmp/page/morning.html"
+check 'the HTML report links to the case' grep -q "href=\"[^\"]*index\.html#${failing[1]}" "$tmp/page/morning.html"
 sed 's/^/# /' "$tmp/mail"
 summary

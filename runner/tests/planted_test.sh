@@ -55,9 +55,9 @@ gfs2-journal-forgotten Workload.KillOfOneOfThree/dlm_gfs2: the journals of slots
 gfs2-stale-pages Workload.QuietRunIsConsistent/dlm_gfs2: stale read|lost acknowledged write
 '
 
-# page_says RUN TEXT: loads the HTML report in headless Chromium. Checks that its script runs without errors, and that the report
+# html_report_contains RUN TEXT: loads the HTML report in headless Chromium. Checks that its script runs without errors, and that the report
 # has the text and a "First problem" section.
-page_says() {
+html_report_contains() {
   timeout 120 chromium --headless --no-sandbox --disable-gpu --user-data-dir="$tmp/browser" --virtual-time-budget=3000 \
     --enable-logging=stderr --dump-dom "file://$1/index.html" >"$tmp/dom" 2>"$tmp/browser.log" || return
   ! grep -E 'CONSOLE|Uncaught|Content Security Policy' "$tmp/browser.log" || return
@@ -78,10 +78,10 @@ while read -r defect rest; do
   [[ $name == */* ]] || options+=(--topology short)
   env "${env_of_lab[@]}" "$O2LAB" run "$name" "${options[@]}" --bundles 0 --kernel "stock@$defect" --results "$tmp/results-$defect" >"$tmp/out-$defect" 2>&1 \
     </dev/null || code=$?
-  check "$defect turns $name red" test "$code" = 1
+  check "$defect makes $name fail" test "$code" = 1
   verdict=$tmp/results-$defect/latest/cases/${name//\//_}/verdict.json
-  check "$defect is named: $text" grep -qE "$text" "$verdict"
-  check "$defect is named by the page" page_says "$tmp/results-$defect/latest" "$text"
+  check "$defect: the verdict matches: $text" grep -qE "$text" "$verdict"
+  check "$defect: the HTML report describes it" html_report_contains "$tmp/results-$defect/latest" "$text"
   jq -r '.messages[].text' "$verdict" | sed "s/^/# $defect: /"
 done <<<"$wanted"
 summary

@@ -5,16 +5,16 @@
 
 data=$repository/runner/testdata/releases
 
-# prints NAME CODE REGEX COMMAND…: checks that the command exits with CODE and prints a matching line. The output is in $tmp/out.
-prints() {
+# check_command NAME CODE REGEX COMMAND…: checks that the command exits with CODE and prints a matching line. The output is in $tmp/out.
+check_command() {
   local code=0 name="$release: ${1//$tmp\//}"
   "${@:4}" >"$tmp/out" 2>&1 </dev/null || code=$?
   if ((code == $2)) && grep -qE -- "$3" "$tmp/out"; then ok "$name"; else not_ok "$name" "exit $code ($2 wanted), /$3/ wanted:" "$(tail -n 8 "$tmp/out")"; fi
 }
-# answers CODE REGEX ARGUMENT…: the same check for an o2lab command.
-answers() { limit=600 prints "o2lab ${*:3}" "$1" "$2" lab "${@:3}"; }
-# script_answers CODE REGEX SCRIPT ARGUMENT…: the same check for a script that calls o2lab.
-script_answers() { prints "${3##*/} ${*:4}" "$1" "$2" env "${env_of_lab[@]}" O2LAB="$O2LAB" "${@:3}"; }
+# check_o2lab CODE REGEX ARGUMENT…: the same check for an o2lab command.
+check_o2lab() { limit=600 check_command "o2lab ${*:3}" "$1" "$2" lab "${@:3}"; }
+# check_script CODE REGEX SCRIPT ARGUMENT…: the same check for a script that calls o2lab.
+check_script() { check_command "${3##*/} ${*:4}" "$1" "$2" env "${env_of_lab[@]}" O2LAB="$O2LAB" "${@:3}"; }
 
 # unpack_checkout DIR: makes DIR a checkout with the cases, topologies and runs of $release, and the current build scripts.
 unpack_checkout() {

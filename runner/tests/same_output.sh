@@ -7,7 +7,7 @@ set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
 source "$(dirname "$0")/lib.sh"
-trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 export O2LAB_ROOT=$repository
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 [[ -x ${1:-} ]] || { sed -n '3,5s/^# //p' "$0" >&2; exit 2; }

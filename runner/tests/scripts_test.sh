@@ -5,7 +5,7 @@ set -euo pipefail
 
 # shellcheck source=runner/tests/lib.sh
 source "$(dirname "$0")/lib.sh"
-trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 
 nightly=$tmp/tree/lab/nightly
 mkdir -p "$nightly" "$tmp/bin"
@@ -26,8 +26,8 @@ night="$tmp/it's \$night & 100%a ü"
 check 'submit.sh: several clusters: prints the ids' test "$(LC_ALL=C PATH=$tmp/bin:$PATH "$nightly/submit.sh" "$night" 2)" = '8001 8002'
 check 'submit.sh: several clusters: the merge waits for the array' \
   test "$(grep -cx -e --dependency=afterany:8001 -e --clusters=kvm "$tmp/bin/sbatch.asked")" = 2
-check 'submit.sh: any name of a night reaches the merge' test -e "$night/merge-ran"
-check 'submit.sh: and is no pattern to Slurm' grep -q '^--output=.*100%%a' "$tmp/bin/sbatch.asked"
+check 'submit.sh: a directory name with special characters reaches the merge job' test -e "$night/merge-ran"
+check 'submit.sh: a percent sign in the name is escaped for Slurm' grep -q '^--output=.*100%%a' "$tmp/bin/sbatch.asked"
 
 shard() { NIGHT=$night O2LAB_TREE=$tmp/tree O2LAB_STATE=$tmp/night-state SLURM_ARRAY_TASK_ID=0 bash "$nightly/nightly.sbatch"; }
 shard

@@ -9,7 +9,7 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 export O2LAB_ROOT=$repository
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX SERIES
-trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 limit=3000
 
 tree=$tmp/tree
@@ -23,7 +23,7 @@ change() { # FILE SED_SCRIPT TITLE
   sed -i -E "$2" "$tree/fs/ocfs2/$1"
   in_tree commit -qam "ocfs2: $3"
 }
-says() { [[ $(tr -s '\n ' ' ' <"$1") == *"$2"* ]]; } # FILE TEXT
+file_contains() { [[ $(tr -s '\n ' ' ' <"$1") == *"$2"* ]]; } # FILE TEXT
 
 # The added comment shifts line numbers, which changes the modules. Modules identical to those of the base would not be tested.
 change resize.c 's,if \(new_clusters == 0\),/* Nothing to add. */\n\tif (!new_clusters),' 'shorten a test in ocfs2_group_extend()'
@@ -43,9 +43,9 @@ code=0
 in_tree format-patch --stdout --cover-letter HEAD~5 | lab try - "${common[@]}" >"$tmp/answer" || code=$?
 sed 's/^/# /' "$tmp/answer"
 check 'the series fails' test "$code" = 1
-check 'the case is named' says "$tmp/answer" 'It breaks Script.NewName:'
-check 'an empty cover letter gives no title' says "$tmp/answer" 'Series of 5: ocfs2: shorten a test'
-check 'the patch is named' says "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negative dentries where nothing has changed", causes the failure.'
+check 'the case is named' file_contains "$tmp/answer" 'It breaks Script.NewName:'
+check 'an empty cover letter gives no title' file_contains "$tmp/answer" 'Series of 5: ocfs2: shorten a test'
+check 'the patch is named' file_contains "$tmp/answer" 'Patch 3 of 5, "ocfs2: keep negative dentries where nothing has changed", causes the failure.'
 
 mails=$tmp/mails
 mkdir "$mails"
@@ -62,13 +62,13 @@ watch_is_over() { all_answered || ! kill -0 "$watcher"; }
 until_true "$limit" watch_is_over || true
 check 'each mail is answered' all_answered
 sed 's/^/# /' "$mails"/*.answer
-check 'the parts have one answer' cmp "$mails"/0001*.answer "$mails"/0002*.answer
-check 'the harmless part passes' says "$mails"/0001*.answer 'No difference in 1 case. Cases ran 1 of 2 changed lines'
-check 'what no case ran is named' says "$mails"/0001*.answer 'ocfs2_group_extend(), never called'
-check 'the compiler is quoted' says "$mails/broken.diff.answer" 'It does not compile: fs/ocfs2/resize.c:'
-check 'a changed Makefile is not run' says "$mails/build.eml.answer" 'Not tried: it changes fs/ocfs2/Makefile'
-check 'a reply is no patch' says "$mails/reply.eml.answer" 'no patch in it'
-for pid in $(ours); do kill -TERM "$pid" 2>/dev/null || true; done
+check 'both parts of a series get the same answer' cmp "$mails"/0001*.answer "$mails"/0002*.answer
+check 'the harmless part passes' file_contains "$mails"/0001*.answer 'No difference in 1 case. Cases ran 1 of 2 changed lines'
+check 'lines that no case executed are listed' file_contains "$mails"/0001*.answer 'ocfs2_group_extend(), never called'
+check 'the compiler is quoted' file_contains "$mails/broken.diff.answer" 'It does not compile: fs/ocfs2/resize.c:'
+check 'a changed Makefile is not run' file_contains "$mails/build.eml.answer" 'Not tried: it changes fs/ocfs2/Makefile'
+check 'a reply without a patch is reported' file_contains "$mails/reply.eml.answer" 'no patch in it'
+for pid in $(lab_pids); do kill -TERM "$pid" 2>/dev/null || true; done
 wait || true
-clean 'the watch'
+check_no_leftovers 'the watch'
 summary

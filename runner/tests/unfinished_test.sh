@@ -8,7 +8,7 @@ set -euo pipefail
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=runner/tests/release_lib.sh
 source "$(dirname "$0")/release_lib.sh"
-trap 'end_all; rm -rf "$tmp" "$rt"' EXIT
+trap 'kill_lab_processes; rm -rf "$tmp" "$rt"' EXIT
 unset GTEST_TOTAL_SHARDS GTEST_SHARD_INDEX
 release=be58cc3
 export O2LAB_ROOT=$tmp/tree
@@ -35,43 +35,43 @@ copy_as_of_today() {
 for run in interrupted killed; do
   copy_as_of_today passed "with-$run"
   lab history --results "with-$run" --import "with-$run"/* >/dev/null
-  answers 0 '^Nothing new' morning --results "with-$run"
+  check_o2lab 0 '^Nothing new' morning --results "with-$run"
   copy_as_of_today "$run" "with-$run"
-  answers 1 "^unfinished +$(readlink "runs/$run")" morning --results "with-$run"
-  answers 4 'did not finish' compare runs/passed "runs/$run" --results runs
-  answers 1 'lost: no result for 2 of its 3 rounds' merge "runs/$run" --results merged
-  answers 1 'the run did not finish' report merged/latest
-  answers 1 'the run did not finish' report "runs/$run"
+  check_o2lab 1 "^unfinished +$(readlink "runs/$run")" morning --results "with-$run"
+  check_o2lab 4 'did not finish' compare runs/passed "runs/$run" --results runs
+  check_o2lab 1 'lost: no result for 2 of its 3 rounds' merge "runs/$run" --results merged
+  check_o2lab 1 'the run did not finish' report merged/latest
+  check_o2lab 1 'the run did not finish' report "runs/$run"
   check "$run: junit.xml has an error" grep -qs '<testsuites .* errors="1"' "runs/$run/junit.xml"
   check "$run: results.ktap has a failure" grep -qs '^not ok' "runs/$run/results.ktap"
-  check "$run: the page is not green" grep -qs '<header class="fail">' "runs/$run/index.html"
+  check "$run: the HTML report shows a failure" grep -qs '<header class="fail">' "runs/$run/index.html"
 done
 
 mkdir -p edited/no-progress
 cp runs/interrupted/results.json edited/no-progress
-answers 1 'the run did not finish' report edited/no-progress
+check_o2lab 1 'the run did not finish' report edited/no-progress
 
 edited passed errors '.[2:4][].case += {verdict: "error", failure_class: "INFRA", seed: 0}' # the first round
-answers 1 '^2 passed, 2 failed' merge edited/errors --results merged
+check_o2lab 1 '^2 passed, 2 failed' merge edited/errors --results merged
 edited filtered filter '.[0].asked.args |= map(sub("(?<flag>--gtest_filter=).*"; "\(.flag)*")) | .[:-1]'
-answers 1 'HeartbeatMode\.RefusesEveryOtherWord: lost' merge edited/filter --results merged
+check_o2lab 1 'HeartbeatMode\.RefusesEveryOtherWord: lost' merge edited/filter --results merged
 edited filtered no-end '.[:-1]'
-answers 1 'the run did not finish' merge edited/no-end --results merged
+check_o2lab 1 'the run did not finish' merge edited/no-end --results merged
 
 for run in no-skips rate; do
-  answers 1 "^problem .*--$run" merge "runs/$run" --results merged
-  answers 1 "^problem .*--$run" report merged/latest
-  answers 1 "^problem .*--$run" run --resume "runs/$run"
-  answers 1 "^problem .*--$run" report "runs/$run"
+  check_o2lab 1 "^problem .*--$run" merge "runs/$run" --results merged
+  check_o2lab 1 "^problem .*--$run" report merged/latest
+  check_o2lab 1 "^problem .*--$run" run --resume "runs/$run"
+  check_o2lab 1 "^problem .*--$run" report "runs/$run"
 done
 
 # Simulates a nightly run whose second shard was killed after one of two rounds.
 sed -i '4,$d' night/shard-1/*/latest/progress.jsonl
 cp -r "$repository/lab/nightly" lab # the scripts merge into the results of their own tree
-script_answers 1 'lost: no result for 1 of its 2 rounds' lab/nightly/night.sh merge night merged
-answers 1 '1 run did not finish' morning --night merged/latest --out morning.html
+check_script 1 'lost: no result for 1 of its 2 rounds' lab/nightly/night.sh merge night merged
+check_o2lab 1 '1 run did not finish' morning --night merged/latest --out morning.html
 # The nightly run cannot be resumed with a different image.
 echo '{"hash": "other"}' >build/image/default/image.json
 echo night >wanted
-NIGHTS=$PWD script_answers 1 'nightly run night cannot be resumed' lab/nightly/night-latest.sh continue
+NIGHTS=$PWD check_script 1 'nightly run night cannot be resumed' lab/nightly/night-latest.sh continue
 summary
